@@ -249,6 +249,13 @@ public final class ConfigLookup {
     return Boolean.parseBoolean(own.getOrDefault("remote.storage.enable", "false").trim());
   }
 
+  /** Whether neither retention nor compaction applies to a topic with these configs. */
+  public boolean keepsAllRecords(ConfigurationsImage image, Map<String, String> own) {
+    LogSettings log = logSettings(image, own);
+    return !log.compacts()
+        && (!log.deletes() || (log.retentionMs() < 0 && log.retentionBytes() < 0));
+  }
+
   /** Whether a topic must keep all its records, because it lists the segments of tiered topics. */
   public static boolean listsRemoteSegments(MetadataImage image, String topic) {
     return topic.equals(TierSettings.METADATA_TOPIC)

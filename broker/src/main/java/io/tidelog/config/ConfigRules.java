@@ -71,6 +71,13 @@ public final class ConfigRules {
     if (ConfigLookup.isTiered(wanted) && !ConfigLookup.isTiered(stored)) {
       lookup.checkTieringIsPossible(image.cluster());
     }
+    if (ConfigLookup.listsRemoteSegments(image, topic.name())
+        && lookup.keepsAllRecords(image.configs(), stored)
+        && !lookup.keepsAllRecords(image.configs(), wanted)) {
+      throw new InvalidConfigurationException(
+          topic.name()
+              + " lists the remote segments of tiered topics, so it cannot have a retention or be compacted.");
+    }
     if (image.topics().getTopic(topic.name()) == null) {
       throw new UnknownTopicOrPartitionException(
           "The topic '" + topic.name() + "' does not exist.");

@@ -101,7 +101,8 @@ class TieredReplicationTest {
       until(
           () -> {
             try (Stream<Path> files = Files.walk(bucket)) {
-              return files.noneMatch(Files::isRegularFile);
+              return files.noneMatch(
+                  file -> bucket.relativize(file).toString().startsWith("orders-"));
             }
           });
     }

@@ -58,7 +58,7 @@ public final class Log {
 
   /** The lowest offset that can be read. */
   public long startOffset() {
-    return log.view().start();
+    return log.view().localStart();
   }
 
   /** The offset after the last record that can be read. */

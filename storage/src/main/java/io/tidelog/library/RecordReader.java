@@ -110,13 +110,13 @@ public final class RecordReader implements Iterable<LogRecord> {
   /** Reads until a record is buffered. Returns false at the end of the log. */
   private boolean fill() throws IOException {
     while (buffered.isEmpty()) {
-      readTo = Math.max(readTo, log.view().start());
+      readTo = Math.max(readTo, log.view().localStart());
       long stable = log.view().stable();
       LogSlice slice;
       try {
         slice = log.read(readTo, READ_BYTES, ReadUpTo.LAST_STABLE_OFFSET);
       } catch (OffsetOutOfRangeException e) {
-        if (readTo < log.view().start()) {
+        if (readTo < log.view().localStart()) {
           continue; // The records were deleted meanwhile.
         }
         throw e;

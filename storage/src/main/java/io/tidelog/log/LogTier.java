@@ -163,6 +163,13 @@ public final class LogTier {
     return log.offloadBelow(offset, seen);
   }
 
+  /** Gives up the remote records, so that the log starts at its first local segment. */
+  public void dropRemote() throws IOException {
+    LogView view = log.view();
+    log.advanceStart(Math.min(view.localStart(), view.highWatermark()));
+    log.tieredMarker().remove();
+  }
+
   /** Takes the leader epochs that this log has lost from a remote segment. */
   public void restoreEpochs(RemoteEnd remote) throws IOException {
     log.exclusively(

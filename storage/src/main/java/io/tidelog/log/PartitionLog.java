@@ -2,6 +2,7 @@ package io.tidelog.log;
 
 import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.checkpoint.LeaderEpochCheckpoint;
+import io.tidelog.checkpoint.TieredMarker;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.DiskFullException;
@@ -1324,6 +1325,9 @@ public final class PartitionLog implements Appender {
         epochs.advanceTo(start);
         epochs.save();
       }
+      if (start < offset) {
+        tieredMarker().create();
+      }
       Segment empty = Segment.create(segmentSetting(before.directory()), offset);
       if (remote.producers() != null) {
         producers.restore(
@@ -1358,6 +1362,10 @@ public final class PartitionLog implements Appender {
     return isHeld;
   }
 
+  TieredMarker tieredMarker() {
+    return new TieredMarker(around.disk(), directory());
+  }
+
   void setHeld(boolean held) {
     isHeld = held;
   }
@@ -1381,6 +1389,7 @@ public final class PartitionLog implements Appender {
         sync(); // Recovery could not rebuild the epochs and the snapshot without these segments.
       }
       completeSnapshot(now, count - 1);
+      tieredMarker().create();
       int dropped = count;
       holding(lock, () -> publish(view.withoutOldest(dropped)));
       // No checkpoint has the local start offset, so a crash must leave no gap.
@@ -1720,6 +1729,9 @@ public final class PartitionLog implements Appender {
             rollIfNotEmpty();
             epochs.save();
             epochs.copyTo(new LeaderEpochCheckpoint(around.disk(), copy));
+            if (view.start() < view.localStart()) {
+              new TieredMarker(around.disk(), copy).create();
+            }
             destination.prepare(view);
             switchTo(destination);
           });

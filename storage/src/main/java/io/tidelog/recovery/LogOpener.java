@@ -1,6 +1,7 @@
 package io.tidelog.recovery;
 
 import io.tidelog.checkpoint.LeaderEpochCheckpoint;
+import io.tidelog.checkpoint.TieredMarker;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.log.LeaderEpochs;
 import io.tidelog.log.LogContents;
@@ -50,7 +51,8 @@ public final class LogOpener {
         listing.logs().isEmpty() && !listing.names().contains(LeaderEpochCheckpoint.FILE_NAME);
     KnownState state = isGone ? known.durableTo(known.reached()) : known;
     Listing whole =
-        MissingRanges.keepStart(listing, state.ofReplica(), setting, lost, settings.isTiered());
+        MissingRanges.keepStart(
+            listing, state.ofReplica(), setting, lost, isTiered(settings, listing));
     if (isGone && known.stop() != KnownState.Stop.CLEAN) {
       lost.addMissing(state.recoveryPoint(), Long.MAX_VALUE);
     }
@@ -72,11 +74,11 @@ public final class LogOpener {
     PartitionDirectory directory = new PartitionDirectory(listing);
     KnownState saved = lost == null ? known : known.ofReplica();
     long remoteStart =
-        settings.isTiered()
+        isTiered(settings, listing)
             ? TieredStart.of(LogStartOffsetResolver.resolve(directory, saved))
             : Long.MAX_VALUE;
     KnownState state =
-        LogStartOffsetResolver.reconcile(directory, saved, settings.isTiered(), warnings);
+        LogStartOffsetResolver.reconcile(directory, saved, isTiered(settings, listing), warnings);
     TopicPartition partition = identity.topicPartition();
     Segment.Setting setting = around.segmentSetting(identity.directory(), settings);
     LossReport losses = new LossReport(around.disk(), identity.directory(), state, warnings, lost);
@@ -86,7 +88,7 @@ public final class LogOpener {
         new LogProducers(
             partition,
             ProducerSnapshots.among(listing.names(), around.disk(), identity.directory()));
-    producers.setTiered(settings.isTiered());
+    producers.setTiered(isTiered(settings, listing));
     producers.beginRecovery(settings.producerCutoffMs(around.clock().millis()));
     TxnIndexRecovery aborted = new TxnIndexRecovery(producers, warnings);
     for (long base : directory.bases(SegmentFiles.TXN_INDEX)) {
@@ -112,6 +114,9 @@ public final class LogOpener {
       OffsetRange offsets = new OffsetRange(start, end);
       epochRecovery.complete(segments, offsets);
       long logStart = Math.min(start, remoteStart);
+      if (logStart < start) { // Kafka writes no marker.
+        new TieredMarker(around.disk(), identity.directory()).create();
+      }
       epochs.truncateTo(end, logStart);
       epochs.advanceTo(logStart);
       aborted.check(segments, end);
@@ -172,6 +177,10 @@ public final class LogOpener {
                 identity.topicPartition(),
                 ProducerSnapshots.among(List.of(), around.disk(), directory)));
     return new OutOfService(identity, around, settings).because(why, contents);
+  }
+
+  private static boolean isTiered(LogSettings settings, Listing listing) {
+    return settings.isTiered() || listing.names().contains(TieredMarker.FILE_NAME);
   }
 
   private static boolean mayHaveGaps(

@@ -8,16 +8,18 @@ public final class TieredStart {
   private TieredStart() {}
 
   /**
-   * The checkpoint is preferred to the leader epochs, which may have been rebuilt from the local
-   * batches. Too low an offset hides nothing, and the remote log's metadata corrects it.
+   * The lower of the checkpoint and the leader epochs, because remote segments below the result are
+   * deleted. Either may be corrupt, and the epochs may have been rebuilt from the local batches.
+   * Too low an offset hides nothing, and the remote log's metadata corrects it.
    */
   public static long of(HeardStart heard) {
     if (heard.start() > heard.firstLog()) {
       return heard.start();
     }
-    long saved = heard.saved() >= 0 ? heard.saved() : heard.epochs();
-    return saved < 0 || (heard.saved() < 0 && saved >= heard.firstLog())
-        ? 0
-        : Math.min(saved, heard.start());
+    boolean hasRemoteEpochs = heard.epochs() >= 0 && heard.epochs() < heard.firstLog();
+    if (heard.saved() < 0) {
+      return hasRemoteEpochs ? heard.epochs() : 0;
+    }
+    return Math.min(heard.saved(), hasRemoteEpochs ? heard.epochs() : heard.start());
   }
 }

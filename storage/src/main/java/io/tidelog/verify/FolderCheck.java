@@ -6,6 +6,7 @@ import io.tidelog.checkpoint.LostOffsets;
 import io.tidelog.checkpoint.MalformedFileException;
 import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.PartitionMetadata;
+import io.tidelog.checkpoint.TieredMarker;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.verify.TopicCatalog.TopicFacts;
@@ -27,7 +28,7 @@ final class FolderCheck {
           PartitionMetadata.FILE_NAME,
           LostOffsets.FILE_NAME,
           LostOffsets.MISSING_FILE_NAME,
-          TieredLogs.MARKER,
+          TieredMarker.FILE_NAME,
           LossTimes.FILE_NAME);
   private static final List<String> CACHES =
       List.of(SegmentFiles.OFFSET_INDEX, SegmentFiles.TIME_INDEX, SegmentFiles.TXN_INDEX);

@@ -1,5 +1,6 @@
 package io.tidelog.verify;
 
+import io.tidelog.checkpoint.TieredMarker;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.Internal;
 import java.io.IOException;
@@ -14,9 +15,6 @@ public final class TieredLogs {
   /** A broker with tiered storage keeps a cache under this name in a data directory. */
   static final String CACHE_DIRECTORY = "remote-log-index-cache";
 
-  /** The file that a broker keeps in the directory of each tiered partition. */
-  public static final String MARKER = "tiered-offsets";
-
   private static final String METADATA_PREFIX = "__remote_log_metadata-";
 
   private TieredLogs() {}
@@ -28,7 +26,7 @@ public final class TieredLogs {
    */
   public static boolean isTiered(
       Disk disk, Path partitionDirectory, String topic, Optional<TopicCatalog> topics) {
-    if (disk.exists(partitionDirectory.resolve(MARKER))) {
+    if (new TieredMarker(disk, partitionDirectory).exists()) {
       return true;
     }
     if (topics.isPresent() && topics.get().find(topic).isPresent()) {

@@ -4,7 +4,9 @@ import static org.apache.kafka.common.config.ConfigResource.Type.BROKER;
 import static org.apache.kafka.common.config.ConfigResource.Type.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import io.tidelog.checkpoint.TieredMarker;
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.metrics.RemoteProbe;
@@ -179,7 +181,9 @@ class TieredNodeTest {
 
     node.alter(
         TOPIC, "off", "remote.storage.enable", "false", "remote.log.delete.on.disable", "true");
+    await().until(() -> node.offsets("off").start() == 6); // Without a round.
     node.until(() -> node.objects("off", "").isEmpty());
+    assertThat(node.data.resolve("off-0").resolve(TieredMarker.FILE_NAME)).doesNotExist();
     assertThat(node.list("off", OffsetSpec.earliest())).isEqualTo(6);
     assertThat(node.read("off", 6)).isEqualTo(numbers(6, 14));
   }

@@ -1,5 +1,6 @@
 package io.tidelog.handler.admin;
 
+import io.tidelog.config.ConfigLookup;
 import io.tidelog.handler.admin.DelayedDeleteRecords.Pending;
 import io.tidelog.handler.common.Background;
 import io.tidelog.handler.common.LogErrors;
@@ -108,13 +109,15 @@ final class DeleteRecordsHandler implements RequestHandler {
     }
   }
 
-  private static Errors rejection(PartitionLookup found) {
+  private Errors rejection(PartitionLookup found) {
     if (found.topic().isInternal()) {
       return Errors.INVALID_TOPIC_EXCEPTION;
     }
     LogSettings settings = found.partition().settings();
     boolean compactsOnly = settings.compacts() && !settings.deletes();
-    return compactsOnly ? Errors.POLICY_VIOLATION : Errors.NONE;
+    return compactsOnly || ConfigLookup.listsRemoteSegments(cache.image(), found.topic().name())
+        ? Errors.POLICY_VIOLATION
+        : Errors.NONE;
   }
 
   /** Returns the offset that the request stands for. */

@@ -1,5 +1,6 @@
 package io.tidelog.handler.admin;
 
+import io.tidelog.config.ConfigLookup;
 import io.tidelog.handler.common.ApiErrors;
 import io.tidelog.handler.common.Unique;
 import io.tidelog.protocol.Request;
@@ -48,6 +49,15 @@ record DeleteTopicsHandler(MetadataCache cache, TopicWriter writer, AccessContro
     List<DeletableTopicResult> rejected = new ArrayList<>();
     List<DeletableTopicResult> accepted = new ArrayList<>();
     for (DeletableTopicResult named : named(request)) {
+      if (named.errorCode() == Errors.NONE.code()
+          && ConfigLookup.listsRemoteSegments(cache.image(), named.name())) {
+        with(
+            named,
+            new ApiError(
+                Errors.POLICY_VIOLATION,
+                named.name()
+                    + " lists the remote segments of tiered topics, which would become unreadable. Delete those topics first."));
+      }
       (named.errorCode() == Errors.NONE.code() ? accepted : rejected).add(named);
     }
     delete(request, accepted, rejected, responder);

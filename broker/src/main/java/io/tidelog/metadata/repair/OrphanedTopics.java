@@ -6,6 +6,7 @@ import io.tidelog.checkpoint.MalformedFileException;
 import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.checkpoint.PartitionMetadata;
+import io.tidelog.checkpoint.TieredMarker;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.ServerSettings;
@@ -17,7 +18,6 @@ import io.tidelog.metadata.MetadataReplay;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.recovery.LogStartOffsetResolver;
 import io.tidelog.recovery.PartitionDirectory;
-import io.tidelog.verify.TieredLogs;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -119,7 +119,7 @@ final class OrphanedTopics {
    */
   private boolean hasRemoteRecords(String topic) throws IOException {
     if (partitionDirectories.get(topic).values().stream()
-        .anyMatch(path -> disk.exists(path.resolve(TieredLogs.MARKER)))) {
+        .anyMatch(path -> new TieredMarker(disk, path).exists())) {
       return true;
     }
     // Kafka writes no marker.

@@ -5,10 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
+import io.tidelog.checkpoint.TieredMarker;
 import io.tidelog.cli.CommandRun;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.config.TierSettings;
-import io.tidelog.verify.TieredLogs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -206,12 +206,11 @@ class TieredToolsTest {
   void the_marker_alone_shows_that_a_partition_is_tiered() throws IOException {
     Path other = Files.createDirectory(root.resolve("other"));
     Path partition = Files.move(data.resolve("orders-0"), other.resolve("orders-0"));
-    Files.writeString(partition.resolve(TieredLogs.MARKER), "0\n1\n0 11\n");
     Files.writeString(other.resolve("log-start-offset-checkpoint"), "0\n1\norders 0 0\n");
     assertThat(CommandRun.of("verify", other.toString()).out())
         .doesNotContain("offsets-missing", "name-unknown");
 
-    Files.delete(partition.resolve(TieredLogs.MARKER));
+    Files.delete(partition.resolve(TieredMarker.FILE_NAME));
     assertThat(CommandRun.of("verify", other.toString()).out()).contains("offsets-missing");
   }
 

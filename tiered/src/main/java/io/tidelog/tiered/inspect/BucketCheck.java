@@ -6,6 +6,7 @@ import io.tidelog.metadata.Ids;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.tiered.layout.SegmentKey;
 import io.tidelog.tiered.layout.StorageManagers;
+import io.tidelog.tiered.layout.StoreOwner;
 import io.tidelog.tiered.metadata.MetadataRecords;
 import io.tidelog.tiered.metadata.RemoteSegment;
 import io.tidelog.tiered.metadata.RemoteSegments;
@@ -39,9 +40,6 @@ import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentId;
  */
 public final class BucketCheck {
   private static final int PAGE = 1000;
-
-  /** Reserved for Tidelog's objects that are no segments. */
-  private static final String OWN_PREFIX = "_tidelog/";
 
   private final RemoteTier tier;
   private final Set<Path> onlyPartitions;
@@ -168,7 +166,7 @@ public final class BucketCheck {
     for (Map.Entry<String, Long> object : new TreeMap<>(objects).entrySet()) {
       String key = object.getKey();
       Optional<RemoteLogSegmentId> id = SegmentKey.parse(key).map(SegmentKey.Parsed::id);
-      if (id.isEmpty() && !key.startsWith(OWN_PREFIX)) {
+      if (id.isEmpty() && !key.startsWith(StoreOwner.PREFIX)) {
         add(
             FindingKind.REMOTE_NAME_UNKNOWN,
             SegmentCheck.pathOf(key),

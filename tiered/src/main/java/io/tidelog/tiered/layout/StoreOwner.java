@@ -51,6 +51,15 @@ public final class StoreOwner {
    * unless the cluster's segments are elsewhere. For another plugin it does nothing.
    */
   public void confirm(Known finished) throws IOException {
+    require(finished, true);
+  }
+
+  /** Like {@link #confirm}, but claims nothing. */
+  public void check(Known finished) throws IOException {
+    require(finished, false);
+  }
+
+  private void require(Known finished, boolean claims) throws IOException {
     if (!(manager instanceof TidelogRemoteStorageManager builtIn)) {
       return;
     }
@@ -59,7 +68,7 @@ public final class StoreOwner {
     if (owner.isEmpty()) {
       requireAny(builtIn, finished.segments());
       String text = "version=1\ncluster.id=" + clusterId + "\n";
-      if (store.putIfAbsent(KEY, Content.of(text.getBytes(StandardCharsets.UTF_8)))) {
+      if (!claims || store.putIfAbsent(KEY, Content.of(text.getBytes(StandardCharsets.UTF_8)))) {
         return;
       }
       owner = ownerOf(store);

@@ -1,5 +1,6 @@
 package io.tidelog.tiered.log;
 
+import io.tidelog.config.ConfigLookup;
 import io.tidelog.log.LogTier.RemoteEnd;
 import io.tidelog.log.LogView;
 import io.tidelog.log.PartitionLog;
@@ -14,6 +15,7 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.image.ConfigurationsImage;
 import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentMetadata;
 import org.apache.kafka.server.log.remote.storage.RemoteStorageManager.IndexType;
 import org.slf4j.Logger;
@@ -84,7 +86,16 @@ final class Continuation {
       PartitionLog log, int leaderEpoch, RemoteSegments segments) {
     RemoteSegment tip = segments.finished().stream().max(NEWEST).orElse(null);
     LogView view = log.view();
-    if (tip == null || tip.endOffset() < view.start()) {
+    boolean hasRemote = tip != null && tip.endOffset() >= view.start();
+    if (log.isHeld()
+        && (hasRemote || view.start() < view.end())
+        && !segments.isComplete()
+        && !allowsUncleanElection(log)) {
+      return CompletableFuture.failedFuture(
+          new IOException(
+              "It has lost its local log, and the list of its remote segments is incomplete. Restore __remote_log_metadata, or set unclean.leader.election.enable=true on the topic."));
+    }
+    if (!hasRemote) {
       return afterDeleted(log, leaderEpoch, segments);
     }
     if (tip.lastEpoch() > leaderEpoch) {
@@ -127,6 +138,16 @@ final class Continuation {
                         }));
     // Other replicas can supply these records too, so the store need not be up.
     return hasTip && !Services.isSole(log) ? restarted.exceptionally(failure -> null) : restarted;
+  }
+
+  private boolean allowsUncleanElection(PartitionLog log) {
+    ConfigurationsImage configs = services.cache.image().configs();
+    return services
+        .cache
+        .configs()
+        .allowsUncleanElection(
+            configs,
+            configs.configMapForResource(ConfigLookup.topic(log.topicPartition().topic())));
   }
 
   /** The offsets of deleted remote segments are not assigned again either. */

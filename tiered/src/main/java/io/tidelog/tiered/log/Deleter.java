@@ -93,7 +93,7 @@ final class Deleter {
         services.cache.find(topic).isPresent() ? services.countersOf(topic) : new Counters();
     counters.deleteRequests.increment();
     try {
-      services.callStore(
+      services.changeStore(
           () -> {
             services.manager.deleteLogSegmentData(described);
             return null;

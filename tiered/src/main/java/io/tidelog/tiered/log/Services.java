@@ -13,15 +13,18 @@ import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.store.Platform;
 import io.tidelog.store.Surroundings;
+import io.tidelog.tiered.layout.StoreOwner;
 import io.tidelog.tiered.metadata.RemoteMetadata;
 import io.tidelog.tiered.metadata.RemoteSegments;
 import io.tidelog.tiered.read.RemoteReader;
 import java.io.Closeable;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -29,6 +32,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.utils.Utils;
+import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentMetadata;
 import org.apache.kafka.server.log.remote.storage.RemoteStorageException;
 import org.apache.kafka.server.log.remote.storage.RemoteStorageManager;
 import org.slf4j.Logger;
@@ -42,6 +46,7 @@ final class Services implements Closeable {
   final MetadataCache cache;
   final Surroundings around;
   final RemoteStorageManager manager;
+  final StoreOwner owner;
   final RemoteMetadata metadata;
   final RemoteReader reader;
 
@@ -65,6 +70,7 @@ final class Services implements Closeable {
     this.cache = node.cache();
     this.around = around;
     this.manager = manager;
+    this.owner = new StoreOwner(manager, cache.node().clusterId());
     this.local = around.scheduler()::execute;
     ServerSettings settings = cache.settings();
     Platform platform = around.platform();
@@ -146,11 +152,26 @@ final class Services implements Closeable {
     T run() throws RemoteStorageException;
   }
 
-  /** A plugin may throw anything. */
-  <T> T callStore(StoreCall<T> call) throws IOException {
+  /** The newest finished segment of each partition. Blocks, so only for the store's threads. */
+  List<RemoteLogSegmentMetadata> newestSegments() throws IOException {
     try {
+      return metadata.catchUpAll().join().stream()
+          .map(RemoteSegments::finished)
+          .filter(all -> !all.isEmpty())
+          .map(all -> all.get(all.size() - 1).toKafka())
+          .toList();
+    } catch (CompletionException e) {
+      throw new IOException(
+          "The list of remote segments cannot be read: " + e.getCause().getMessage(), e);
+    }
+  }
+
+  /** Uploads or deletes, if the store is this cluster's. A plugin may throw anything. */
+  <T> T changeStore(StoreCall<T> call) throws IOException {
+    try {
+      owner.confirm(this::newestSegments);
       return call.run();
-    } catch (RemoteStorageException | RuntimeException e) {
+    } catch (IOException | RemoteStorageException | RuntimeException e) {
       isStoreSuspect = true;
       throw new IOException(e.getMessage() == null ? e.toString() : e.getMessage(), e);
     }

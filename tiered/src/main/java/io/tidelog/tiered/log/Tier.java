@@ -148,6 +148,7 @@ public final class Tier implements RemoteTier, RemoteProbe, Closeable {
                       services.deleters,
                       () -> {
                         store.check();
+                        services.owner.check(services::newestSegments);
                         return null;
                       }));
     }
@@ -164,7 +165,7 @@ public final class Tier implements RemoteTier, RemoteProbe, Closeable {
           continue;
         }
         PartitionLog log = partition.log();
-        if (log.settings().isTiered() || log.isHeld() || wasTiered) {
+        if (log.settings().isTiered() || log.isHeld() || wasTiered || TieredLog.isTurningOff(log)) {
           TieredLog tiered =
               logs.computeIfAbsent(
                   log,
@@ -227,8 +228,12 @@ public final class Tier implements RemoteTier, RemoteProbe, Closeable {
   // ---- For metrics and health
 
   @Override
-  public String storeError() {
-    return storeCheck.error();
+  public synchronized String storeError() {
+    String error = storeCheck.error();
+    if (error == null && logs.values().stream().anyMatch(TieredLog::lacksRemoteCopy)) {
+      return "This node cannot read segments that are listed as uploaded, so it keeps their local copies. All nodes must share one store. The broker's log names the segments.";
+    }
+    return error != null ? error : problems.stream().findFirst().orElse(null);
   }
 
   @Override
@@ -273,6 +278,7 @@ public final class Tier implements RemoteTier, RemoteProbe, Closeable {
   @Override
   public CompletableFuture<Void> runNow() {
     checkStore();
+    reportMetadata();
     return CompletableFuture.allOf(
             tick(true).stream().map(TieredLog::runNow).toArray(CompletableFuture<?>[]::new))
         .thenCompose(none -> deletedTopics.round(true))

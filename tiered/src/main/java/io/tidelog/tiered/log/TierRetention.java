@@ -127,7 +127,12 @@ final class TierRetention {
    * @return whether expired segments wait for their upload
    */
   static boolean applyLocal(
-      PartitionLog log, Lineage lineage, LogView view, TierPolicy policy, long nowMs)
+      PartitionLog log,
+      Lineage lineage,
+      CopyCheck copies,
+      LogView view,
+      TierPolicy policy,
+      long nowMs)
       throws IOException {
     Map<String, String> values = new HashMap<>(log.settings().values());
     values.put("retention.ms", Long.toString(policy.localRetentionMs()));
@@ -137,6 +142,7 @@ final class TierRetention {
         Retention.deletable(
             segments, view.sizeBytes(), view.offsets(), LogSettings.of(values), nowMs);
     if (expired.isEmpty()) {
+      copies.job.clearError();
       return false;
     }
     long wanted = expired.get(expired.size() - 1).endOffset();
@@ -145,7 +151,8 @@ final class TierRetention {
       // The producer state after the range is rebuilt from the segments before it.
       allowed = Math.min(allowed, lost.start());
     }
-    int deleted = log.tier().deleteLocalBelow(allowed, view);
+    int deleted =
+        log.tier().deleteLocalBelow(copies.foundTo(lineage, view.localStart(), allowed), view);
     if (deleted > 0) {
       LOG.info(
           "{}: deleted {} local segment(s) below offset {}",

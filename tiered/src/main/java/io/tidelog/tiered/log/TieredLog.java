@@ -30,9 +30,11 @@ final class TieredLog {
   private final Job upkeep;
   private final Job uploads;
   private final Job deletions;
+  private final CopyCheck copies;
 
   private volatile Partition partition;
   private volatile long seenActiveBase = -1;
+  private volatile boolean wasTurningOff;
 
   /** When waiting work is tried again before the next round. */
   private volatile long retryAtMs = NEVER;
@@ -59,6 +61,7 @@ final class TieredLog {
     this.upkeep = new Job(services, log.topicPartition(), "the retention of the tiered log");
     this.uploads = new Job(services, log.topicPartition(), "an upload");
     this.deletions = new Job(services, log.topicPartition(), "the deletion of remote segments");
+    this.copies = new CopyCheck(services, log.topicPartition(), this::retrySoon);
     this.stats =
         new Uploads(
             log.topicPartition().topic(),
@@ -76,9 +79,13 @@ final class TieredLog {
 
   /** Starts the work in a round, and between rounds after a roll or a change of roles. */
   void tick(Partition now, boolean isRound) {
+    boolean isTurningOff = isTurningOff(log);
     boolean hasChanged =
-        now.leaderEpoch() != partition.leaderEpoch() || now.isLeader() != partition.isLeader();
+        isTurningOff != wasTurningOff
+            || now.leaderEpoch() != partition.leaderEpoch()
+            || now.isLeader() != partition.isLeader();
     partition = now;
+    wasTurningOff = isTurningOff;
     if (hasChanged || (activeBase() != seenActiveBase && uploads.error() == null)) {
       retrySoon();
     }
@@ -87,11 +94,24 @@ final class TieredLog {
     }
   }
 
+  /** Whether a log is no longer tiered, but still starts in the remote store. */
+  static boolean isTurningOff(PartitionLog log) {
+    LogView view = log.view();
+    return !log.settings().isTiered() && view.start() < view.localStart();
+  }
+
+  boolean lacksRemoteCopy() {
+    return log.settings().isTiered() && copies.job.error() != null;
+  }
+
   /** Does all that is due now. */
   CompletableFuture<Void> runNow() {
     CompletableFuture<Void> done = upkeep.idle();
-    for (int pass = 0; pass < 3; pass++) { // Upload, roll and upload, delete.
-      done = done.thenCompose(none -> upkeep.start(this::keep)).thenCompose(none -> uploads.idle());
+    for (int pass = 0; pass < 5; pass++) { // Upload, check, roll and upload, check, delete.
+      done =
+          done.thenCompose(none -> upkeep.start(this::keep))
+              .thenCompose(none -> uploads.idle())
+              .thenCompose(none -> copies.job.idle());
     }
     return done.thenCompose(none -> deletions.idle());
   }
@@ -165,7 +185,7 @@ final class TieredLog {
     LogView before = log.view();
     Lineage lineage = new Lineage(log, segments.finished());
     if (dropsAll) {
-      log.advanceStart(Math.min(before.localStart(), before.highWatermark()));
+      log.tier().dropRemote();
     }
     if (isTiered && segments.isComplete()) {
       CompletableFuture<Void> gap = continuation.closeGap(log, before, lineage);
@@ -182,7 +202,7 @@ final class TieredLog {
       return DONE;
     }
     boolean isWaiting =
-        isTiered && TierRetention.applyLocal(log, lineage, view, policy, services.nowMs());
+        isTiered && TierRetention.applyLocal(log, lineage, copies, view, policy, services.nowMs());
     if (role.isStillLeader()) {
       long uploadedTo = TierRetention.uploadedTo(log, view, lineage);
       Uploader.Backlog backlog = uploader.backlog(log.view(), uploadedTo, policy);

@@ -255,7 +255,7 @@ final class Uploader {
     services.copyRate.record(segment.segmentSizeInBytes(), services.elapsedMs());
     Optional<CustomMetadata> custom;
     try {
-      custom = services.callStore(() -> services.manager.copyLogSegmentData(segment, data));
+      custom = services.changeStore(() -> services.manager.copyLogSegmentData(segment, data));
     } catch (IOException e) {
       requireCurrent(checked);
       counters.copyErrors.increment();
@@ -306,7 +306,7 @@ final class Uploader {
   }
 
   private Object delete(RemoteLogSegmentMetadata segment) throws IOException {
-    return services.callStore(
+    return services.changeStore(
         () -> {
           services.manager.deleteLogSegmentData(segment);
           return null;

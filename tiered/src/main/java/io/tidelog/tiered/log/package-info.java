@@ -7,7 +7,8 @@
  * <ol>
  *   <li>Only sealed, flushed and valid segments below the last stable offset are uploaded.
  *   <li>A local segment is deleted only if finished remote segments have all its offsets from the
- *       log start offset on, in the replica's own leader epochs.
+ *       log start offset on, in the replica's own leader epochs, and this node finds them in its
+ *       store.
  *   <li>A finished segment is deleted only if it is below the log start offset, or outside the
  *       leader's epochs and past retention.ms, or its topic was deleted or has asked for that.
  *   <li>An unfinished upload is deleted only if no replica can need it, even if it finishes now.

@@ -8,7 +8,6 @@ import io.tidelog.config.SystemLimits;
 import io.tidelog.config.TierSettings;
 import io.tidelog.controller.Controller;
 import io.tidelog.controller.NewTopic;
-import io.tidelog.log.LogSettings;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
@@ -210,12 +209,8 @@ final class TopicMetadata implements RemoteMetadata {
       return Optional.empty();
     }
     ConfigurationsImage configs = node.cache().image().configs();
-    LogSettings log =
-        node.cache()
-            .configs()
-            .logSettings(configs, configs.configMapForResource(ConfigLookup.topic(TOPIC)));
-    boolean expires = log.deletes() && (log.retentionMs() >= 0 || log.retentionBytes() >= 0);
-    return expires || log.compacts()
+    Map<String, String> own = configs.configMapForResource(ConfigLookup.topic(TOPIC));
+    return !node.cache().configs().keepsAllRecords(configs, own)
         ? Optional.of(
             TOPIC
                 + " may delete its records, and remote segments would then be unknown. Set its cleanup.policy=delete, retention.ms=-1 and retention.bytes=-1.")
