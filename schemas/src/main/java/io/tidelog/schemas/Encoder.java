@@ -12,6 +12,7 @@ import java.nio.ByteBuffer;
 public final class Encoder {
   private final byte[] prefix;
   private final Schema.Writer writer;
+  private final boolean takesArrays;
 
   /**
    * @param id null for no prefix
@@ -20,13 +21,19 @@ public final class Encoder {
     this.prefix =
         id == null ? new byte[0] : ByteBuffer.allocate(Schemas.PREFIX_BYTES).putInt(1, id).array();
     this.writer = schema.writer(id != null, message);
+    this.takesArrays = schema.isArray();
+  }
+
+  /** Whether a JSON array is one value of the schema. */
+  public boolean takesArrays() {
+    return takesArrays;
   }
 
   public byte[] encode(byte[] json) throws SchemaException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     out.writeBytes(prefix);
     try {
-      writer.write(JsonValue.parse(json), out);
+      writer.write(JsonValue.parseForEncoding(json), out);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

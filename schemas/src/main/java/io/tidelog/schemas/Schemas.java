@@ -28,6 +28,9 @@ public final class Schemas implements AutoCloseable {
 
   private static final int LOOK_UP_WORK = 64 << 10;
 
+  /** Registries count ids from 1 or from 100,001. */
+  private static final int MAX_LIKELY_ID = 1 << 20;
+
   /** All that a parsed schema depends on. */
   private record Texts(String type, String text, Map<String, String> references) {}
 
@@ -102,11 +105,13 @@ public final class Schemas implements AutoCloseable {
     }
     Decoded byFile = null;
     if (file != null) {
-      byFile = run(buffer, id, file.schema, file.message, findsFields, 0);
+      // Avro without a prefix can start with a zero too, and may then match in both ways.
+      boolean isLikelyId = id != null && id <= MAX_LIKELY_ID;
+      byFile = run(buffer, isLikelyId ? id : null, file.schema, file.message, findsFields, 0);
       if (byFile.error() != null && id != null) {
-        // Avro without a prefix can start with a zero too.
-        Decoded whole = run(buffer, null, file.schema, file.message, findsFields, 0);
-        byFile = whole.error() == null ? whole : byFile;
+        Decoded other =
+            run(buffer, isLikelyId ? null : id, file.schema, file.message, findsFields, 0);
+        byFile = other.error() == null ? other : byFile;
       }
       if (byFile.error() == null || id == null) {
         return byFile;

@@ -41,6 +41,7 @@ class AvroTest {
           'long'                                                  | -9223372036854775808 | -9223372036854775808
           'double'                                                | 'NaN'                | 'NaN'
           'float'                                                 | 0.1                  | 0.1
+          'double'                                                | -0.0                 | -0.0
           'string'                                                | 'é🌊\\u001b'         | 'é🌊\\u001B'
           ['null','bytes']                                        | {'bytes':'\\u00ff'}  | '/w=='
           ['null','long','string']                                | {'string':'7'}       | '7'
@@ -90,6 +91,7 @@ class AvroTest {
           {'id':2147483648}          | id is 2147483648, expected an int
           {'id':1e999999999}         | id is 1E+999999999, expected an int
           {'note':'a'}               | id is missing, and has no default
+          {'id':1,'note':'\\ud83c'}  | note has an unpaired surrogate, which UTF-8 cannot encode
           {'id':1,'note':5}          | note is 5, expected null or string
           {'id':1,'tags':['A','C']}  | tags[1] is 'C', expected one of A, B
           {'id':1,'nte':'a'}         | nte is not a field of Order, which has id, note, tags, next
@@ -146,5 +148,30 @@ class AvroTest {
             new Decoding.Field("note", 6, 9, "\"a\""),
             new Decoding.Field("tags[0]", 10, 11, "\"B\""),
             new Decoding.Field("next", 12, 13, "null"));
+  }
+
+  @Test
+  void a_union_rounds_a_number_as_little_as_it_can() throws SchemaException {
+    Schemas schemas = only("{'type':'array','items':['float','double','long']}");
+    assertThat(roundTrip(schemas, "[1.5,1234567.89,9007199254740993,'9007199254740993','NaN']"))
+        .isEqualTo(
+            json(
+                "[{'float':1.5},{'double':1234567.89},{'long':9007199254740993},{'long':9007199254740993},{'float':'NaN'}]"));
+  }
+
+  @Test
+  void a_decimal_keeps_more_digits_than_a_double() throws SchemaException {
+    Schemas schemas = only("{'type':'bytes','logicalType':'decimal','precision':30,'scale':2}");
+    assertThat(roundTrip(schemas, "-12345678901234567890.12"))
+        .isEqualTo("-12345678901234567890.12");
+  }
+
+  @Test
+  void a_repeated_field_and_a_truncated_uuid_are_rejected() {
+    assertThatThrownBy(() -> encode(only(ORDER), "{'id':1,'id':2}"))
+        .hasMessageContaining("Duplicate field 'id'");
+    Schemas uuids = only("{'type':'fixed','name':'U','size':16,'logicalType':'uuid'}");
+    assertThatThrownBy(() -> encode(uuids, "'30313233-3435-3637-3839-6162'"))
+        .hasMessageContaining("expected a UUID");
   }
 }

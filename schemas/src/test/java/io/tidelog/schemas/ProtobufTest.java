@@ -100,6 +100,9 @@ class ProtobufTest {
             "the schema has no message Nod, only t.Node, t.Node.Pair, t.Other, t.Other.Inner");
     assertThatThrownBy(() -> encode(SCHEMAS, "{'text':'a','pair':{}}"))
         .hasMessage("pair is a second field of the oneof kind");
+    assertThatThrownBy(
+            () -> encode(only("message M { optional int32 a_b = 1; }"), "{'a_b':1,'aB':2}"))
+        .hasMessage("aB repeats the field a_b");
   }
 
   @Test

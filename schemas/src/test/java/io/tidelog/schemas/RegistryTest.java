@@ -162,7 +162,13 @@ class RegistryTest {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {"file:///schemas", "http://a:secret@", "http://localhost:x", "http://localhost,"})
+      strings = {
+        "file:///schemas",
+        "http://a:secret@",
+        "http://localhost:x",
+        "http://localhost,",
+        "http://localhost:1/secret@localhost"
+      })
   void an_invalid_url_is_rejected_at_once(String url) {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> Registry.of(Map.of(Registry.URL, url)))

@@ -173,4 +173,18 @@ class SchemasTest {
     assertThat(topic.bySubject("a", 1)).isPresent();
     assertThat(topic.byId(3)).isEmpty();
   }
+
+  @Test
+  void avro_that_also_matches_without_its_first_five_bytes_is_read_whole() throws Exception {
+    SchemaFile file =
+        SchemaFile.read(
+            write(
+                "a.avsc",
+                "{'type':'record','name':'R','fields':[{'name':'n','type':'int'},{'name':'s','type':'string'}]}"),
+            null);
+    // The first space is also the length of the rest.
+    String value = json("{'n':0,'s':'Your order has a note'}");
+    ByteBuffer bytes = ByteBuffer.wrap(file.encoder(null).encode(value.getBytes(UTF_8)));
+    assertThat(text(schemas().decode(bytes, file))).isEqualTo(value);
+  }
 }

@@ -48,4 +48,11 @@ final class AvroSchema extends Schema {
     }
     return (value, out) -> new AvroWriter().write(root, value, out);
   }
+
+  @Override
+  public boolean isArray() {
+    return root.isUnion()
+        ? root.getIndexNamed("array") != null
+        : root.getType() == org.apache.avro.Schema.Type.ARRAY;
+  }
 }

@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
 import org.apache.avro.LogicalTypes;
@@ -144,6 +145,12 @@ final class AvroWriter {
         named.add(new Candidate(i, value.field(name)));
       }
     }
+    if (!isInDefault) {
+      Comparator<Candidate> exactFirst =
+          Comparator.comparingInt(candidate -> rounding(branches.get(candidate.index), value));
+      candidates.sort(exactFirst);
+      unlike.sort(exactFirst);
+    }
     candidates.addAll(AvroForms.isAmbiguous(union) ? 0 : candidates.size(), named);
     int likely = candidates.size();
     candidates.addAll(unlike);
@@ -165,6 +172,20 @@ final class AvroWriter {
     throw likely > 0
         ? first
         : value.expected(String.join(" or ", branches.stream().map(Schema::getName).toList()));
+  }
+
+  /** 0 if a branch does not round the value, 1 if it rounds it to a double, and 2 to a float. */
+  private static int rounding(Schema branch, JsonValue value) {
+    boolean isSingle = branch.getType() == Schema.Type.FLOAT;
+    if (!isSingle && branch.getType() != Schema.Type.DOUBLE) {
+      return 0;
+    }
+    try {
+      BigDecimal exact = value.number("a number");
+      return exact.compareTo(new BigDecimal(value.floating(isSingle))) == 0 ? 0 : isSingle ? 2 : 1;
+    } catch (SchemaException notAFiniteNumber) {
+      return 0;
+    }
   }
 
   private byte[] bytes(Schema schema, JsonValue value) throws SchemaException {
@@ -192,6 +213,8 @@ final class AvroWriter {
     if (AvroForms.isUuid(schema) && !isInDefault) {
       try {
         UUID uuid = UUID.fromString(value.string());
+        // The JDK pads short groups of digits and truncates long ones.
+        value.require(uuid.toString().equalsIgnoreCase(value.string()), "a UUID");
         return ByteBuffer.allocate(size)
             .putLong(uuid.getMostSignificantBits())
             .putLong(uuid.getLeastSignificantBits())

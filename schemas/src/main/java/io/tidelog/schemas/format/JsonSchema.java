@@ -160,4 +160,12 @@ final class JsonSchema extends Schema {
     }
     return new Decoding(value.text, 0, false).run(this, null);
   }
+
+  @Override
+  public boolean isArray() {
+    JsonNode types = targets.getOrDefault(root, root).path("type");
+    return Stream.concat(Stream.of(types), types.valueStream())
+        .map(JsonNode::asText)
+        .anyMatch("array"::equals);
+  }
 }

@@ -1,8 +1,10 @@
 package io.tidelog.schemas.format;
 
 import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.util.JsonParserDelegate;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
@@ -27,7 +29,6 @@ public final class JsonValue {
                           .maxTokenCount(3L * Decoding.MAX_VALUES)
                           .build())
                   .build())
-          .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
           .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
           .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
           .build();
@@ -51,13 +52,56 @@ public final class JsonValue {
     this.step = step;
   }
 
-  public static JsonValue parse(byte[] text) throws SchemaException {
+  /** Keeps all digits of a number, and the sign of a zero, which a BigDecimal lacks. */
+  private static final class ExactNumbers extends JsonParserDelegate {
+    ExactNumbers(JsonParser parser) {
+      super(parser);
+    }
+
+    @Override
+    public NumberTypeFP getNumberTypeFP() throws IOException {
+      return getText().startsWith("-0") && new BigDecimal(getText()).signum() == 0
+          ? NumberTypeFP.DOUBLE64
+          : NumberTypeFP.BIG_DECIMAL;
+    }
+  }
+
+  /** Rejects what encoding would change: a repeated field, and half of a surrogate pair. */
+  public static JsonValue parseForEncoding(byte[] text) throws SchemaException {
+    JsonValue value = parse(text, true);
+    value.requireUnicode();
+    return value;
+  }
+
+  private void requireUnicode() throws SchemaException {
+    if ((step instanceof String name && hasUnpairedSurrogate(name))
+        || (node.isTextual() && hasUnpairedSurrogate(node.textValue()))) {
+      throw problem("has an unpaired surrogate, which UTF-8 cannot encode");
+    }
+    for (var field : node.properties()) {
+      field(field.getKey(), field.getValue()).requireUnicode();
+    }
+    for (int i = 0; node.isArray() && i < node.size(); i++) {
+      element(i).requireUnicode();
+    }
+  }
+
+  private static boolean hasUnpairedSurrogate(String text) {
+    return text.codePoints().anyMatch(c -> Character.getType(c) == Character.SURROGATE);
+  }
+
+  static JsonValue parse(byte[] text) throws SchemaException {
+    return parse(text, false);
+  }
+
+  private static JsonValue parse(byte[] text, boolean rejectsRepeats) throws SchemaException {
     if (text.length > Decoding.MAX_BYTES) {
       throw new SchemaException("the JSON has more than " + Decoding.MAX_BYTES + " bytes");
     }
-    try {
-      JsonNode node = MAPPER.readTree(text);
-      if (node.isMissingNode()) {
+    try (JsonParser parser = new ExactNumbers(MAPPER.createParser(text))) {
+      parser.configure(JsonParser.Feature.STRICT_DUPLICATE_DETECTION, rejectsRepeats);
+      JsonNode node = MAPPER.readTree(parser);
+      if (node == null) {
         throw new SchemaException("it is empty, expected JSON");
       }
       return new JsonValue(node, text, null, null);
@@ -137,6 +181,8 @@ public final class JsonValue {
   double floating(boolean isSingle) throws SchemaException {
     if (node.isTextual() && List.of("NaN", "Infinity", "-Infinity").contains(node.textValue())) {
       return Double.parseDouble(node.textValue());
+    } else if (node.isDouble()) {
+      return node.doubleValue();
     }
     String expected = isSingle ? "a float" : "a double";
     BigDecimal number = number(expected);

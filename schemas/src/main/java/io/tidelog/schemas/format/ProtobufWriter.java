@@ -72,6 +72,9 @@ final class ProtobufWriter {
         }
       } else if (!isPacked || !name.equals("@type")) {
         FieldDescriptor field = find(type, name, part);
+        if (!name.equals(field.getName()) && value.node.has(field.getName())) {
+          throw part.problem("repeats the field " + field.getName());
+        }
         if (part.node.isNull() && !takesNull(field)) {
           continue;
         }

@@ -82,6 +82,11 @@ public abstract class Schema {
     return text;
   }
 
+  /** Whether the schema's type, or one of its types, is an array. */
+  public boolean isArray() {
+    return false;
+  }
+
   /**
    * Decodes the rest of the input.
    *

@@ -91,7 +91,11 @@ public final class Registry implements SchemaSource {
 
   private static Address address(String text, String userInfo, String token) {
     // The text is not repeated, because it may hold a password.
-    String invalid = "The registry's URL is invalid: expected one such as http://localhost:8081.";
+    String invalid =
+        "The registry's URL is invalid: expected one such as http://localhost:8081."
+            + (text.contains("@")
+                ? " Put a password with special characters into " + USER_INFO + "."
+                : "");
     URI url;
     try {
       url = new URI(text.contains("://") ? text : "http://" + text);
@@ -105,6 +109,8 @@ public final class Registry implements SchemaSource {
     if (!List.of("http", "https").contains(url.getScheme())
         || !host.matches("([\\w.-]+|\\[[\\w:.]+])(:\\d{1,5})?")
         || url.getPort() > 65_535
+        // A slash in a password would make a host of the user's name.
+        || url.getRawPath().contains("@")
         || url.getRawQuery() != null
         || url.getRawFragment() != null) {
       throw new IllegalArgumentException(invalid);
