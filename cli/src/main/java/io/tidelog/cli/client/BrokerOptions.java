@@ -94,11 +94,9 @@ public final class BrokerOptions {
         .map(String::strip);
   }
 
-  /** The configs of the properties file or profile, and of {@code --client}. */
-  public Map<String, String> properties() {
-    Map<String, String> all = new LinkedHashMap<>(fromFile());
-    all.putAll(clientSettings);
-    return all;
+  /** The configs of the properties file or profile. */
+  public Map<String, String> savedProperties() {
+    return new LinkedHashMap<>(fromFile());
   }
 
   /** The configs of {@code --client} alone. */

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tidelog.cli.terminal.JsonLine;
 import io.tidelog.cli.terminal.Payload;
 import io.tidelog.schemas.Encoder;
+import io.tidelog.schemas.Schemas;
 import io.tidelog.schemas.format.SchemaException;
 import java.nio.ByteBuffer;
 import java.util.Map;
@@ -18,6 +19,10 @@ record Encoding(Map<Side, Encoder> encoders) {
 
   boolean has(Side side) {
     return encoders.containsKey(side);
+  }
+
+  boolean takesArrays() {
+    return has(Side.VALUE) && encoders.get(Side.VALUE).takesArrays();
   }
 
   byte[] ofJson(Side side, byte[] json) throws InvalidLineException {
@@ -35,6 +40,11 @@ record Encoding(Map<Side, Encoder> encoders) {
 
   /** Text that is JSON, or else a string without quotes, as keys are usually written. */
   byte[] ofText(Side side, byte[] bytes) throws InvalidLineException {
+    if (has(side) && bytes != null && bytes.length >= Schemas.PREFIX_BYTES && bytes[0] == 0) {
+      throw InvalidLineException.ofWholeInput(
+          "has a %s that is encoded already (send it without a schema, or read it with `tidelog consume --decode --json`)"
+              .formatted(side.word()));
+    }
     try {
       return ofJson(side, bytes);
     } catch (InvalidLineException notAsJson) {

@@ -57,6 +57,10 @@ final class EncodingOptions {
     return hasSubject(side) || id(side) != null || schemas.hasFile(side);
   }
 
+  private boolean looksUp(Side side) {
+    return has(side) && !schemas.hasFile(side);
+  }
+
   private boolean hasSubject(Side side) {
     return side.of(encodesKeys, encodesValues)
         || side.of(keySubject, valueSubject) != null
@@ -80,8 +84,16 @@ final class EncodingOptions {
                 .formatted(side.option("schema"), side.option("schema-id")));
       } else if (version(side) != null && version(side) < 1) {
         throw CommandException.usage(side.option("schema-version") + " must be 1 or more");
-      } else if (id(side) != null && id(side) < 0) {
-        throw CommandException.usage(side.option("schema-id") + " must be 0 or more");
+      } else if (id(side) != null && id(side) < 1) {
+        throw CommandException.usage(side.option("schema-id") + " must be 1 or more");
+      } else if (schemas.hasFile(side)
+          && id(side) == null
+          && (hasSubject(side)
+              || (schemas.hasRegistry() && !looksUp(Side.KEY) && !looksUp(Side.VALUE)))) {
+        // Consumers that use the registry could not read the records.
+        throw CommandException.usage(
+            "%1$s alone writes no schema id and uses no registry; add %1$s-id, or use %2$s without a file"
+                .formatted(side.option("schema"), side.option("encode")));
       } else if (schemas.message(side) != null && !has(side)) {
         throw CommandException.usage(
             "%s needs %s or %s"

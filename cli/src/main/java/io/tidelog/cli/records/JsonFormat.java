@@ -52,7 +52,8 @@ final class JsonFormat {
    * @param isRaw whether to accept a timestamp that looks like seconds
    * @param leftOut is told the kind of each entry that is not sent
    */
-  record Rules(Encoding encoding, boolean isRaw, Consumer<String> leftOut) {}
+  record Rules(
+      Encoding encoding, boolean isRaw, Consumer<String> leftOut, Consumer<String> warnings) {}
 
   /** The key or the value of a record or of a header. */
   private static final class Field {
@@ -60,6 +61,9 @@ final class JsonFormat {
 
     /** What a schema encodes, if that is not {@link #bytes}. */
     String json;
+
+    /** Whether the JSON is what {@code consume --decode} added to the bytes. */
+    boolean isDecoded;
   }
 
   private static final class Pair {
@@ -137,7 +141,10 @@ final class JsonFormat {
       switch (field) {
         case "key", "keyBase64", "value", "valueBase64" -> read(field, pair);
         case "payload" -> read("value", pair);
-        case "keyDecoded", "valueDecoded" -> pair.named(field).json = currentJson();
+        case "keyDecoded", "valueDecoded" -> {
+          pair.named(field).json = currentJson();
+          pair.named(field).isDecoded = true;
+        }
         case "headers" -> headers = readHeaders();
         case "headerCount" -> headerCount = number(field, 0, Integer.MAX_VALUE, "a number");
         case "partition" -> partition = number(field, 0, Integer.MAX_VALUE, "a partition number");
@@ -207,6 +214,15 @@ final class JsonFormat {
     } else if (field.json != null && !pair.given.contains(side.word())) {
       throw new InvalidLineException(
           "has only %sDecoded, which needs %s".formatted(side.word(), side.option("encode")));
+    } else if (field.isDecoded && !rules.isRaw()) {
+      rules
+          .warnings()
+          .accept(
+              "warning: the stored bytes are sent, so changes to "
+                  + side.word()
+                  + "Decoded have no effect; add "
+                  + side.option("encode")
+                  + " to send them.");
     }
     return rules.encoding().ofText(side, field.bytes);
   }
@@ -254,8 +270,11 @@ final class JsonFormat {
     target.bytes = name.equals(field) ? bytes(field) : base64(field);
     if (rules.encoding().has(Side.KEY) || rules.encoding().has(Side.VALUE)) {
       // "12" is a string for the schema, while a string that holds an object is that object.
+      // One that starts with a zero is encoded data.
       boolean isString = name.equals(field) && parser.currentToken() == JsonToken.VALUE_STRING;
-      if (isString && target.json == null && !parser.getText().matches("(?s)\\s*[{\\[].*")) {
+      if (isString
+          && target.json == null
+          && !parser.getText().matches("(?s)(\\x00|\\s*[{\\[]).*")) {
         target.json = JsonLine.of(parser.getText());
       }
     }

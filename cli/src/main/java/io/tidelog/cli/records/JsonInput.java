@@ -29,7 +29,9 @@ final class JsonInput implements RecordInput {
   JsonInput(String name, InputStream in, Charset text, boolean isValueOnly, JsonFormat.Rules rules)
       throws IOException {
     this.name = name;
-    this.values = new JsonValues(TextInput.decoded(in, text));
+    this.values =
+        new JsonValues(
+            TextInput.decoded(in, text), !isValueOnly || !rules.encoding().takesArrays());
     this.isValueOnly = isValueOnly;
     this.rules = rules;
   }

@@ -5,14 +5,15 @@ import java.io.IOException;
 import java.io.InputStream;
 
 /**
- * Splits UTF-8 input into JSON values, however it is laid out. An array of objects stands for its
- * elements. Only finds where a value ends: a parser has to check it. Never reads past the end of an
- * object, so a record from a pipe is sent when it is complete.
+ * Splits UTF-8 input into JSON values, however it is laid out. An array of objects may stand for
+ * its elements. Only finds where a value ends: a parser has to check it. Never reads past the end
+ * of an object, so a record from a pipe is sent when it is complete.
  */
 final class JsonValues {
   private static final int BUFFER_BYTES = 256 * 1024;
 
   private final InputStream in;
+  private final boolean splitsArrays;
   private final byte[] buffer = new byte[BUFFER_BYTES];
   private final ByteArrayOutputStream value = new ByteArrayOutputStream();
   private int at;
@@ -24,8 +25,9 @@ final class JsonValues {
   private long startColumn;
   private boolean isInArray;
 
-  JsonValues(InputStream in) {
+  JsonValues(InputStream in, boolean splitsArrays) {
     this.in = in;
+    this.splitsArrays = splitsArrays;
   }
 
   /** The next value; null at the end. */
@@ -40,7 +42,7 @@ final class JsonValues {
         return null;
       } else if (isInArray && (first == ',' || first == ']')) {
         isInArray = take() == ',';
-      } else if (!isInArray && first == '[') {
+      } else if (splitsArrays && !isInArray && first == '[') {
         take();
         int element = skipSpace();
         isInArray = element == '{' || element == ']';

@@ -282,7 +282,7 @@ public final class ProduceCommand implements Callable<Integer> {
       throws IOException {
     String name = file.equals(STANDARD_INPUT) ? "standard input" : file.toString();
     if (format.startsWith("json")) {
-      JsonFormat.Rules rules = new JsonFormat.Rules(encoding, isRaw, onLeftOut);
+      JsonFormat.Rules rules = new JsonFormat.Rules(encoding, isRaw, onLeftOut, this::warnOnce);
       return new JsonInput(name, in, text, format.equals("json-value"), rules);
     }
     return new LineInput(
@@ -291,11 +291,13 @@ public final class ProduceCommand implements Callable<Integer> {
         LineFormat.of(keySeparator, nullText),
         new LineInput.Rules(text, isRaw, skipsEmpty),
         encoding,
-        warning -> {
-          if (warned.add(warning)) {
-            warnings.print(warning);
-          }
-        });
+        this::warnOnce);
+  }
+
+  private void warnOnce(String warning) {
+    if (warned.add(warning)) {
+      warnings.print(warning);
+    }
   }
 
   /** Reads all records and sends none. */

@@ -52,6 +52,10 @@ final class SchemaOptions {
     return registry != null || valueFile != null || keyFile != null;
   }
 
+  boolean hasRegistry() {
+    return registry != null;
+  }
+
   boolean hasFile(Side side) {
     return side.of(keyFile, valueFile) != null;
   }
@@ -76,14 +80,17 @@ final class SchemaOptions {
 
   /** The registry, if there is one, and then the topic. Contacts neither yet. */
   Schemas open(BrokerOptions broker, InstantSource clock) {
-    Map<String, String> settings = broker.properties();
+    Map<String, String> given = broker.clientOptions();
     if (registry != null) {
-      // A saved login belongs to the registry that it was saved with.
-      if (!settings.getOrDefault(Registry.URL, registry).equals(registry)) {
-        settings = broker.clientOptions();
-      }
-      settings.put(Registry.URL, registry);
+      given.put(Registry.URL, registry);
     }
+    Map<String, String> settings = broker.savedProperties();
+    String savedUrl = settings.get(Registry.URL);
+    // A saved login belongs to the registry that it was saved with.
+    if (savedUrl != null && !savedUrl.equals(given.getOrDefault(Registry.URL, savedUrl))) {
+      settings.clear();
+    }
+    settings.putAll(given);
     List<SchemaSource> sources = new ArrayList<>();
     try {
       Registry.of(settings).ifPresent(sources::add);

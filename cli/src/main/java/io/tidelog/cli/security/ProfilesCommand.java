@@ -66,7 +66,7 @@ public final class ProfilesCommand {
     }
     return PUBLIC.matcher(name).matches()
         ? value
-            .replaceAll("(?s)(^|//)(?:(?!//).)*@", "$1[hidden]@")
+            .replaceAll("(?s)^(https?://)?.*@", "$1[hidden]@")
             .replaceAll("(?s)\\?.*", "?[hidden]")
         : "[hidden]";
   }

@@ -91,6 +91,10 @@ class JsonInputTest {
 
   private static JsonInput input(InputStream in, boolean isValueOnly) throws IOException {
     return new JsonInput(
-        "in", in, null, isValueOnly, new JsonFormat.Rules(Encoding.NONE, false, kind -> {}));
+        "in",
+        in,
+        null,
+        isValueOnly,
+        new JsonFormat.Rules(Encoding.NONE, false, kind -> {}, warning -> {}));
   }
 }

@@ -123,8 +123,10 @@ class SchemaRecordsTest {
     String bare = cli.newTopic(1);
     Path file = Files.writeString(directory.resolve("order.avsc"), ORDER);
 
-    cli.ok(json, "produce --json " + copy);
-    cli.ok(json, "produce --json --schema " + file + " " + bare);
+    assertThat(cli.run(json, "produce --json " + copy).err())
+        .containsOnlyOnce("changes to keyDecoded have no effect; add --key-encode")
+        .containsOnlyOnce("changes to valueDecoded have no effect; add --encode");
+    cli.ok(json, "produce --json --key-subject name --schema " + file + " " + bare);
 
     assertThat(cli.ok("consume -e --decode --json " + copy)).isEqualTo(json.replace(topic, copy));
     assertThat(stored(bare)).isEqualTo("02044f4b0a0a");
@@ -170,9 +172,50 @@ class SchemaRecordsTest {
 
       assertThat(cli.ok(consume)).isEqualTo(ORDER_JSON + "\n");
       assertThat(cli.ok(consume + " --registry " + url + "/other")).isEqualTo(ORDER_JSON + "\n");
-      assertThat(logins).containsExactly("Basic YTpi", "null");
+      cli.ok(consume + " --client schema.registry.url=" + url + "/other");
+      assertThat(logins).containsExactly("Basic YTpi", "null", "null");
     } finally {
       registry.stop(0);
     }
+  }
+
+  @Test
+  void what_is_encoded_is_not_encoded_again_as_a_string() {
+    cli.ok("\"ann\"", "produce --subject name " + topic);
+
+    for (String format : List.of(" --json ", " --format value ")) {
+      assertThat(
+              cli.run(
+                      cli.ok("consume -e" + format + topic),
+                      "produce --subject name" + format + topic)
+                  .err())
+          .contains("has a value that is encoded already", "nothing was sent");
+    }
+  }
+
+  @Test
+  void an_array_is_one_record_if_the_schema_is_an_array() throws Exception {
+    String arrays = "[]\n[" + ORDER_JSON + "]\n";
+    for (String schema :
+        List.of(
+            "{\"type\":\"array\",\"items\":" + ORDER + "}", "{\"$id\":\"a\",\"type\":\"array\"}")) {
+      String options =
+          " --schema "
+              + Files.writeString(directory.resolve("a.json"), schema)
+              + " "
+              + cli.newTopic(1);
+      cli.ok(arrays, "produce" + options);
+      assertThat(cli.ok("consume -e" + options)).isEqualTo(arrays);
+    }
+  }
+
+  @Test
+  void a_schema_file_does_not_silently_replace_the_registry() throws Exception {
+    Path file = Files.writeString(directory.resolve("order.avsc"), ORDER);
+    for (String option : List.of(" --encode ", " --registry " + cli.address() + " ")) {
+      assertThat(cli.run(ORDER_JSON, "produce --schema " + file + option + topic).err())
+          .contains("--schema alone writes no schema id");
+    }
+    assertThat(cli.size(topic)).isZero();
   }
 }

@@ -43,7 +43,7 @@ class ProfilesCommandTest {
     ok("sesame1\n", "profiles set prod -b 127.0.0.1:1 --user ann --client plugin.key=sesame2");
     ok(
         "sesame3\n",
-        "profiles set prod --registry http://u:sesame4@127.0.0.1:2 --registry-user bob");
+        "profiles set prod --registry http://u:sesame4//x@127.0.0.1:2 --registry-user bob");
     Path file = directory.resolve("profiles/prod.properties");
 
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
