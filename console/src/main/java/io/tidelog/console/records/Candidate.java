@@ -25,6 +25,7 @@ final class Candidate implements Filter.Input {
 
   private final boolean[] isKnown = new boolean[2];
   private boolean hasJson;
+  private String error;
   private long work;
 
   Candidate(RecordQuery query, int partition, RecordCursor record) {
@@ -34,8 +35,13 @@ final class Candidate implements Filter.Input {
   }
 
   boolean matches() {
-    return (query.filter() == null || query.filter().matches(this))
-        && (query.search() == null || hasText(query.search()));
+    boolean matches =
+        (query.filter() == null || query.filter().matches(this))
+            && (query.search() == null || hasText(query.search()));
+    if (!matches && error != null) {
+      query.decoder().noteUndecoded(partition, record.offset(), error);
+    }
+    return matches;
   }
 
   private boolean hasText(TextSearch search) {
@@ -70,6 +76,8 @@ final class Candidate implements Filter.Input {
       if (decoded != null && decoded.json() != null) {
         parts[index] = ByteBuffer.wrap(decoded.json());
         hasJson = true;
+      } else if (decoded != null) {
+        error = decoded.error();
       }
     }
     return parts[index];

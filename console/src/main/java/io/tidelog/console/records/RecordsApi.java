@@ -1,5 +1,6 @@
 package io.tidelog.console.records;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tidelog.console.backend.Chunk;
 import io.tidelog.console.backend.Cluster;
 import io.tidelog.console.backend.Clusters;
@@ -38,6 +39,7 @@ public final class RecordsApi {
    * @param passed the offsets that this request moved past
    * @param remaining the offsets that are left; 0 at the end
    * @param missing the leaders whose partitions are left out, also of {@code remaining}
+   * @param undecoded the first record that did not match and could not be decoded, with the reason
    */
   record Page(
       List<RecordView> records,
@@ -45,7 +47,8 @@ public final class RecordsApi {
       String head,
       long passed,
       long remaining,
-      List<Missing> missing) {}
+      List<Missing> missing,
+      @JsonInclude(JsonInclude.Include.NON_NULL) String undecoded) {}
 
   private RecordsApi(Clusters clusters, Decoders decoders, InstantSource clock) {
     this.decoders = decoders;
@@ -108,7 +111,8 @@ public final class RecordsApi {
                 cursors.encode(scan.ends()),
                 Math.max(0, before - scan.remaining()),
                 scan.remaining(),
-                cluster.missing());
+                cluster.missing(),
+                query.decoder().undecoded());
           });
     }
   }

@@ -10,10 +10,10 @@ import java.util.function.Supplier;
 /** Decodes the keys and values of one topic for one request. Not thread-safe. */
 public final class TopicDecoder {
   /** A few bytes can decode to much JSON, so the records of one response share these limits. */
-  private static final long MAX_SHOWN_WORK = 251 << 20;
+  private static final long MAX_SHOWN_WORK = 256 << 20;
 
   private static final long MAX_SHOWN_MS = 10_000;
-  private static final int MAX_SHOWN_JSON_BYTES = 6 << 20;
+  private static final int MAX_SHOWN_JSON_BYTES = 1 << 20;
   private static final int MIN_JSON_BYTES = 256;
 
   private final boolean isInternal;
@@ -25,6 +25,7 @@ public final class TopicDecoder {
   private long shownWork;
   private long shownMs;
   private long shownJsonBytes;
+  private String undecoded;
 
   TopicDecoder(
       boolean isInternal,
@@ -42,6 +43,19 @@ public final class TopicDecoder {
   /** Null if there is nothing to decode. The caller bounds the work. */
   Decoded decode(ByteBuffer bytes, boolean isKey) {
     return applies(bytes, isKey) ? schemas().decode(bytes, isKey ? keyFile : valueFile) : null;
+  }
+
+  /** Notes a record that a search left out without having seen its fields. */
+  void noteUndecoded(int partition, long offset, String error) {
+    if (undecoded == null) {
+      undecoded =
+          "Offset %d of partition %d was not decoded: %s".formatted(offset, partition, error);
+    }
+  }
+
+  /** Describes the first such record; null if there is none. */
+  String undecoded() {
+    return undecoded;
   }
 
   private boolean applies(ByteBuffer bytes, boolean isKey) {

@@ -220,6 +220,9 @@ class DecodedRecordsTest {
       values.add(i % 100 == 99 ? "0000000001 02 02 00" : "0000000002 a09c01 00");
     }
     send(console, "nulls", values);
+    JsonNode large = console.get("/api/topics/nulls/records?bytes=100000").json();
+    assertThat(String.join("", large.findValuesAsText("json")).length())
+        .isBetween(1 << 20, (1 << 20) + 50 * 256);
     for (String order : List.of("oldest", "newest")) {
       String query = "/api/topics/nulls/records?filter=value.id%3D1&order=" + order;
       List<String> found = new ArrayList<>();
@@ -248,6 +251,13 @@ class DecodedRecordsTest {
           .endsWith("the user lacks READ on the topic _schemas");
       assertThat(values(alice, "&limit=1&schemas=true").toString()).doesNotContain("Order");
       assertThat(values(alice, "&filter=value.id%3D1")).isEmpty();
+      assertThat(
+              alice
+                  .get("/api/topics/orders/records?filter=value.id%3D1")
+                  .json()
+                  .path("undecoded")
+                  .asText())
+          .endsWith("the user lacks READ on the topic _schemas");
       assertThat(alice.get("/api/topics/orders/partitions/0/batch?offset=0").text())
           .doesNotContain("PAID");
 
@@ -306,6 +316,7 @@ class DecodedRecordsTest {
 
     BROWSER.type(BROWSER.field("Filter"), "value.status = FAILED and value.id > 1" + Keys.ENTER);
     BROWSER.awaitText("1 result in 6 of 6 offsets");
+    BROWSER.awaitText(".notice", "of partition 0 was not decoded");
     BROWSER.clickText("Details");
     BROWSER.awaitText(".record-detail", "\"id\": 9007199254740993");
     BROWSER.awaitText(".record-detail", "\"%1$s\": \"%1$s\"".formatted(MARKUP));

@@ -37,7 +37,8 @@ export function DownloadDialog({ topic, params, onClose }) {
     save(new Blob(isNewestFirst ? parts.reverse() : parts, { type: 'application/x-ndjson' }), `${topic}.jsonl`)
     const gaps = found.missing.map(({ reason }) => ` ${reason}`).join('')
     const rest = gaps ? ` The file is incomplete.${gaps}` : found.remaining > 0 ? ' The topic has more.' : ''
-    toast(`Downloaded ${plural(found.records.length, 'record')}.${rest}`, gaps ? 'warn' : 'good')
+    const unseen = found.undecoded ? ` ${found.undecoded}` : ''
+    toast(`Downloaded ${plural(found.records.length, 'record')}.${rest}${unseen}`, gaps || unseen ? 'warn' : 'good')
     onClose()
   })
   return html`<${Dialog} title="Download records" submitLabel="Save" onSubmit=${download.run} onClose=${onClose} error=${download.error}

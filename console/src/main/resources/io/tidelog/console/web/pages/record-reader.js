@@ -6,7 +6,7 @@ import { api, url, useEffect, useRef, useState } from '../kit/index.js'
  * @typedef {import('./types.js').RecordPage} RecordPage
  * @typedef {Record<string, string | number | null | undefined>} Params
  * @typedef {{records: Entry[], cursor?: string, head?: string, passed: number, remaining: number,
- *   missing: import('./types.js').Missing[]}} Found
+ *   missing: import('./types.js').Missing[], undecoded?: string}} Found
  * @typedef {Found & {busy: boolean, error?: unknown, skipped: number}} State
  */
 
@@ -38,7 +38,8 @@ export async function readRecords(params, wanted, signal, onPage, before = NOTHI
       head: found.head ?? page.head,
       passed: found.passed + Number(page.passed),
       remaining: Number(page.remaining),
-      missing: page.missing
+      missing: page.missing,
+      undecoded: found.undecoded ?? page.undecoded
     }
     if (onPage?.(found, page) === false || found.remaining === 0 || found.records.length >= wanted) return found
   }
@@ -64,6 +65,7 @@ async function tail(params, signal, setState) {
           busy: false,
           error: undefined,
           missing: found.missing,
+          undecoded: state.undecoded ?? found.undecoded,
           records: found.records.length === 0 ? state.records : found.records.concat(state.records).slice(0, MAX_TAIL_RECORDS),
           skipped: state.skipped + (isFirst ? 0 : found.remaining)
         }))
@@ -110,8 +112,8 @@ export function useRecords(params, pageSize, isTail) {
     ...state,
     reload: () => start(NOTHING),
     resume: () => {
-      const { records, cursor, head, passed, remaining, missing } = state
-      start({ records, cursor, head, passed, remaining, missing })
+      const { records, cursor, head, passed, remaining, missing, undecoded } = state
+      start({ records, cursor, head, passed, remaining, missing, undecoded })
     },
     cancel: () => {
       running.current?.abort()

@@ -9,6 +9,7 @@ import {
   formatCount,
   html,
   Loading,
+  Notice,
   plural,
   Progress,
   Segmented,
@@ -59,6 +60,7 @@ export function Records({ topic }) {
   return html`<div class="stack">
     <${Filters} query=${query} isTail=${isTail} apply=${apply} />
     <${MissingNodes} missing=${reader.missing} />
+    ${reader.undecoded && html`<${Notice} tone="warn" title="The search could not see the fields of some records">${reader.undecoded}<//>`}
     <${Card} flush>
       <div class="records-bar">
         <${Status} reader=${reader} isSearch=${Boolean(q || filter)} isTail=${isTail} />
