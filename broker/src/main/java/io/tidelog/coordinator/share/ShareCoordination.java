@@ -125,12 +125,12 @@ public final class ShareCoordination implements ShareServices, TopicsListener, C
 
   @Override
   public CompletableFuture<DeadLetterTopic> deadLetterTopic(String name) {
-    return new DeadLetterWriter(node, settings.get(), around.scheduler()).topic(name);
+    return new DeadLetterTopics(node, settings.get(), around.scheduler()).topic(name);
   }
 
   @Override
   public CompletableFuture<Void> appendDeadLetters(TopicPartition partition, MemoryRecords batch) {
-    return new DeadLetterWriter(node, settings.get(), around.scheduler()).append(partition, batch);
+    return new DeadLetterTopics(node, settings.get(), around.scheduler()).append(partition, batch);
   }
 
   @Override

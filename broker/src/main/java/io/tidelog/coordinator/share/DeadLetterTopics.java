@@ -33,7 +33,7 @@ import org.apache.kafka.common.requests.ProduceResponse;
 import org.apache.kafka.image.ConfigurationsImage;
 
 /** Checks the topics of dead letters by Kafka's rules, and appends to them. Thread-safe. */
-record DeadLetterWriter(CombinedNode node, ShareSettings settings, Scheduler scheduler) {
+record DeadLetterTopics(CombinedNode node, ShareSettings settings, Scheduler scheduler) {
   private static final String ENABLE = "errors.deadletterqueue.group.enable";
 
   /** Below the timeout of a request to another broker, so that its error arrives. */
