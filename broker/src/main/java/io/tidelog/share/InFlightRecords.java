@@ -66,9 +66,8 @@ final class InFlightRecords {
   /** No lock expires and no delay ends earlier. */
   private long earliestDeadlineMs = NEVER;
 
-  private long writeDueMs = NEVER;
+  private long writeDueMs;
   private boolean isWriting;
-  private boolean isStartStored;
   private boolean mayHaveLetters;
 
   /** The offsets at the last check, and when either last moved. */
@@ -88,7 +87,8 @@ final class InFlightRecords {
       long nowMs) {
     this.settings = settings;
     this.counters = counters;
-    this.isStartStored = stored.startOffset() >= 0;
+    // Without a stored start, the next load applies the offset reset, and "latest" skips records.
+    this.writeDueMs = stored.startOffset() < 0 ? nowMs : NEVER;
     this.end = start;
     this.movedMs = nowMs;
     for (ReadShareGroupStateResponseData.StateBatch batch : stored.stateBatches()) {
@@ -213,8 +213,7 @@ final class InFlightRecords {
     }
     long startBefore = checkedStart;
     settle(nowMs);
-    // Without a stored start, the next leader applies the offset reset, and "latest" skips records.
-    if (isStartStored ? start() > startBefore : !acquired.isEmpty()) {
+    if (start() > startBefore) {
       writeDueMs = Math.min(writeDueMs, nowMs);
     }
     return acquired;
@@ -227,7 +226,7 @@ final class InFlightRecords {
       logStart = Math.max(logStart, offset);
       skip(startBefore, offset);
       settle(nowMs);
-      writeDueMs = isStartStored && start() > startBefore ? nowMs : writeDueMs;
+      writeDueMs = start() > startBefore ? nowMs : writeDueMs;
     }
   }
 
@@ -415,7 +414,6 @@ final class InFlightRecords {
       return null;
     }
     isWriting = true;
-    isStartStored = true;
     writeDueMs = NEVER;
     List<StateBatch> batches = new ArrayList<>();
     long finished = 0;
@@ -516,6 +514,15 @@ final class InFlightRecords {
   /** Whether loading the stored state again would lose only locks. */
   boolean isAtRest() {
     return !isWriting && writeDueMs == NEVER && !hasWaitingRecords();
+  }
+
+  boolean hasLocks() {
+    for (Range range : ranges) {
+      if (range.state == State.ACQUIRED) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Whether any record is stored as released or rejected, and waits for a delay or its letter. */

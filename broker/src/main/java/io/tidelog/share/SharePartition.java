@@ -81,6 +81,9 @@ public final class SharePartition implements PartitionListener {
 
   private int stateEpoch;
 
+  /** The start offset that the share coordinator last confirmed; -1 if it has none. */
+  private long storedStart;
+
   private boolean isLoading;
   private ApiException loadFailure;
   private int countedRanges;
@@ -137,12 +140,14 @@ public final class SharePartition implements PartitionListener {
    */
   void load() {
     boolean expectsBatches;
+    long minStart;
     synchronized (this) {
       if (isClosed || isLoading) {
         return;
       }
       isLoading = true;
       expectsBatches = state != null && state.hasWaitingRecords();
+      minStart = storedStart;
       if (state == null) {
         source.addListener(this);
       }
@@ -152,7 +157,8 @@ public final class SharePartition implements PartitionListener {
             .readState(group, id.topicId(), id.index(), source.leaderEpoch())
             .thenCompose(
                 stored ->
-                    startOf(stored).thenAccept(start -> loaded(stored, start, expectsBatches)))
+                    startOf(stored)
+                        .thenAccept(start -> loaded(stored, start, expectsBatches, minStart)))
             .whenComplete(
                 (done, failure) -> {
                   if (failure != null) {
@@ -170,20 +176,22 @@ public final class SharePartition implements PartitionListener {
         : StartOffsets.of(source, host.services().settingsOf(group).offsetReset(), host.around());
   }
 
-  private void loaded(PartitionResult stored, long start, boolean expectsBatches) {
+  private void loaded(PartitionResult stored, long start, boolean expectsBatches, long minStart) {
     boolean isStale;
     synchronized (this) {
-
       // Altering the offsets removes the batches, but need not change the epoch.
       isStale =
           state != null
               && (stored.stateEpoch() != stateEpoch
+                  || stored.startOffset() < minStart
+                  || stored.startOffset() > state.start()
                   || (expectsBatches && stored.stateBatches().isEmpty()));
       isLoading = isStale;
       if (state == null && !isClosed) {
         ShareGroupSettings settings = host.services().settingsOf(group);
         state = new InFlightRecords(start, stored, settings, host.counters(), host.nowMs());
         stateEpoch = stored.stateEpoch();
+        storedStart = stored.startOffset();
       }
     }
     if (isStale) {
@@ -221,6 +229,11 @@ public final class SharePartition implements PartitionListener {
   /** Whether loading it again would lose nothing. */
   synchronized boolean isAtRest() {
     return !isLoading && !isWritingLetters && (state == null || state.isAtRest());
+  }
+
+  /** Whether no member holds records or waits for some. */
+  synchronized boolean isIdle() {
+    return state != null && waiters.isEmpty() && !state.hasLocks();
   }
 
   void closeIfFenced() {
@@ -566,20 +579,25 @@ public final class SharePartition implements PartitionListener {
     CompletableFuture<?> unused =
         host.services()
             .writeState(group, id.topicId(), write)
-            .thenAccept(result -> stored(forClient(result), waiting))
+            .thenAccept(result -> stored(write.startOffset(), result, waiting))
             .exceptionally(this::closeAfterBug);
   }
 
-  private void stored(Errors error, CompletableFuture<ApiError> waiting) {
+  private void stored(long start, Errors result, CompletableFuture<ApiError> waiting) {
+    Errors error = forClient(result);
     try {
       synchronized (this) {
         if (state != null) {
           state.written(error == Errors.NONE, host.nowMs());
+          storedStart = error == Errors.NONE ? start : storedStart;
         }
       }
       if (error != Errors.NONE) {
         host.counters().stateWriteErrors.increment();
-        if (error != Errors.COORDINATOR_NOT_AVAILABLE && error != Errors.UNKNOWN_SERVER_ERROR) {
+        boolean isDeleted = result == Errors.INVALID_REQUEST;
+        if (isDeleted
+            || (error != Errors.COORDINATOR_NOT_AVAILABLE
+                && error != Errors.UNKNOWN_SERVER_ERROR)) {
           close(); // Another leader or the operator has changed the stored state.
         }
       }

@@ -93,17 +93,15 @@ public final class SharePartitions implements ShareProbe, TopicsListener {
       if (users > 0 && !partition.isClosed()) {
         return;
       }
-      boolean isUnused;
       synchronized (SharePartitions.this) {
-        isUnused = partition.isClosed() || (users == 0 && partition.isAtRest());
-        if (isUnused && partitions.remove(partition.id(), partition)) {
-          limit.add(-1);
-          forgetIfEmpty();
+        boolean isUnused = partition.isClosed() || (users == 0 && partition.isAtRest());
+        if (!isUnused || !partitions.remove(partition.id(), partition)) {
+          return;
         }
+        forgetIfEmpty();
       }
-      if (isUnused) {
-        partition.close();
-      }
+      partition.close();
+      limit.add(-1); // Last, because it holds its ranges until it is closed.
     }
 
     private void forgetIfEmpty() {
@@ -131,15 +129,20 @@ public final class SharePartitions implements ShareProbe, TopicsListener {
   /** A session has begun. It must {@link Group#leave} once. */
   public Group join(String name) {
     Group group;
-    List<SharePartition> leftOver;
+    boolean isFirst;
     synchronized (this) {
       group = groups.computeIfAbsent(name, Group::new);
-      leftOver = group.users == 0 ? List.copyOf(group.partitions.values()) : List.of();
+      isFirst = group.users == 0;
       group.users = group.users + 1;
       sessions++;
     }
-    // Only the offsets of a group without members can be altered.
-    leftOver.forEach(SharePartition::load);
+    // Only the offsets of a group without members can be altered, but a session can outlive its
+    // member: a host that dies closes no connection.
+    for (SharePartition partition : group.partitions.values()) {
+      if (isFirst || partition.isIdle()) {
+        partition.load();
+      }
+    }
     return group;
   }
 

@@ -24,6 +24,7 @@ import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.DeleteShareGroupStateRequestData;
 import org.apache.kafka.common.message.InitializeShareGroupStateRequestData;
 import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.message.ShareFetchResponseData.PartitionData;
@@ -32,6 +33,7 @@ import org.apache.kafka.common.quota.ClientQuotaAlteration;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.requests.DeleteShareGroupStateRequest;
 import org.apache.kafka.common.requests.InitializeShareGroupStateRequest;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterAll;
@@ -40,6 +42,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** ShareFetch over the wire. The tests share a broker, and each has its own group and topic. */
 class ShareFetchTest {
@@ -89,7 +93,7 @@ class ShareFetchTest {
     }
     until(() -> broker.topics().limits().sharePartitions().used() == 0);
     assertThat(broker.topics().limits().shareRanges().used()).isZero();
-    assertThat(probe().sessions()).isZero();
+    until(() -> probe().sessions() == 0);
   }
 
   /** What the group coordinator does when a group subscribes, or its offsets are altered. */
@@ -265,6 +269,56 @@ class ShareFetchTest {
   }
 
   @Test
+  void a_new_group_gets_the_records_that_arrive_while_its_idle_member_restarts()
+      throws IOException {
+    startAt(-1, 2);
+    produce("before the group");
+    ShareMember idle = member();
+    idle.send();
+    until(() -> !probe().windows(group::equals, 1).isEmpty());
+    idle.close();
+    until(() -> probe().windows(group::equals, 1).isEmpty());
+
+    produce("meanwhile");
+
+    assertThat(acquired(member().fetch())).containsExactly("1-1#1");
+  }
+
+  /** A group that is deleted and created again may get its former state epoch. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void a_reset_takes_effect_although_a_dead_member_is_still_connected(int stateEpoch)
+      throws IOException {
+    produce("a", "b");
+    ShareMember dead = member();
+    dead.fetch();
+    dead.acknowledging(0, 0, ACCEPT).commit();
+    dead.acknowledging(1, 1, ACCEPT).commit();
+
+    startAt(0, stateEpoch);
+
+    assertThat(acquired(member().fetch())).containsExactly("0-1#1");
+  }
+
+  @Test
+  void a_partition_stops_writing_when_its_group_is_deleted() throws IOException {
+    produce("a");
+    ShareMember member = member();
+    member.fetch();
+    var state = new DeleteShareGroupStateRequestData.DeleteStateData().setTopicId(topic.id());
+    state.partitions().add(new DeleteShareGroupStateRequestData.PartitionData());
+    var request =
+        new DeleteShareGroupStateRequestData().setGroupId(group).setTopics(List.of(state));
+    assertThat(
+            client.wire().call(new DeleteShareGroupStateRequest(request, (short) 0)).errorCounts())
+        .containsOnlyKeys(Errors.NONE);
+
+    member.close();
+
+    until(() -> probe().windows(group::equals, 1).isEmpty());
+  }
+
+  @Test
   void a_dead_letter_waits_for_its_topic_even_across_a_restart() throws Exception {
     String letters = "dlq." + group;
     configure(
@@ -325,7 +379,7 @@ class ShareFetchTest {
   }
 
   @Test
-  void every_partition_has_its_turn() throws IOException {
+  void every_partition_has_its_turn_however_often_the_member_commits() throws IOException {
     topic = broker.create("wide-" + tests, 3, Map.of());
     startAt(0, 1);
     for (int i = 0; i < 60; i++) {
@@ -338,6 +392,8 @@ class ShareFetchTest {
     List<Integer> served = new ArrayList<>();
     for (int i = 0; i < 6; i++) {
       served.add(member.fetch().partitionIndex());
+      member.commit();
+      member.commit();
     }
     assertThat(served).contains(0, 1, 2);
   }

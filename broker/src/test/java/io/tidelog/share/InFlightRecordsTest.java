@@ -117,10 +117,8 @@ class InFlightRecordsTest {
   }
 
   @Test
-  void the_first_delivery_stores_the_start_offset() {
+  void a_new_partition_stores_its_start_offset_before_any_delivery() {
     records = load(settings(5, 0), new PartitionResult().setStartOffset(-1));
-    assertThat(records.takeWrite(nowMs)).isNull();
-    fetch(10);
     assertThat(store().startOffset()).isZero();
     fetch(10);
     assertThat(records.takeWrite(nowMs)).isNull();

@@ -103,11 +103,7 @@ final class ShareFetch implements SharePartition.Waiter {
    */
   void start(Responder responder, long waitMs, Consumer<Map<PartitionId, PartitionData>> then) {
     this.then = then;
-    // Each request begins with another partition, so that none starves.
-    List<PartitionId> ids = session.partitions();
-    for (int i = 0; i < ids.size(); i++) {
-      targets.add(new Target(ids.get((int) (((long) data.shareSessionEpoch() + i) % ids.size()))));
-    }
+    session.partitionsOfNextFetch().forEach(id -> targets.add(new Target(id)));
     isExpired = waitMs <= 0;
     responder.whenAbandoned(this::abandon); // Runs at once if the connection has closed already.
     tryComplete();

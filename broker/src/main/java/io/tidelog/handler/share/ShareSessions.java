@@ -7,12 +7,14 @@ import io.tidelog.share.SharePartition;
 import io.tidelog.share.SharePartitions;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import org.apache.kafka.common.errors.ShareSessionLimitReachedException;
@@ -47,6 +49,7 @@ final class ShareSessions {
     private final Peer peer;
     private final Runnable onDisconnect = () -> close(this);
     private final SharePartitions.Group group;
+    private final AtomicLong fetches = new AtomicLong();
     private volatile List<PartitionId> partitions = List.of();
     private volatile boolean isOpen = true;
     private int epoch = 1;
@@ -70,8 +73,14 @@ final class ShareSessions {
       return group;
     }
 
-    List<PartitionId> partitions() {
-      return partitions;
+    /**
+     * Each fetch begins with another partition, so that none starves. The epoch cannot choose it,
+     * because acknowledgements advance that too.
+     */
+    List<PartitionId> partitionsOfNextFetch() {
+      List<PartitionId> ids = new ArrayList<>(partitions);
+      Collections.rotate(ids, -Math.floorMod(fetches.getAndIncrement(), Math.max(1, ids.size())));
+      return ids;
     }
 
     boolean isOpen() {
