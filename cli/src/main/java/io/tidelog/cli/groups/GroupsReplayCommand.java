@@ -102,7 +102,11 @@ final class GroupsReplayCommand implements Callable<Integer> {
     }
     if (replay.counts().values().stream().anyMatch(count -> count.skipped > 0)) {
       throw CommandException.failed(
-          "some dead letters are skipped: their partition was deleted (use --to-topic), or it no longer has the record and the dead letter has no copy (set errors.deadletterqueue.copy.record.enable)");
+          "some dead letters are skipped: their partition was deleted (use --to-topic), or it no longer has the record and the dead letter has no copy (set errors.deadletterqueue.copy.record.enable)"
+              + (execute.isSet()
+                  ? "; the next replay begins after them, unless you move it back with `tidelog groups reset %s.replay`"
+                      .formatted(group)
+                  : ""));
     }
     return ExitCode.OK;
   }

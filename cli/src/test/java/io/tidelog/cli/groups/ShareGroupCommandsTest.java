@@ -173,6 +173,7 @@ class ShareGroupCommandsTest {
 
     assertThat(replay.out()).contains("topic=bare partition=0 records=2 skipped=1 status=done");
     assertThat(replay.exitCode()).isEqualTo(ExitCode.FAILED);
+    assertThat(replay.err()).contains("tidelog groups reset bare.replay");
     assertThat(ok("groups replay bare --execute")).isEmpty();
     assertThat(ok("consume bare --from 6 --exit-at-end")).isEqualTo("job-3\njob-5\n");
     try (var member = member("bare")) {
