@@ -22,6 +22,10 @@ import java.util.concurrent.Callable;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.DeleteShareGroupStateRequestData;
@@ -35,6 +39,9 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.requests.DeleteShareGroupStateRequest;
 import org.apache.kafka.common.requests.InitializeShareGroupStateRequest;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -66,6 +73,10 @@ class ShareFetchTest {
             BrokerSettings.embedded(directory)
                 .with("num.network.threads", "1")
                 .with("share.coordinator.state.topic.num.partitions", "1")
+                .with(
+                    "authorizer.class.name",
+                    "org.apache.kafka.metadata.authorizer.StandardAuthorizer")
+                .with("allow.everyone.if.no.acl.found", "true")
                 .with("group.share.max.size", "100")
                 .with("group.share.max.share.sessions", Integer.toString(MAX_SESSIONS))
                 .with("tidelog.max.share.partitions", "1000"));
@@ -406,6 +417,27 @@ class ShareFetchTest {
     member.send();
     broker.delete(topic);
     assertThat(first(member.receive()).errorCode()).isEqualTo(Errors.UNKNOWN_TOPIC_ID.code());
+  }
+
+  @Test
+  void a_member_that_may_no_longer_read_the_topic_neither_fetches_nor_acknowledges()
+      throws Exception {
+    produce("a");
+    ShareMember member = member();
+    member.fetch();
+    member.send();
+    var resource = new ResourcePattern(ResourceType.TOPIC, topic.name(), PatternType.LITERAL);
+    var onlyWrite =
+        new AccessControlEntry("User:*", "*", AclOperation.WRITE, AclPermissionType.ALLOW);
+    admin.createAcls(List.of(new AclBinding(resource, onlyWrite))).all().get();
+    produce("secret");
+
+    PartitionData waited = first(member.receive());
+    assertThat(waited.errorCode()).isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED.code());
+    assertThat(offsets(waited)).isEmpty();
+    assertThat(member.acknowledging(0, 0, ACCEPT).fetch().acknowledgeErrorCode())
+        .isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED.code());
+    assertThat(window()).returns(0L, ShareWindow::startOffset).returns(1L, ShareWindow::endOffset);
   }
 
   @Test
