@@ -26,7 +26,7 @@ class ShellSupportTest {
         .contains("tidelog\\-topics(1)", ".SH EXIT STATUS", "TIDELOG_HEAP");
     assertThat(share.resolve("man/man1/tidelog-topics-create.1"))
         .content()
-        .contains(".TP\n\\fB\\-\\-partitions", ".SH EXAMPLES\n.nf\n  tidelog topics create");
+        .contains(".TP\n\\fB\\-p, \\-\\-partitions", ".SH EXAMPLES\n.nf\n  tidelog topics create");
   }
 
   @Test
