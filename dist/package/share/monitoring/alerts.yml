@@ -229,6 +229,16 @@ groups:
           summary: "A partition of {{ $labels.topic }} has uploaded nothing for {{ $value | humanizeDuration }}."
           description: "Its segments stay on the local disk. tidelog health gives the reason."
 
+  - name: tidelog-backup
+    rules:
+      # Raise the limit if tidelog.backup.interval.ms is above a minute.
+      - alert: TidelogBackupStale
+        expr: tidelog_backup_age_seconds{job="tidelog"} > 180
+        labels: {severity: critical}
+        annotations:
+          summary: "The backup of {{ $labels.instance }} is {{ $value | humanizeDuration }} old."
+          description: "A restore would lose everything since. tidelog backup status gives the reason."
+
   - name: tidelog-limits
     rules:
       - alert: TidelogLimitAlmostReached

@@ -239,6 +239,8 @@ public final class Broker implements AutoCloseable {
       // No metadata change may reach a coordinator that is already closed.
       waits.add(1, parts.add(member.serve(node, store)));
     }
+    // Its last restore point needs the transaction coordinator.
+    waits.addAll(0, Tiering.startBackupIfConfigured(node, transactions, around, parts));
     List<InetSocketAddress> addresses = listen(settings, listeners, quotas, metrics, hooks, parts);
     if (member != null) {
       member.unfence();

@@ -88,6 +88,9 @@ public final class BrokerConfigDef {
     for (Setting row : TierSettings.rows(Section.TIERING)) {
       add(row);
     }
+    for (Setting row : TierSettings.backupRows(Section.BACKUP)) {
+      add(row);
+    }
     withoutEffect();
   }
 

@@ -39,6 +39,7 @@ public record Setting(
     NODES,
     CLUSTER,
     TIERING,
+    BACKUP,
     WITHOUT_EFFECT
   }
 

@@ -154,35 +154,67 @@ public final class TierSettings {
     return table.rows;
   }
 
+  /** The backup reaches its store with settings of the same kind. */
+  static List<Setting> backupRows(Section section) {
+    TierSettings table = new TierSettings(section);
+    table.text(
+        BackupSettings.LOCATION,
+        STRING,
+        null,
+        "Turns the continuous backup on and names its store: `s3://bucket/prefix` or `file:///directory`. All brokers of a cluster need the same.");
+    table.number(
+        BackupSettings.INTERVAL_MS,
+        INT,
+        "10000",
+        100,
+        "How often a restore point is written, if anything has changed.");
+    table.number(
+        BackupSettings.RETENTION_MS,
+        LONG,
+        "604800000",
+        0,
+        "How far back the restore points reach.");
+    table.text(
+        BackupSettings.SECRETS_KEY,
+        PASSWORD,
+        null,
+        "A passphrase that encrypts SCRAM users, delegation tokens and dynamic TLS and SASL configs. Without it they are not backed up.");
+    table.connection(BackupSettings.PREFIX);
+    return table.rows;
+  }
+
+  private void connection(String prefix) {
+    text(
+        prefix + "s3.endpoint",
+        STRING,
+        null,
+        "The URL of an S3-compatible server. Not needed for AWS.");
+    text(
+        prefix + "s3.region",
+        STRING,
+        null,
+        "The bucket's region. Without it, the AWS SDK's usual sources apply.");
+    text(
+        prefix + "s3.path.style",
+        BOOLEAN,
+        null,
+        "Whether the bucket is named in the path and not in the host name. True by default if an endpoint is set.");
+    text(
+        prefix + "s3.access.key.id",
+        PASSWORD,
+        null,
+        "The access key. Without it, the AWS SDK's usual credentials apply.");
+    text(prefix + "s3.secret.access.key", PASSWORD, null, "The secret of that key.");
+    number(prefix + "timeout.ms", INT, "30000", 1, "How long a request to the store may stall.");
+  }
+
   private void store() {
     text(
         LOCATION,
         STRING,
         null,
         "Turns tiered storage on and names the store: `s3://bucket/prefix` or `file:///directory`. All nodes of a cluster need the same store.");
-    text(
-        "tidelog.remote.s3.endpoint",
-        STRING,
-        null,
-        "The URL of an S3-compatible server. Not needed for AWS.");
-    text(
-        "tidelog.remote.s3.region",
-        STRING,
-        null,
-        "The bucket's region. Without it, the AWS SDK's usual sources apply.");
-    text(
-        "tidelog.remote.s3.path.style",
-        BOOLEAN,
-        null,
-        "Whether the bucket is named in the path and not in the host name. True by default if an endpoint is set.");
-    text(
-        "tidelog.remote.s3.access.key.id",
-        PASSWORD,
-        null,
-        "The access key. Without it, the AWS SDK's usual credentials apply.");
-    text("tidelog.remote.s3.secret.access.key", PASSWORD, null, "The secret of that key.");
-    number(
-        "tidelog.remote.timeout.ms", INT, "30000", 1, "How long a request to the store may stall.");
+    connection("tidelog.remote.");
     number(
         "tidelog.remote.cache.bytes",
         LONG,

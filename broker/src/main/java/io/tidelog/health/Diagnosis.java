@@ -11,6 +11,7 @@ import io.tidelog.health.NodeReport.Coverage;
 import io.tidelog.health.NodeReport.Damage;
 import io.tidelog.health.NodeReport.Directory;
 import io.tidelog.health.NodeReport.OpenTransaction;
+import io.tidelog.metrics.BackupProbe;
 import io.tidelog.replica.Healer;
 import java.time.Duration;
 import java.time.Instant;
@@ -69,6 +70,7 @@ public final class Diagnosis {
     all.checkTransactions();
     all.checkCertificates();
     all.checkFeatures();
+    all.checkBackup();
     return shortened(all.found).stream()
         .sorted(
             Comparator.comparing(Finding::check)
@@ -439,6 +441,41 @@ public final class Diagnosis {
         "no share partition is blocked, and no dead letter is stuck");
     checkIfUsed(
         Check.TIERING, "tiered storage", "the remote store responds, and no upload is stuck");
+  }
+
+  private void checkBackup() {
+    if (brokers(one -> one.report().features().backup() != null).isEmpty()) {
+      return;
+    }
+    for (Broker broker : facts.brokers()) {
+      BackupProbe.Status backup = broker.report().features().backup();
+      if (backup == null && broker.report().isComplete()) {
+        onBroker(
+            Kind.BACKUP_STALE,
+            broker.id(),
+            "no restore point is written while broker %d has no backup location"
+                .formatted(broker.id()),
+            "Give every broker the same tidelog.backup.location.");
+      } else if (backup != null && backup.writer() == broker.id()) {
+        String state =
+            backup.point() == 0
+                ? "broker %d has written no restore point in %d s"
+                    .formatted(broker.id(), backup.ageMs() / 1000)
+                : "restore point %d has the state of %d s ago"
+                    .formatted(backup.point(), backup.ageMs() / 1000);
+        if (backup.isStale() || backup.point() == 0 || !backup.error().isEmpty()) {
+          onBroker(
+              backup.isStale() ? Kind.BACKUP_STALE : Kind.BACKUP_FAILING,
+              broker.id(),
+              state + ": " + (backup.error().isEmpty() ? "it is still uploading" : backup.error()),
+              "Clients are served, but newer changes have no backup. Remove the cause, and the backup catches up.");
+        }
+        ok(Check.BACKUP, state);
+      }
+    }
+    if (found.stream().noneMatch(finding -> finding.check() == Check.BACKUP)) {
+      skipped(Check.BACKUP, "the broker that writes the backup did not report");
+    }
   }
 
   private void checkIfUsed(Check check, String what, String ifOk) {

@@ -2,6 +2,7 @@ package io.tidelog.health;
 
 import io.tidelog.health.Finding.Check;
 import io.tidelog.health.Finding.Kind;
+import io.tidelog.metrics.BackupProbe;
 import io.tidelog.metrics.Probes;
 import io.tidelog.metrics.RemoteProbe;
 import io.tidelog.metrics.ShareWindow;
@@ -12,14 +13,16 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 
 /**
- * What a broker reports about share groups and tiered storage.
+ * What a broker reports about share groups, tiered storage and the backup.
  *
  * @param used the checks of the features that have started on the broker
+ * @param backup null without a backup location
  */
-public record FeatureReport(Set<Check> used, List<Problem> problems) {
-  static final FeatureReport NONE = new FeatureReport(Set.of(), List.of());
+public record FeatureReport(Set<Check> used, List<Problem> problems, BackupProbe.Status backup) {
+  static final FeatureReport NONE = new FeatureReport(Set.of(), List.of(), null);
 
   /** Twice as long as a record takes to reach the default delivery limit by expired locks. */
   private static final long BLOCKED_MS = TimeUnit.MINUTES.toMillis(5);
@@ -65,7 +68,7 @@ public record FeatureReport(Set<Check> used, List<Problem> problems) {
           .limit(Reporter.MAX_ENTRIES)
           .forEach(window -> problems.add(stuck(window)));
     }
-    return new FeatureReport(used, problems);
+    return new FeatureReport(used, problems, probes.backup().map(BackupProbe::status).orElse(null));
   }
 
   /** A first record that is available only waits for a consumer. */
@@ -114,6 +117,17 @@ public record FeatureReport(Set<Check> used, List<Problem> problems) {
         used,
         problems.stream()
             .filter(one -> one.topic().isEmpty() || mayDescribe.test(one.topic()))
-            .toList());
+            .toList(),
+        backup == null ? null : backupAbout(mayDescribe));
+  }
+
+  /** An error names a partition as its directory is named. */
+  private BackupProbe.Status backupAbout(Predicate<String> mayDescribe) {
+    String error =
+        Pattern.compile("([\\w.-]+)-\\d+")
+            .matcher(backup.error())
+            .replaceAll(name -> mayDescribe.test(name.group(1)) ? "$0" : "[hidden]");
+    return new BackupProbe.Status(
+        backup.writer(), backup.point(), backup.ageMs(), backup.isStale(), error);
   }
 }

@@ -33,7 +33,8 @@ public record Finding(
     TRANSACTIONS,
     CERTIFICATES,
     SHARES,
-    TIERING
+    TIERING,
+    BACKUP
   }
 
   /** From the best to the worst. */
@@ -72,7 +73,9 @@ public record Finding(
     SHARE_PARTITION_BLOCKED(Check.SHARES, Status.WARNING),
     DEAD_LETTERS_STUCK(Check.SHARES, Status.WARNING),
     REMOTE_STORE_FAILING(Check.TIERING, Status.WARNING),
-    UPLOADS_STUCK(Check.TIERING, Status.WARNING);
+    UPLOADS_STUCK(Check.TIERING, Status.WARNING),
+    BACKUP_STALE(Check.BACKUP, Status.FAILED),
+    BACKUP_FAILING(Check.BACKUP, Status.WARNING);
 
     private final Check check;
     private final Status status;

@@ -5,6 +5,7 @@ import io.tidelog.health.NodeReport.Certificate;
 import io.tidelog.health.NodeReport.Damage;
 import io.tidelog.health.NodeReport.Directory;
 import io.tidelog.health.NodeReport.OpenTransaction;
+import io.tidelog.metrics.BackupProbe;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -32,6 +33,7 @@ import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfi
  * tidelog.health.factor       setting, replication factor
  * tidelog.health.uses         check
  * tidelog.health.problem      finding, topic, detail
+ * tidelog.health.backup       writer, point, age, is stale, error
  * </pre>
  */
 public final class ReportConfigs {
@@ -49,7 +51,7 @@ public final class ReportConfigs {
 
   private ReportConfigs() {}
 
-  static DescribeConfigsRequestData request(int broker, List<String> keys) {
+  public static DescribeConfigsRequestData request(int broker, List<String> keys) {
     return new DescribeConfigsRequestData()
         .setResources(
             List.of(
@@ -61,6 +63,11 @@ public final class ReportConfigs {
 
   /** Whether this is a request of a survey for this broker. */
   public static boolean isAskedBy(DescribeConfigsRequestData request, int broker) {
+    return startsWith(request, broker, REPORT) || startsWith(request, broker, TRACKED);
+  }
+
+  /** Whether a request is only for this broker's configs, and names this key first. */
+  public static boolean startsWith(DescribeConfigsRequestData request, int broker, String key) {
     if (request.resources().size() != 1) {
       return false;
     }
@@ -70,7 +77,7 @@ public final class ReportConfigs {
         && resource.resourceName().equals(Integer.toString(broker))
         && keys != null
         && !keys.isEmpty()
-        && (keys.get(0).equals(REPORT) || keys.get(0).equals(TRACKED));
+        && keys.get(0).equals(key);
   }
 
   static DescribeConfigsResponseData response(int broker, NodeReport report) {
@@ -94,6 +101,25 @@ public final class ReportConfigs {
     for (Problem p : report.features().problems()) {
       all.add(config("problem", p.kind(), p.topic(), p.detail()));
     }
+    BackupProbe.Status b = report.features().backup();
+    if (b != null) {
+      all.add(config("backup", b.writer(), b.point(), b.ageMs(), b.isStale(), b.error()));
+    }
+    return response(broker, all);
+  }
+
+  /** The response to a step of the backup's barrier. */
+  public static DescribeConfigsResponseData barrierResponse(int broker, List<String> lines) {
+    return response(broker, lines.stream().map(line -> config("barrier", line)).toList());
+  }
+
+  /** The lines of such a response; none from a broker that takes no part. */
+  public static List<String> barrierLines(DescribeConfigsResponseData response) {
+    return fields(response.results().get(0).configs(), "barrier").map(f -> f[0]).toList();
+  }
+
+  private static DescribeConfigsResponseData response(
+      int broker, List<DescribeConfigsResourceResult> all) {
     return new DescribeConfigsResponseData()
         .setResults(
             List.of(
@@ -136,7 +162,17 @@ public final class ReportConfigs {
         fields(configs, "problem")
             .flatMap(
                 f -> known(Finding.Kind.values(), f[0]).map(kind -> new Problem(kind, f[1], f[2])))
-            .toList());
+            .toList(),
+        fields(configs, "backup").map(ReportConfigs::backup).findFirst().orElse(null));
+  }
+
+  private static BackupProbe.Status backup(String[] f) {
+    return new BackupProbe.Status(
+        Integer.parseInt(f[0]),
+        Long.parseLong(f[1]),
+        Long.parseLong(f[2]),
+        Boolean.parseBoolean(f[3]),
+        f[4]);
   }
 
   /** Leaves out a name of a later version. */

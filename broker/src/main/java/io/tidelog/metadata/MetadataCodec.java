@@ -28,14 +28,14 @@ import org.apache.kafka.server.common.ApiMessageAndVersion;
  *
  * <p>Used by one thread.
  */
-final class MetadataCodec {
+public final class MetadataCodec {
   private static final MetadataRecordSerde SERDE = MetadataRecordSerde.INSTANCE;
 
   private final RecordBatchWriter writer = new RecordBatchWriter(KafkaCodecs.create());
   private final RecordCursor cursor = new RecordCursor(KafkaCodecs.create());
 
   /** Encodes the records as one batch. Its buffer is valid until the next call. */
-  RecordBatch encode(List<ApiMessageAndVersion> records, long timestampMs) {
+  public RecordBatch encode(List<ApiMessageAndVersion> records, long timestampMs) {
     var batch = writer.begin();
     for (ApiMessageAndVersion entry : records) {
       ObjectSerializationCache sizes = new ObjectSerializationCache();
@@ -61,7 +61,7 @@ final class MetadataCodec {
    * @throws org.apache.kafka.server.common.serialization.MetadataParseException if a value is
    *     malformed
    */
-  List<ApiMessageAndVersion> decode(RecordBatch batch) {
+  public List<ApiMessageAndVersion> decode(RecordBatch batch) {
     List<ApiMessageAndVersion> records = new ArrayList<>();
     if (batch.isControl()) {
       return records;

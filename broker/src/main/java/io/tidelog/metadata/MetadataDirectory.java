@@ -26,7 +26,7 @@ import org.apache.kafka.common.metadata.FeatureLevelRecord;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 /**
- * Read-only access to {@code __cluster_metadata-0}: its snapshots and its segments.
+ * Access to {@code __cluster_metadata-0}: its snapshots and its segments.
  *
  * @param disk the disk
  * @param path the directory
@@ -88,6 +88,15 @@ public record MetadataDirectory(Disk disk, Path path) {
           e);
     }
     return replay.bootstrap();
+  }
+
+  /** Durably creates the segment that follows a snapshot. */
+  public void createEmptyLog(long offset) throws IOException {
+    for (String suffix :
+        List.of(SegmentFiles.LOG, SegmentFiles.OFFSET_INDEX, SegmentFiles.TIME_INDEX)) {
+      disk.create(SegmentFiles.path(path, offset, suffix)).close();
+    }
+    disk.syncDirectory(path);
   }
 
   /** All finished snapshots, the newest last. */

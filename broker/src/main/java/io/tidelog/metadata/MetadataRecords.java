@@ -4,6 +4,7 @@ import io.tidelog.config.ConfigLookup;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.random.RandomGenerator;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.metadata.ConfigRecord;
@@ -65,6 +66,16 @@ public final class MetadataRecords {
             .setBrokerId(nodeId)
             .setBrokerEpoch(BROKER_EPOCH)
             .setNextProducerId(nextProducerId));
+  }
+
+  /**
+   * Lost records may have reserved any number of producer ids, even by an earlier repair or
+   * restore. A large random jump avoids all of them.
+   */
+  public static ApiMessageAndVersion producerIdsAfterLoss(
+      MetadataImage known, int nodeId, RandomGenerator random) {
+    return producerIds(
+        nodeId, known.producerIds().nextProducerId() + random.nextLong(1L << 32, 1L << 48));
   }
 
   /** A new partition with this node as its only replica. */

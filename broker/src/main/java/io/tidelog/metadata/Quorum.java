@@ -25,7 +25,7 @@ import org.apache.kafka.common.record.internal.ControlRecordUtils;
  * @param voterIds the voters in the last leader change or voters record
  */
 public record Quorum(short kraftVersion, Optional<VotersRecord> voters, Set<Integer> voterIds) {
-  static final Quorum UNKNOWN = new Quorum((short) 0, Optional.empty(), Set.of());
+  public static final Quorum UNKNOWN = new Quorum((short) 0, Optional.empty(), Set.of());
 
   private static final short VERSION = 0;
 

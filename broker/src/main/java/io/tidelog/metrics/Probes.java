@@ -10,6 +10,17 @@ public final class Probes {
   private volatile ShareProbe shares;
   private volatile RemoteProbe remote;
 
+  private volatile BackupProbe backup;
+
+  public void setBackup(BackupProbe backup) {
+    this.backup = backup;
+  }
+
+  /** Empty without a backup location. */
+  public Optional<BackupProbe> backup() {
+    return Optional.ofNullable(backup);
+  }
+
   public void setShares(ShareProbe shares) {
     this.shares = shares;
   }

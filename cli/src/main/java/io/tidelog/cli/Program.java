@@ -1,5 +1,7 @@
 package io.tidelog.cli;
 
+import io.tidelog.cli.backup.BackupCommand;
+import io.tidelog.cli.backup.RestoreCommand;
 import io.tidelog.cli.cluster.ClusterCommand;
 import io.tidelog.cli.cluster.HealthCommand;
 import io.tidelog.cli.configs.ConfigsCommand;
@@ -117,6 +119,10 @@ final class Program {
                 .addSubcommand(new ClusterUpCommand(streams, stop))
                 .addSubcommand(new ClusterGrowCommand(streams)));
     commands.put("health", () -> new HealthCommand(streams));
+    commands.put(
+        "backup", () -> BackupCommand.commandLine(new NioDisk(), InstantSource.system(), streams));
+    commands.put(
+        "restore", () -> new RestoreCommand(new NioDisk(), InstantSource.system(), streams));
     commands.put("dump", () -> new DumpCommand(new NioDisk(), streams));
     commands.put("explain", () -> explain(streams));
     commands.put("verify", () -> new VerifyCommand(new NioDisk(), streams));

@@ -14,7 +14,7 @@ public final class Filler {
   private Filler() {}
 
   /** Covers the offsets in {@code [from, to)}, which are at most 2<sup>31</sup>. */
-  static RecordBatch of(long from, long to, int leaderEpoch) {
+  public static RecordBatch of(long from, long to, int leaderEpoch) {
     ByteBuffer bytes =
         ByteBuffer.allocate(RecordBatch.HEADER_BYTES)
             .putLong(RecordBatch.BASE_OFFSET_AT, from)

@@ -3,6 +3,7 @@ package io.tidelog.repair;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.disk.DiskLock;
+import io.tidelog.disk.Internal;
 import io.tidelog.disk.ReadOnlyDisk;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
@@ -19,7 +20,8 @@ import java.util.TreeSet;
  * A copy-on-write view of a disk: it reads the real files and keeps every change in memory. A plan
  * runs the real repair steps on it, so the plan cannot differ from what they do.
  */
-final class DryRunDisk implements Disk {
+@Internal
+public final class DryRunDisk implements Disk {
   private final Disk real;
 
   /** By directory, then by name. A name that is absent here is as on the real disk. */
@@ -35,7 +37,7 @@ final class DryRunDisk implements Disk {
     DELETED
   }
 
-  DryRunDisk(Disk real) {
+  public DryRunDisk(Disk real) {
     this.real = new ReadOnlyDisk(real);
   }
 

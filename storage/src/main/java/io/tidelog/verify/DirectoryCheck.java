@@ -27,6 +27,7 @@ final class DirectoryCheck {
           CleanShutdownMarker.FSYNC_FILE_NAME,
           PendingTopics.FILE_NAME,
           TieredLogs.CACHE_DIRECTORY,
+          "restored-from",
           ".lock");
 
   /** Written by kafka-storage.sh for the first startup. */

@@ -1,6 +1,8 @@
 package io.tidelog.tiered;
 
+import io.tidelog.backup.write.BackupAgent;
 import io.tidelog.broker.Tiering;
+import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.store.Surroundings;
 import io.tidelog.tiered.layout.StorageManagers;
@@ -11,8 +13,14 @@ import java.util.HashMap;
 import java.util.Map;
 import org.apache.kafka.server.log.remote.storage.RemoteStorageManager;
 
-/** Starts tiered storage with the store that a broker's settings name. */
+/** Starts tiered storage and the backup with the stores that a broker's settings name. */
 public final class TieredProvider implements Tiering {
+  @Override
+  public Closeable startBackup(CombinedNode node, Transactions transactions, Surroundings around)
+      throws IOException {
+    return BackupAgent.start(node, transactions, around);
+  }
+
   @Override
   public Closeable start(CombinedNode node, Surroundings around) throws IOException {
     Map<String, String> settings = new HashMap<>(node.cache().settings().explicit());

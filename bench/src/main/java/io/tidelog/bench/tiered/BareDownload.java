@@ -15,12 +15,12 @@ import java.util.concurrent.Future;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Downloads the segments under a prefix in parallel ranges, and drops the bytes. */
+/** Downloads the segments or packs under a prefix in parallel ranges, and drops the bytes. */
 final class BareDownload {
   private static final int THREADS = 8;
   private static final int RANGE_BYTES = 8 << 20;
   private static final Pattern SEGMENT =
-      Pattern.compile("(?s)<Key>([^<]+\\.log)</Key>.*?<Size>(\\d+)</Size>");
+      Pattern.compile("(?s)<Key>([^<]+\\.log|[^<]+/packs/[^<]+)</Key>.*?<Size>(\\d+)</Size>");
 
   private BareDownload() {}
 

@@ -23,6 +23,7 @@ import java.util.function.Function;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.CoordinatorLoadInProgressException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.common.utils.internals.LogContext;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorMetrics;
@@ -52,6 +53,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
   private final LedPartitions led = new LedPartitions();
   private final CoordinatorRuntime<TransactionShard, TransactionRecord> runtime;
   private final TransactionCompleter.Markers markers;
+  private final MarkerGate gate;
 
   private RunningTransactions(
       Topic topic,
@@ -59,10 +61,12 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
       TransactionSettings settings,
       SpareProducerIds ids,
       TransactionCompleter.Markers markers,
+      MarkerGate gate,
       Surroundings around,
       Executor executor) {
     this.topic = topic;
     this.markers = markers;
+    this.gate = gate;
     this.topics = topics;
     expiry = new TransactionExpiry(this::transactionVersion, ids::take, settings.idExpirationMs());
     time = new ClockTime(around.clock(), around.platform());
@@ -72,7 +76,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
 
   private TransactionCompleter completerOf(TopicPartition partition) {
     return new TransactionCompleter(
-        markers, timer, led.require(partition).leaderEpoch(), this::complete);
+        markers, gate, timer, led.require(partition).leaderEpoch(), this::complete);
   }
 
   private CoordinatorRuntime<TransactionShard, TransactionRecord> runtime(
@@ -113,10 +117,11 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
       TransactionSettings settings,
       SpareProducerIds ids,
       TransactionCompleter.Markers markers,
+      MarkerGate gate,
       Surroundings around,
       Executor executor) {
     RunningTransactions transactions =
-        new RunningTransactions(topic, topics, settings, ids, markers, around, executor);
+        new RunningTransactions(topic, topics, settings, ids, markers, gate, around, executor);
     transactions.repeat(settings.timeoutCheckMs(), transactions::abortTimedOut);
     transactions.repeat(settings.expiryCheckMs(), transactions::forgetExpired);
     return transactions;
@@ -251,6 +256,15 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
   /** Starts the markers of all transactions in a PREPARE state, unless they are in progress. */
   private CoordinatorResult<Void, TransactionRecord> decided(TransactionShard shard) {
     return completing(shard, shard.select(TransactionShard::isEnding), List.of(), null);
+  }
+
+  /** Completes when every decided transaction of a led partition has reached the gate. */
+  CompletableFuture<Void> startDecided(Partition partition) {
+    TopicPartition name = name(partition.index());
+    return led.isSettled(partition.index())
+            && led.require(name).leaderEpoch() == partition.leaderEpoch()
+        ? runtime.scheduleWriteOperation("resume", name, this::decided)
+        : CompletableFuture.failedFuture(Errors.COORDINATOR_LOAD_IN_PROGRESS.exception());
   }
 
   /** Runs the periodic checks now. Completes when their changes are committed. */

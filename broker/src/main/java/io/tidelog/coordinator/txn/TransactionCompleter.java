@@ -37,6 +37,7 @@ final class TransactionCompleter {
   }
 
   private final Markers markers;
+  private final MarkerGate gate;
   private final Timer timer;
   private final int coordinatorEpoch;
   private final Function<TransactionMetadata, CompletableFuture<?>> complete;
@@ -49,10 +50,12 @@ final class TransactionCompleter {
    */
   TransactionCompleter(
       Markers markers,
+      MarkerGate gate,
       Timer timer,
       int coordinatorEpoch,
       Function<TransactionMetadata, CompletableFuture<?>> complete) {
     this.markers = markers;
+    this.gate = gate;
     this.timer = timer;
     this.coordinatorEpoch = coordinatorEpoch;
     this.complete = complete;
@@ -75,14 +78,15 @@ final class TransactionCompleter {
   /** Gives up all transactions. Markers that are not sent yet are dropped. */
   void stop() {
     isStopped = true;
+    gate.unloading();
     inProgress.values().forEach(Completion::cancel);
     inProgress.clear();
   }
 
   private void begin(TransactionMetadata ending) {
     Completion completion = new Completion(ending);
-    if (inProgress.putIfAbsent(ending.transactionalId(), completion) == null) {
-      completion.write();
+    if (!isStopped && inProgress.putIfAbsent(ending.transactionalId(), completion) == null) {
+      gate.enter(completion.start);
     }
   }
 
@@ -100,6 +104,7 @@ final class TransactionCompleter {
     private final TransactionMetadata ending;
     private final EndTransactionMarker marker;
     private final Set<TopicPartition> left = ConcurrentHashMap.newKeySet();
+    private final Runnable start = this::write;
     private long backoffMs = FIRST_BACKOFF_MS;
     private volatile boolean isRejected;
     private volatile Map<TopicPartition, CompletableFuture<Void>> attempt = Map.of();
@@ -123,6 +128,7 @@ final class TransactionCompleter {
     }
 
     void cancel() {
+      gate.leave(start);
       attempt.values().forEach(write -> write.cancel(false));
     }
 
@@ -160,6 +166,7 @@ final class TransactionCompleter {
         return;
       }
       if (left.isEmpty()) {
+        gate.leave(start);
         finish();
       } else {
         again(this::write);

@@ -57,6 +57,7 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
   private final TransactionLimits limits;
   private final SpareProducerIds ids;
   private final MarkerWriter markers;
+  private final MarkerGate gate = new MarkerGate();
   private final AtomicReference<
           BiFunction<TopicPartition, EndTransactionMarker, CompletableFuture<Void>>>
       offsetMarkers = new AtomicReference<>();
@@ -83,7 +84,7 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
             around.platform(),
             (topic, executor) ->
                 RunningTransactions.start(
-                    topic, topics, settings, ids, this::writeMarkers, around, executor));
+                    topic, topics, settings, ids, this::writeMarkers, gate, around, executor));
   }
 
   private Map<TopicPartition, CompletableFuture<Void>> writeMarkers(
@@ -122,6 +123,21 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
   public void setOffsetMarkerWriter(
       BiFunction<TopicPartition, EndTransactionMarker, CompletableFuture<Void>> writer) {
     offsetMarkers.set(writer);
+  }
+
+  /**
+   * Returns a hold that has not begun. First it starts the markers that an earlier coordinator may
+   * have left half written, so that the hold waits for them. Fails while a partition is not loaded.
+   */
+  public CompletableFuture<MarkerGate.Hold> prepareHold() {
+    MarkerGate.Hold hold = gate.newHold();
+    return CompletableFuture.allOf(
+            topics.find(TRANSACTIONS_TOPIC).stream()
+                .flatMap(topic -> topic.ledPartitions().stream())
+                .filter(partition -> partition.offsets().end() > partition.offsets().start())
+                .map(partition -> existing(running -> running.startDecided(partition)))
+                .toArray(CompletableFuture<?>[]::new))
+        .thenApply(done -> hold);
   }
 
   public TransactionSettings settings() {

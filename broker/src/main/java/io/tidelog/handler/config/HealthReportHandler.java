@@ -5,6 +5,7 @@ import io.tidelog.handler.common.Background;
 import io.tidelog.health.InFlight;
 import io.tidelog.health.ReportConfigs;
 import io.tidelog.health.Reporter;
+import io.tidelog.metrics.BackupProbe;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
@@ -12,6 +13,7 @@ import io.tidelog.replica.CombinedNode;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.Permission;
 import io.tidelog.store.Surroundings;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -20,8 +22,8 @@ import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.requests.DescribeConfigsRequest;
 
 /**
- * Responds to a DescribeConfigs request for this broker's health report, or for the records that a
- * share group has in flight.
+ * Responds to a DescribeConfigs request for this broker's health report, for a step of the backup's
+ * barrier, or for the records that a share group has in flight.
  *
  * @param workers write the report, which waits for the disks
  * @param configs gets all other requests, and those of a client that may not have the report
@@ -39,9 +41,25 @@ record HealthReportHandler(
     DescribeConfigsRequestData query = request.body(DescribeConfigsRequest.class).data();
     AccessControl access = node.access();
     Optional<String> group = InFlight.groupOf(query);
+    int nodeId = node.cache().node().nodeId();
+    Optional<BackupProbe> backup = node.cache().probes().backup();
     if (group.isPresent()) {
       inFlight(request, group.get(), responder);
-    } else if (!ReportConfigs.isAskedBy(query, node.cache().node().nodeId())) {
+    } else if (backup.isPresent()
+        && node.cluster().isPresent()
+        && ReportConfigs.startsWith(query, nodeId, BackupProbe.BARRIER)
+        && access.allowsQuietly(request, Permission.CLUSTER_ACTION)) {
+      List<String> step = query.resources().get(0).configurationKeys();
+      Background.run(
+          workers.apply(request),
+          responder,
+          () ->
+              responder.completeWhenDone(
+                  backup
+                      .get()
+                      .barrier(step)
+                      .thenApply(lines -> ReportConfigs.barrierResponse(nodeId, lines))));
+    } else if (!ReportConfigs.isAskedBy(query, nodeId)) {
       configs.handle(request, responder);
     } else if (access.allowsQuietly(request, Permission.CLUSTER_ACTION)) {
       // Another node, which applies the ACLs of its own user.

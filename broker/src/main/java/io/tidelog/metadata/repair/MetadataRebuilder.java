@@ -17,7 +17,6 @@ import io.tidelog.metadata.SnapshotWriter;
 import io.tidelog.repair.MetadataRenewal;
 import io.tidelog.repair.Quarantine;
 import io.tidelog.repair.RepairStep;
-import io.tidelog.segment.SegmentFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -40,9 +39,6 @@ import org.apache.kafka.server.common.ApiMessageAndVersion;
 public final class MetadataRebuilder implements MetadataRenewal {
   private static final Set<String> KEPT =
       Set.of(PartitionMetadata.FILE_NAME, MetadataDirectory.QUORUM_STATE);
-
-  private static final List<String> EMPTY_LOG =
-      List.of(SegmentFiles.LOG, SegmentFiles.OFFSET_INDEX, SegmentFiles.TIME_INDEX);
 
   private final List<Path> directories;
   private final RandomGenerator random;
@@ -91,11 +87,7 @@ public final class MetadataRebuilder implements MetadataRenewal {
   /** Records that make the image safe whichever records were lost. */
   private List<ApiMessageAndVersion> afterLoss(MetadataImage known, int nodeId) {
     List<ApiMessageAndVersion> records = new ArrayList<>();
-    // The lost records may have reserved any number of producer ids, even by an earlier repair.
-    // A large random jump avoids all of them.
-    long nextProducerId =
-        known.producerIds().nextProducerId() + random.nextLong(1L << 32, 1L << 48);
-    records.add(MetadataRecords.producerIds(nodeId, nextProducerId));
+    records.add(MetadataRecords.producerIdsAfterLoss(known, nodeId, random));
     if (!known.cluster().brokers().containsKey(nodeId)) {
       records.addAll(MetadataRecords.leaderElections(known, nodeId, true));
       records.add(Features.disableEligibleLeaderReplicas());
@@ -167,9 +159,6 @@ public final class MetadataRebuilder implements MetadataRenewal {
         disk.delete(file);
       }
     }
-    for (String suffix : EMPTY_LOG) {
-      disk.create(SegmentFiles.path(files.path(), name.endOffset(), suffix)).close();
-    }
-    disk.syncDirectory(files.path());
+    files.createEmptyLog(name.endOffset());
   }
 }

@@ -62,6 +62,9 @@ final class Scraper {
     if (monitor.probes().remote().isPresent()) {
       RemoteFamilies.write(out, monitor.probes().remote().get());
     }
+    if (monitor.probes().backup().isPresent()) {
+      BackupFamilies.write(out, monitor.probes().backup().get());
+    }
     StorageFamilies.write(out, monitor);
     BudgetFamilies.write(out, monitor);
     process.write(out);

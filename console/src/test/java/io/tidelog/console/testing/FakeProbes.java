@@ -1,5 +1,6 @@
 package io.tidelog.console.testing;
 
+import io.tidelog.metrics.BackupProbe;
 import io.tidelog.metrics.Probes;
 import io.tidelog.metrics.RemoteProbe;
 import io.tidelog.metrics.ShareProbe;
@@ -20,10 +21,43 @@ public final class FakeProbes {
 
   private FakeProbes() {}
 
+  private static final class Backup implements BackupProbe {
+    @Override
+    public BackupProbe.Status status() {
+      return new BackupProbe.Status(1, 7, 4500, false, "");
+    }
+
+    @Override
+    public boolean isWriter() {
+      return true;
+    }
+
+    @Override
+    public long uploadedBytes() {
+      return 100;
+    }
+
+    @Override
+    public long requests() {
+      return 4;
+    }
+
+    @Override
+    public CompletableFuture<List<String>> barrier(List<String> step) {
+      return CompletableFuture.completedFuture(List.of());
+    }
+
+    @Override
+    public CompletableFuture<Void> runNow() {
+      return CompletableFuture.completedFuture(null);
+    }
+  }
+
   public static FakeProbes in(TestConsole console) {
     FakeProbes fake = new FakeProbes();
     Probes probes = console.broker().internals().node().cache().probes();
     probes.setShares(fake.new Shares());
+    probes.setBackup(new Backup());
     probes.setRemote(fake.new Remote());
     return fake;
   }

@@ -1,0 +1,250 @@
+package io.tidelog.bench.tiered;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidelog.bench.result.ResultFile;
+import io.tidelog.bench.result.Surroundings;
+import io.tidelog.bench.run.Scratch;
+import io.tidelog.bench.server.ConfiguredTidelog;
+import io.tidelog.bench.server.RunningServer;
+import io.tidelog.bench.wire.Payload;
+import io.tidelog.bench.wire.Topic;
+import io.tidelog.testkit.Ports;
+import io.tidelog.testkit.S3Server;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Pattern;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.utils.Utils;
+
+/** Measures a broker with a backup beside one without, and a restore beside a bare download. */
+public final class BackupBench {
+  private static final int PAIRS = 5;
+  private static final int INTERVAL_MS = 2_000;
+  private static final int SAMPLE_RECORDS = 256 << 10;
+  private static final int RECORDS_PER_SECOND = 5_000;
+  private static final int WIDE_PARTITIONS = 2_000;
+  private static final int WIDE_POINTS = 18;
+  private static final byte[] VALUE = Payload.ONE_KIB.value(new Random(1));
+
+  private final Path launcher;
+  private final Scratch scratch;
+  private final List<String> table =
+      new ArrayList<>(
+          List.of("| figure | median | spread | target |", "| --- | ---: | --- | --- |"));
+  private int metricsPort;
+
+  private BackupBench(Path launcher, Scratch scratch) {
+    this.launcher = launcher;
+    this.scratch = scratch;
+  }
+
+  /**
+   * Measures.
+   *
+   * @param args the {@code tidelog} launcher, its Java and the directory for results
+   */
+  public static void main(String[] args) throws Exception {
+    RunningServer.killAllAtExit();
+    Map<String, String> facts = Surroundings.look(Path.of(args[1]));
+    try (Scratch scratch = new Scratch();
+        S3Server s3 = S3Server.start(scratch.folder("s3"))) {
+      BackupBench bench = new BackupBench(Path.of(args[0]), scratch);
+      bench.measureProducer("directory", bench.inDirectory("store"));
+      bench.measureProducer("S3", s3.settings("tidelog.backup.", "backup"));
+      bench.measureRestore(s3);
+      bench.measureRequests();
+      ResultFile.writeTable(ResultFile.stem(Path.of(args[2]), "backup"), facts, bench.table);
+    }
+    System.exit(0);
+  }
+
+  private Map<String, String> inDirectory(String name) throws IOException {
+    return Map.of("tidelog.backup.location", scratch.folder(name).toUri().toString());
+  }
+
+  private RunningServer start(String name, Map<String, String> store) throws Exception {
+    metricsPort = Ports.free();
+    Map<String, String> settings = new HashMap<>(store);
+    settings.put("tidelog.backup.interval.ms", "" + INTERVAL_MS);
+    settings.put("tidelog.metrics.listen", "127.0.0.1:" + metricsPort);
+    return RunningServer.startNew(
+        new ConfiguredTidelog(launcher, node -> node.with(settings)), scratch.folder(name));
+  }
+
+  private void measureProducer(String name, Map<String, String> store) throws Exception {
+    try (RunningServer without = start("without-" + name, Map.of());
+        RunningServer with = start("with-" + name, store)) {
+      Topic plain = Topic.create(without.port(), "load", 1, Map.of());
+      Topic backedUp = Topic.create(with.port(), "load", 1, Map.of());
+      List<Double> ratios = new ArrayList<>();
+      List<Double> added = new ArrayList<>();
+      List<Double> p99 = new ArrayList<>();
+      for (int pair = -2; pair < PAIRS; pair++) {
+        double before = cpuSeconds(without, plain, false);
+        double after = cpuSeconds(with, backedUp, true);
+        if (pair >= 0) {
+          ratios.add(after / before);
+          added.add((after - before) * (1 << 20) / SAMPLE_RECORDS);
+          p99.add(-p99Ms(plain) + p99Ms(backedUp));
+          awaitPoint();
+        }
+      }
+      row(name + ": broker CPU with backup / without", ratios, "at most 1.25");
+      row(name + ": added CPU, s/GiB", added, "");
+      row(name + ": added p99 at 5,000 records/s, ms", p99, "at most 2");
+    }
+  }
+
+  private double cpuSeconds(RunningServer server, Topic topic, boolean isBackedUp)
+      throws Exception {
+    double before = server.figures().cpuSeconds();
+    try (KafkaProducer<byte[], byte[]> producer = TieredTopic.producer(topic.port(), 16 << 10)) {
+      for (int i = 1; i < SAMPLE_RECORDS; i++) {
+        Future<?> unused = producer.send(new ProducerRecord<>(topic.name(), VALUE));
+      }
+      producer.send(new ProducerRecord<>(topic.name(), VALUE)).get();
+    }
+    if (isBackedUp) {
+      awaitPoint();
+    }
+    return server.figures().cpuSeconds() - before;
+  }
+
+  /** Over one interval, which has one point. */
+  private static double p99Ms(Topic topic) throws Exception {
+    long[] latenciesNs = new long[RECORDS_PER_SECOND * INTERVAL_MS / 1000];
+    try (KafkaProducer<byte[], byte[]> producer = TieredTopic.producer(topic.port(), 16 << 10)) {
+      producer.send(new ProducerRecord<>(topic.name(), VALUE)).get();
+      long startNs = System.nanoTime();
+      for (int i = 0; i < latenciesNs.length; i++) {
+        int index = i;
+        long dueNs = startNs + i * (1_000_000_000L / RECORDS_PER_SECOND);
+        LockSupport.parkNanos(dueNs - System.nanoTime());
+        Future<?> unused =
+            producer.send(
+                new ProducerRecord<>(topic.name(), VALUE),
+                (stored, failure) ->
+                    latenciesNs[index] =
+                        failure == null ? System.nanoTime() - dueNs : Long.MAX_VALUE);
+      }
+    }
+    Arrays.sort(latenciesNs);
+    return latenciesNs[latenciesNs.length * 99 / 100] / 1e6;
+  }
+
+  private void measureRestore(S3Server s3) throws Exception {
+    try (SlowProxy proxy = new SlowProxy(s3.port(), Duration.ofMillis(30))) {
+      Map<String, String> settings = new HashMap<>(s3.settings("tidelog.backup.", "backup"));
+      settings.put("tidelog.backup.s3.endpoint", proxy.endpoint());
+      List<Double> rates = new ArrayList<>();
+      List<Double> ratios = new ArrayList<>();
+      for (int pair = 0; pair < 3; pair++) {
+        double bare = BareDownload.run(proxy.endpoint() + "/" + S3Server.BUCKET, "backup");
+        Path data = scratch.folder("restored-" + pair);
+        List<String> command =
+            new ArrayList<>(List.of(launcher.toString(), "restore", "--data=" + data, "--execute"));
+        settings.forEach((name, value) -> command.add("--set=" + name + "=" + value));
+        long startNs = System.nanoTime();
+        Process restore = new ProcessBuilder(command).redirectErrorStream(true).start();
+        String output = new String(restore.getInputStream().readAllBytes(), UTF_8);
+        if (restore.waitFor() != 0) {
+          throw new IOException(output);
+        }
+        double rate =
+            numberAfter("bytes=", output) / (1 << 20) / ((System.nanoTime() - startNs) / 1e9);
+        rates.add(rate);
+        ratios.add(rate / bare);
+        Utils.delete(data.toFile());
+      }
+      row("restore from S3 with 30 ms a request, MiB/s", rates, "");
+      row("restore / bare download that stores nothing", ratios, "at least 0.7");
+    }
+  }
+
+  private void measureRequests() throws Exception {
+    try (RunningServer server = start("wide", inDirectory("wide-store"))) {
+      Topic topic = Topic.create(server.port(), "wide", WIDE_PARTITIONS, Map.of());
+      List<Double> requests = new ArrayList<>();
+      try (KafkaProducer<byte[], byte[]> producer = TieredTopic.producer(topic.port(), 2048)) {
+        awaitPoint();
+        for (int point = 0; point < WIDE_POINTS; point++) {
+          double before = metric("requests_total");
+          for (int partition = 0; partition < WIDE_PARTITIONS; partition++) {
+            Future<?> unused =
+                producer.send(new ProducerRecord<>(topic.name(), partition, null, VALUE));
+          }
+          producer.flush();
+          awaitPoint();
+          requests.add(metric("requests_total") - before);
+        }
+      }
+      row("requests for a point with 2,000 active partitions", requests, "under 20");
+      double before = metric("uploaded_bytes_total");
+      awaitPoint();
+      awaitPoint();
+      row("bytes that an idle node uploads", List.of(metric("uploaded_bytes_total") - before), "0");
+    }
+  }
+
+  /** Until the newest point has all that is produced now. */
+  private void awaitPoint() throws IOException {
+    long startNs = System.nanoTime();
+    for (int i = 0; i < 300; i++) {
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(INTERVAL_MS / 3));
+      if ((System.nanoTime() - startNs) / 1e9 > metric("age_seconds")) {
+        return;
+      }
+    }
+    throw new IOException("No restore point was written");
+  }
+
+  private double metric(String name) throws IOException {
+    try (InputStream in =
+        URI.create("http://127.0.0.1:" + metricsPort + "/metrics")
+            .toURL()
+            .openConnection(java.net.Proxy.NO_PROXY)
+            .getInputStream()) {
+      return numberAfter("\ntidelog_backup_" + name + " ", new String(in.readAllBytes(), UTF_8));
+    }
+  }
+
+  private static double numberAfter(String label, String text) {
+    return Double.parseDouble(
+        Pattern.compile(label + "(\\S+)")
+            .matcher(text)
+            .results()
+            .findFirst()
+            .orElseThrow()
+            .group(1));
+  }
+
+  private void row(String figure, List<Double> values, String target) {
+    List<Double> sorted = values.stream().sorted().toList();
+    String line =
+        String.format(
+            Locale.ROOT,
+            "| %s | %.2f | %.2f to %.2f | %s |",
+            figure,
+            sorted.get(sorted.size() / 2),
+            sorted.get(0),
+            sorted.get(sorted.size() - 1),
+            target);
+    table.add(line);
+    System.out.println(line);
+  }
+}

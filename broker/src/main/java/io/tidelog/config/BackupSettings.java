@@ -1,0 +1,12 @@
+package io.tidelog.config;
+
+/** The names of the continuous backup's settings. {@link TierSettings} builds their rows. */
+public final class BackupSettings {
+  public static final String PREFIX = "tidelog.backup.";
+  public static final String LOCATION = PREFIX + "location";
+  public static final String INTERVAL_MS = PREFIX + "interval.ms";
+  public static final String RETENTION_MS = PREFIX + "retention.ms";
+  public static final String SECRETS_KEY = PREFIX + "secrets.key";
+
+  private BackupSettings() {}
+}

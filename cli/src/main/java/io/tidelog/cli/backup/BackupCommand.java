@@ -1,0 +1,290 @@
+package io.tidelog.cli.backup;
+
+import io.tidelog.backup.format.Archive;
+import io.tidelog.backup.format.Point;
+import io.tidelog.backup.format.SecretBox;
+import io.tidelog.backup.restore.PointCheck;
+import io.tidelog.backup.restore.RestoredMetadata;
+import io.tidelog.backup.write.StoppedDirectory;
+import io.tidelog.cli.client.BrokerOptions;
+import io.tidelog.cli.client.ClusterSurvey;
+import io.tidelog.cli.client.OutputOptions;
+import io.tidelog.cli.terminal.CommandException;
+import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.cli.terminal.Output;
+import io.tidelog.cli.terminal.Progress;
+import io.tidelog.cli.terminal.Row;
+import io.tidelog.cli.terminal.Streams;
+import io.tidelog.config.BackupSettings;
+import io.tidelog.config.ServerSettings;
+import io.tidelog.disk.Disk;
+import io.tidelog.disk.DiskLock;
+import io.tidelog.health.Facts;
+import io.tidelog.metrics.BackupProbe;
+import io.tidelog.repair.DryRunDisk;
+import io.tidelog.store.StoreEvents;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code tidelog backup}. */
+@Command(
+    name = "backup",
+    synopsisSubcommandLabel = "COMMAND",
+    description = {
+      "Check a backup, or back up a stopped node.",
+      "",
+      "A running broker backs itself up if it has the setting tidelog.backup.location.",
+      ""
+    },
+    footer = {"", "Example:", "  tidelog backup list s3://my-bucket/tidelog"})
+public final class BackupCommand {
+  private BackupCommand() {}
+
+  /** This command with its subcommands. */
+  public static CommandLine commandLine(Disk disk, InstantSource clock, Streams streams) {
+    return new CommandLine(new BackupCommand())
+        .addSubcommand(new Status(streams))
+        .addSubcommand(new ListPoints(disk, streams))
+        .addSubcommand(new Verify(disk, streams))
+        .addSubcommand(new Create(disk, clock, streams));
+  }
+
+  @Command(
+      name = "status",
+      description = {
+        "Ask a running broker how old its newest restore point is.",
+        "",
+        "Exits with 1 unless the backup is current.",
+        ""
+      },
+      footer = {"", "Example:", "  tidelog backup status"})
+  static final class Status implements Callable<Integer> {
+    private final Streams streams;
+    @Mixin private OutputOptions format;
+    @Mixin private BrokerOptions broker;
+
+    Status(Streams streams) {
+      this.streams = streams;
+    }
+
+    @Override
+    public Integer call() {
+      for (Facts.Broker one : ClusterSurvey.read(broker).brokers()) {
+        BackupProbe.Status backup = one.report().features().backup();
+        if (backup != null && backup.writer() == one.id()) {
+          String status =
+              !backup.error().isEmpty()
+                  ? "failing"
+                  : backup.isStale() || backup.point() == 0 ? "uploading" : "current";
+          format
+              .open(streams)
+              .table(
+                  List.of(
+                      Row.of("backup")
+                          .with("status", status)
+                          .with("writer", one.id())
+                          .with("point", backup.point())
+                          .with("ageMs", backup.ageMs())));
+          if (!backup.error().isEmpty()) {
+            throw CommandException.failed(backup.error());
+          }
+          return status.equals("current") ? ExitCode.OK : ExitCode.FAILED;
+        }
+      }
+      throw CommandException.failed(
+          "No broker reports a backup. Every broker needs "
+              + BackupSettings.LOCATION
+              + ", and you need Describe on the cluster.");
+    }
+  }
+
+  @Command(
+      name = "list",
+      description = {"List the restore points, the oldest first.", ""},
+      footer = {"", "Example:", "  tidelog backup list --config server.properties"})
+  static final class ListPoints implements Callable<Integer> {
+    private final Disk disk;
+    private final Streams streams;
+    @Mixin private StoreOptions store;
+    @Mixin private OutputOptions format;
+
+    ListPoints(Disk disk, Streams streams) {
+      this.disk = disk;
+      this.streams = streams;
+    }
+
+    @Override
+    public Integer call() {
+      return store.with(
+          disk,
+          (archive, settings) -> {
+            format
+                .open(streams)
+                .table(
+                    StoreOptions.pointsOf(archive).stream()
+                        .map(
+                            one ->
+                                Row.of("point")
+                                    .with("point", one.number())
+                                    .with("time", Instant.ofEpochMilli(one.timeMs()))
+                                    .with("beforeTopicDeletion", one.precedesDeletion()))
+                        .toList());
+            return ExitCode.OK;
+          });
+    }
+  }
+
+  @Command(
+      name = "verify",
+      description = {
+        "Download the newest restore point and check every checksum.",
+        "",
+        "If the settings have tidelog.backup.secrets.key, it is tried too.",
+        ""
+      },
+      footer = {"", "Example:", "  tidelog backup verify --config server.properties --all"})
+  static final class Verify implements Callable<Integer> {
+    private final Disk disk;
+    private final Streams streams;
+    @Mixin private StoreOptions store;
+
+    @Option(names = "--all", description = "Check every point.")
+    private boolean isAll;
+
+    @Mixin private OutputOptions format;
+
+    Verify(Disk disk, Streams streams) {
+      this.disk = disk;
+      this.streams = streams;
+    }
+
+    @Override
+    public Integer call() {
+      return store.with(disk, this::verify);
+    }
+
+    private int verify(Archive archive, Map<String, String> settings) throws IOException {
+      Output output = format.open(streams);
+      List<Point.Entry> points = StoreOptions.pointsOf(archive);
+      List<Point.Entry> wanted = points.subList(isAll ? 0 : points.size() - 1, points.size());
+      try (Progress progress = Progress.of(streams, "MiB")) {
+        PointCheck check = new PointCheck(archive, bytes -> progress.at(bytes >> 20));
+        Map<Long, Collection<String>> problems = new TreeMap<>();
+        for (Point.Entry point : wanted) {
+          problems.put(point.number(), check.problemsOf(point.number()));
+        }
+        // A running broker may have thinned some out meanwhile.
+        Set<Long> listed =
+            StoreOptions.pointsOf(archive).stream()
+                .map(Point.Entry::number)
+                .collect(Collectors.toSet());
+        problems.keySet().removeIf(number -> isAll && !listed.contains(number));
+        List<Row> rows = new ArrayList<>();
+        problems.forEach(
+            (number, found) ->
+                found.forEach(
+                    problem ->
+                        rows.add(
+                            Row.of("problem").with("point", number).with("problem", problem))));
+        progress.erase();
+        if (!rows.isEmpty()) {
+          output.table(rows);
+          throw CommandException.failed(StoreOptions.adviceAfterDamage(check, points));
+        }
+        Point newest = archive.point(points.get(points.size() - 1).number());
+        RestoredMetadata unused = new RestoredMetadata(archive, newest, SecretBox.of(settings));
+        output.table(
+            List.of(
+                StoreOptions.rowOf(newest)
+                    .with("status", "whole")
+                    .with("checkedPoints", problems.size())));
+        return ExitCode.OK;
+      }
+    }
+  }
+
+  @Command(
+      name = "create",
+      description = {
+        "Write one restore point of a stopped single node, also of Kafka.",
+        "",
+        "The directories are not changed. A later run uploads only what is new.",
+        ""
+      },
+      footer = {"", "Example:", "  tidelog backup create /mnt/backup --data data"})
+  static final class Create implements Callable<Integer> {
+    private final Disk disk;
+    private final InstantSource clock;
+    private final Streams streams;
+    @Mixin private StoreOptions store;
+
+    @Option(
+        names = "--data",
+        required = true,
+        paramLabel = "DIR",
+        description = "A data directory. Repeat it for all of the node's directories.")
+    private List<Path> directories;
+
+    @Mixin private OutputOptions format;
+
+    Create(Disk disk, InstantSource clock, Streams streams) {
+      this.disk = disk;
+      this.clock = clock;
+      this.streams = streams;
+    }
+
+    @Override
+    public Integer call() {
+      return store.with(disk, this::create);
+    }
+
+    private int create(Archive archive, Map<String, String> settings) throws IOException {
+      archive.requireOutside(directories);
+      Output output = format.open(streams);
+      List<DiskLock> locks = new ArrayList<>();
+      try {
+        for (Path directory : directories) {
+          if (!disk.isDirectory(directory)) {
+            throw CommandException.usage(directory + " is not a directory");
+          }
+          if (Files.isWritable(directory.resolve(".lock"))) {
+            locks.add(disk.lock(directory.resolve(".lock")));
+          }
+        }
+        Point point =
+            StoppedDirectory.backUp(
+                new DryRunDisk(disk),
+                directories,
+                new ServerSettings(settings),
+                archive,
+                clock,
+                (kind, sentence) -> {
+                  if (kind != StoreEvents.Kind.RECOVERED) {
+                    output.note("Only in the backup: " + sentence);
+                  }
+                });
+        output.table(List.of(StoreOptions.rowOf(point)));
+        return ExitCode.OK;
+      } finally {
+        for (DiskLock lock : locks) {
+          lock.close();
+        }
+      }
+    }
+  }
+}

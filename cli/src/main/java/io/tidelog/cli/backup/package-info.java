@@ -1,0 +1,14 @@
+/**
+ * Job: {@code tidelog backup} and {@code tidelog restore}.
+ *
+ * <p>Start reading at: {@link io.tidelog.cli.backup.RestoreCommand}.
+ *
+ * <p>Uses: backup.format, backup.write, backup.restore, cli.client, cli.terminal, health, metrics,
+ * config, repair, store, text, disk, picocli.
+ *
+ * <p>Threads: the caller's, those of the downloads, and those of Kafka's clients.
+ */
+@Internal
+package io.tidelog.cli.backup;
+
+import io.tidelog.disk.Internal;

@@ -1,0 +1,30 @@
+package io.tidelog.console.metrics;
+
+import io.tidelog.metrics.BackupProbe;
+import java.io.IOException;
+
+/** The metrics of the continuous backup. */
+final class BackupFamilies {
+  private BackupFamilies() {}
+
+  static void write(Exposition out, BackupProbe backup) throws IOException {
+    out.gauge(
+        "tidelog_backup_writer",
+        "1 on the broker that writes the backup.",
+        backup.isWriter() ? 1 : 0);
+    if (backup.isWriter()) {
+      out.gauge(
+          "tidelog_backup_age_seconds",
+          "The time since the last moment whose state the newest restore point has.",
+          backup.status().ageMs() / 1000.0);
+    }
+    out.counter(
+        "tidelog_backup_uploaded_bytes_total",
+        "Bytes written to the backup's store.",
+        (double) backup.uploadedBytes());
+    out.counter(
+        "tidelog_backup_requests_total",
+        "Requests to the backup's store.",
+        (double) backup.requests());
+  }
+}

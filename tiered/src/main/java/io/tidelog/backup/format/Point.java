@@ -1,0 +1,73 @@
+package io.tidelog.backup.format;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
+
+/**
+ * A restore point. It depends on packs, and on no other point.
+ *
+ * @param timeMs when the cluster had this state
+ * @param firstOwn the first number that this owner wrote; it deletes nothing below
+ * @param earlier the older points that are kept, by ascending number
+ * @param secrets null if there are none, or if they were left out
+ * @param secretCount the number of metadata records with secrets, also if they were left out
+ */
+public record Point(
+    long number,
+    long timeMs,
+    long firstOwn,
+    Origin origin,
+    List<Entry> earlier,
+    Run metadata,
+    Run secrets,
+    int secretCount,
+    List<LogCopy> logs) {
+  /**
+   * Who wrote a point.
+   *
+   * @param process random, and new at each startup
+   * @param isStopped whether it read a stopped directory, in which a commit may lack markers
+   * @param directories the ids of the cluster's data directories. They identify the owner, because
+   *     a restored or an emptied node can have the same cluster id.
+   * @param settings the startup settings without which a broker may delete records
+   */
+  public record Origin(
+      String clusterId,
+      int nodeId,
+      String process,
+      boolean isStopped,
+      Set<String> directories,
+      Map<String, String> settings) {}
+
+  /**
+   * A listed point.
+   *
+   * @param precedesDeletion whether it is the last one that has some topic
+   */
+  public record Entry(long number, long timeMs, boolean precedesDeletion) {}
+
+  /** The points that are listed while this is the newest one. */
+  public List<Entry> listed() {
+    return Stream.concat(earlier.stream(), Stream.of(new Entry(number, timeMs, false))).toList();
+  }
+
+  /** All that it needs. */
+  public Stream<Run> runs() {
+    return Stream.concat(
+        Stream.of(metadata, secrets).filter(Objects::nonNull),
+        logs.stream().flatMap(log -> log.runs().stream()));
+  }
+
+  public long sizeBytes() {
+    return logs.stream().mapToLong(LogCopy::sizeBytes).sum();
+  }
+
+  public Set<Uuid> topicIds() {
+    return logs.stream().map(log -> log.id().topicId()).collect(Collectors.toSet());
+  }
+}

@@ -1,0 +1,212 @@
+package io.tidelog.backup.format;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.BufferedReader;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.io.OutputStream;
+import java.io.OutputStreamWriter;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.zip.Deflater;
+import java.util.zip.GZIPInputStream;
+import java.util.zip.GZIPOutputStream;
+import org.apache.kafka.common.Uuid;
+
+/**
+ * A point is gzip of lines with fields that one space separates. A RUN is: pack, position, size,
+ * CRC-32C, base offset, end offset, fingerprint of the last batch, merge level.
+ *
+ * <pre>
+ * line       fields
+ * version    1
+ * point      number, time, the owner's first number, count of secret records
+ * origin     cluster id (URL-encoded), node id, process, whether the node was stopped
+ * directory  a directory id of the owner
+ * setting    name, value (URL-encoded)
+ * earlier    number, time, whether a topic was deleted after it
+ * metadata   RUN
+ * secrets    RUN
+ * run        RUN, of the next log line
+ * log        topic, topic id, partition, leader epoch, log start offset
+ * </pre>
+ */
+final class PointFormat {
+  private static final String VERSION = "version 1";
+
+  /** Of the text: about three million runs. */
+  static final int MAX_BYTES = 256 << 20;
+
+  private PointFormat() {}
+
+  static byte[] encode(Point point) throws IOException {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (QuickGzip gzip = new QuickGzip(bytes);
+        java.io.Writer out = new OutputStreamWriter(gzip, UTF_8)) {
+      Point.Origin origin = point.origin();
+      line(out, VERSION);
+      line(out, "point", point.number(), point.timeMs(), point.firstOwn(), point.secretCount());
+      line(
+          out,
+          "origin",
+          URLEncoder.encode(origin.clusterId(), UTF_8),
+          origin.nodeId(),
+          origin.process(),
+          origin.isStopped());
+      for (String directory : origin.directories()) {
+        line(out, "directory", directory);
+      }
+      for (Map.Entry<String, String> setting : origin.settings().entrySet()) {
+        line(out, "setting", setting.getKey(), URLEncoder.encode(setting.getValue(), UTF_8));
+      }
+      for (Point.Entry entry : point.earlier()) {
+        line(out, "earlier", entry.number(), entry.timeMs(), entry.precedesDeletion());
+      }
+      write(out, "metadata", point.metadata());
+      if (point.secrets() != null) {
+        write(out, "secrets", point.secrets());
+      }
+      for (LogCopy log : point.logs()) {
+        for (Run run : log.runs()) {
+          write(out, "run", run);
+        }
+        line(
+            out,
+            "log",
+            log.id().topic(),
+            log.id().topicId(),
+            log.id().index(),
+            log.leaderEpoch(),
+            log.start());
+      }
+      out.flush();
+      if (gzip.textBytes() > MAX_BYTES) {
+        throw new IOException("the restore point would exceed " + (MAX_BYTES >> 20) + " MiB");
+      }
+    }
+    return bytes.toByteArray();
+  }
+
+  private static final class QuickGzip extends GZIPOutputStream {
+    QuickGzip(OutputStream out) throws IOException {
+      super(out, 8192);
+      def.setLevel(Deflater.BEST_SPEED);
+    }
+
+    long textBytes() {
+      return def.getBytesRead();
+    }
+  }
+
+  private static void write(java.io.Writer out, String kind, Run run) throws IOException {
+    line(
+        out,
+        kind,
+        run.pack(),
+        run.position(),
+        run.sizeBytes(),
+        run.crc(),
+        run.base(),
+        run.end(),
+        run.last(),
+        run.level());
+  }
+
+  private static void line(java.io.Writer out, String kind, Object... fields) throws IOException {
+    StringBuilder line = new StringBuilder(kind);
+    for (Object field : fields) {
+      line.append(' ').append(field);
+    }
+    out.append(line.append('\n'));
+  }
+
+  /**
+   * Returns null for a later version of the format, and throws any exception for a corrupt point.
+   */
+  static Point decode(byte[] bytes) throws IOException {
+    try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(bytes), 8192)) {
+      // Reaching the end checks gzip's CRC, so no field of a corrupt point is believed.
+      if (in.skip(MAX_BYTES + 1L) > MAX_BYTES) {
+        throw new IOException("it is too large");
+      }
+    }
+    try (BufferedReader in =
+        new BufferedReader(
+            new InputStreamReader(
+                new GZIPInputStream(new ByteArrayInputStream(bytes), 8192), UTF_8))) {
+      return VERSION.equals(in.readLine()) ? parse(in) : null;
+    }
+  }
+
+  private static Point parse(BufferedReader in) throws IOException {
+    String[] point = in.readLine().split(" ", -1);
+    String[] origin = in.readLine().split(" ", -1);
+    Set<String> directories = new TreeSet<>();
+    Map<String, String> settings = new TreeMap<>();
+    List<Point.Entry> earlier = new ArrayList<>();
+    List<LogCopy> logs = new ArrayList<>();
+    List<Run> runs = new ArrayList<>();
+    Run metadata = null;
+    Run secrets = null;
+    for (String line = in.readLine(); line != null; line = in.readLine()) {
+      String[] f = line.split(" ", -1);
+      switch (f[0]) {
+        case "directory" -> directories.add(f[1]);
+        case "setting" -> settings.put(f[1], URLDecoder.decode(f[2], UTF_8));
+        case "earlier" ->
+            earlier.add(
+                new Point.Entry(
+                    Long.parseLong(f[1]), Long.parseLong(f[2]), Boolean.parseBoolean(f[3])));
+        case "metadata" -> metadata = run(f);
+        case "secrets" -> secrets = run(f);
+        case "run" -> runs.add(run(f));
+        case "log" -> {
+          org.apache.kafka.common.internals.Topic.validate(f[1]); // It becomes a file name.
+          LogId id = new LogId(f[1], Uuid.fromString(f[2]), Integer.parseInt(f[3]));
+          logs.add(new LogCopy(id, Integer.parseInt(f[4]), Long.parseLong(f[5]), runs));
+          runs.clear();
+        }
+        default -> throw new IOException("it has an unknown line");
+      }
+    }
+    return new Point(
+        Long.parseLong(point[1]),
+        Long.parseLong(point[2]),
+        Long.parseLong(point[3]),
+        new Point.Origin(
+            URLDecoder.decode(origin[1], UTF_8),
+            Integer.parseInt(origin[2]),
+            origin[3],
+            Boolean.parseBoolean(origin[4]),
+            directories,
+            settings),
+        earlier,
+        Objects.requireNonNull(metadata, "it has no metadata"),
+        secrets,
+        Integer.parseInt(point[4]),
+        logs);
+  }
+
+  private static Run run(String[] f) {
+    return new Run(
+        f[1].intern(),
+        Integer.parseInt(f[2]),
+        Objects.checkIndex(Integer.parseInt(f[3]), 1 << 30),
+        Integer.parseInt(f[4]),
+        Long.parseLong(f[5]),
+        Long.parseLong(f[6]),
+        Long.parseLong(f[7]),
+        Integer.parseInt(f[8]));
+  }
+}

@@ -1,0 +1,49 @@
+package io.tidelog.backup.format;
+
+import io.tidelog.record.RecordBatch;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.zip.CRC32C;
+
+/**
+ * Consecutive batches of one log, as a range of a pack.
+ *
+ * @param crc the CRC-32C of the range. It also covers the offsets, which a batch's CRC does not.
+ * @param base the first batch's base offset
+ * @param end the offset after the last batch
+ * @param last the {@link #fingerprint} of the last batch
+ * @param level how often these batches were merged with their neighbours
+ */
+public record Run(
+    String pack, int position, int sizeBytes, int crc, long base, long end, long last, int level) {
+  /** Distinguishes a batch from another one that got its offsets after a truncation. */
+  public static long fingerprint(RecordBatch batch) {
+    return ((long) batch.leaderEpoch() << 32) | batch.crc();
+  }
+
+  public static int crcOf(ByteBuffer bytes) {
+    CRC32C crc = new CRC32C();
+    crc.update(bytes.duplicate());
+    return (int) crc.getValue();
+  }
+
+  /** Whether these are the run's bytes. */
+  public boolean matches(ByteBuffer bytes) {
+    return bytes.remaining() == sizeBytes && crcOf(bytes) == crc;
+  }
+
+  /** The whole batches at the start of a buffer, as views of it. */
+  public static List<RecordBatch> batchesOf(ByteBuffer bytes) {
+    List<RecordBatch> batches = new ArrayList<>();
+    for (int at = bytes.position(); bytes.limit() - at >= RecordBatch.HEADER_BYTES; ) {
+      RecordBatch batch = RecordBatch.at(bytes, at);
+      if (!batch.isComplete()) {
+        break;
+      }
+      batches.add(batch);
+      at += batch.sizeBytes();
+    }
+    return batches;
+  }
+}

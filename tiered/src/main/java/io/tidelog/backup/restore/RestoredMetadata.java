@@ -1,0 +1,135 @@
+package io.tidelog.backup.restore;
+
+import io.tidelog.backup.format.Archive;
+import io.tidelog.backup.format.LogId;
+import io.tidelog.backup.format.MetadataCopy;
+import io.tidelog.backup.format.Point;
+import io.tidelog.backup.format.SecretBox;
+import io.tidelog.checkpoint.PendingTopics;
+import io.tidelog.checkpoint.TopicId;
+import io.tidelog.config.ConfigLookup;
+import io.tidelog.config.TierSettings;
+import io.tidelog.disk.Disk;
+import io.tidelog.log.LogSettings;
+import io.tidelog.metadata.Features;
+import io.tidelog.metadata.MetadataDirectory;
+import io.tidelog.metadata.MetadataRecords;
+import io.tidelog.metadata.NodeIdentity;
+import io.tidelog.metadata.Quorum;
+import io.tidelog.metadata.SnapshotName;
+import io.tidelog.metadata.SnapshotWriter;
+import io.tidelog.store.Surroundings;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.metadata.ConfigRecord;
+import org.apache.kafka.common.metadata.PartitionRecord;
+import org.apache.kafka.common.metadata.ProducerIdsRecord;
+import org.apache.kafka.common.metadata.TopicRecord;
+import org.apache.kafka.image.ConfigurationsImage;
+import org.apache.kafka.image.MetadataDelta;
+import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.image.MetadataProvenance;
+import org.apache.kafka.server.common.ApiMessageAndVersion;
+
+/** The metadata of a point, as a single node needs it. */
+public final class RestoredMetadata {
+  /** A restored topic has all its records locally, and no replica to move. */
+  private static final Pattern DROPPED_CONFIGS =
+      Pattern.compile("(remote|local)\\..*|.*\\.throttled\\.replicas");
+
+  private final Point point;
+  private final List<ApiMessageAndVersion> records = new ArrayList<>();
+  private final MetadataImage stored;
+
+  /** Reads the secrets too if there is a key. */
+  public RestoredMetadata(Archive archive, Point point, Optional<SecretBox> key)
+      throws IOException {
+    this.point = point;
+    records.addAll(MetadataCopy.decode(archive.read(point.metadata())));
+    if (point.secrets() != null && key.isPresent()) {
+      records.addAll(MetadataCopy.decode(key.get().decrypt(archive.read(point.secrets()))));
+    }
+    stored = imageOf(records);
+  }
+
+  private MetadataImage imageOf(List<ApiMessageAndVersion> all) {
+    MetadataDelta delta = new MetadataDelta.Builder().setImage(MetadataImage.EMPTY).build();
+    all.forEach(record -> delta.replay(record.message()));
+    return delta.apply(new MetadataProvenance(0, 1, point.timeMs(), true));
+  }
+
+  /** The configs that a restored topic gets. */
+  public Map<String, String> configsOf(String topic) {
+    Map<String, String> configs = new TreeMap<>(storedConfigsOf(topic));
+    configs.keySet().removeIf(DROPPED_CONFIGS.asMatchPredicate());
+    return configs;
+  }
+
+  private Map<String, String> storedConfigsOf(String topic) {
+    return stored.configs().configMapForResource(ConfigLookup.topic(topic));
+  }
+
+  public boolean wasTiered(String topic) {
+    return ConfigLookup.isTiered(storedConfigsOf(topic));
+  }
+
+  /** The topic's segments, without its retention, compaction and syncs. */
+  LogSettings settingsWhileRestoring(String topic) {
+    Map<String, String> configs = configsOf(topic);
+    configs.keySet().removeIf(name -> !name.contains("segment."));
+    configs.putAll(PendingTopics.KEEP_ALL);
+    return new ConfigLookup(Map.of(), 0).logSettings(ConfigurationsImage.EMPTY, configs);
+  }
+
+  /** Writes a snapshot and an empty log, in which this node leads every partition. */
+  void write(
+      MetadataDirectory directory,
+      NodeIdentity node,
+      Map<LogId, Integer> leaderEpochs,
+      Surroundings around)
+      throws IOException {
+    List<ApiMessageAndVersion> all = new ArrayList<>(records);
+    Set<Uuid> topics = point.topicIds();
+    all.removeIf(
+        one ->
+            one.message() instanceof PartitionRecord
+                || one.message() instanceof ProducerIdsRecord
+                || (one.message() instanceof TopicRecord topic && !topics.contains(topic.topicId()))
+                || (one.message() instanceof ConfigRecord config
+                    && isDropped(config, node.nodeId())));
+    leaderEpochs.forEach(
+        (id, epoch) ->
+            all.add(MetadataRecords.partition(stored, node, id.topicId(), id.index(), epoch)));
+    all.add(MetadataRecords.producerIdsAfterLoss(stored, node.nodeId(), around.random()));
+    all.add(Features.disableEligibleLeaderReplicas());
+    Disk disk = directory.disk();
+    disk.createDirectories(directory.path());
+    disk.makePrivate(directory.path());
+    for (String leftOver : disk.list(directory.path())) {
+      disk.delete(directory.path().resolve(leftOver));
+    }
+    new io.tidelog.checkpoint.PartitionMetadata(disk, directory.path()).write(TopicId.METADATA);
+    SnapshotWriter.write(
+        directory, around.clock(), new SnapshotName(1, 1), imageOf(all), Quorum.UNKNOWN);
+    directory.createEmptyLog(1);
+  }
+
+  private static boolean isDropped(ConfigRecord config, int nodeId) {
+    String resource = config.resourceName();
+    if (config.resourceType() == ConfigResource.Type.TOPIC.id()) {
+      return resource.equals(TierSettings.METADATA_TOPIC)
+          || DROPPED_CONFIGS.matcher(config.name()).matches();
+    }
+    return config.resourceType() == ConfigResource.Type.BROKER.id()
+        && !resource.isEmpty()
+        && !resource.equals(Integer.toString(nodeId));
+  }
+}

@@ -1,0 +1,125 @@
+package io.tidelog.backup.restore;
+
+import io.tidelog.backup.format.Archive;
+import io.tidelog.backup.format.LogCopy;
+import io.tidelog.backup.format.LogId;
+import io.tidelog.backup.format.Point;
+import io.tidelog.backup.format.Run;
+import io.tidelog.inspect.StoredTransactions;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+import org.apache.kafka.common.record.internal.ControlRecordType;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.MutableRecordBatch;
+import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.utils.Utils;
+
+/** Reads the records of a point without a data directory. */
+public final class StoredRecords {
+  private final Archive archive;
+  private final Set<Long> committing = new HashSet<>();
+  private final Map<LogId, Set<ByteBuffer>> transactionalIds = new HashMap<>();
+
+  /** Reads the state of the transactions. */
+  public StoredRecords(Archive archive, Point point) throws IOException {
+    this.archive = archive;
+    StoredTransactions states = new StoredTransactions();
+    for (LogCopy log : point.logs()) {
+      if (log.id()
+          .topic()
+          .equals(org.apache.kafka.common.internals.Topic.TRANSACTION_STATE_TOPIC_NAME)) {
+        Set<ByteBuffer> keys = new LinkedHashSet<>();
+        transactionalIds.put(log.id(), keys);
+        forEachBatch(
+            log,
+            batch ->
+                batch.forEach(
+                    record -> {
+                      if (record.hasKey()) {
+                        keys.add(ByteBuffer.wrap(Utils.toArray(record.key())));
+                        states.add(record.key(), record.value());
+                      }
+                    }));
+      }
+    }
+    // At the cut of a running cluster, a decided transaction that is open has no marker anywhere,
+    // and may lack records. In a stopped directory it has all records, and may have some markers.
+    if (point.origin().isStopped()) {
+      states.all().stream()
+          .filter(one -> one.state().equals("PrepareCommit"))
+          .forEach(one -> committing.add(one.producerId()));
+    }
+  }
+
+  /** Whether a producer's transaction that is open at the point counts as committed. */
+  boolean commits(long producerId) {
+    return committing.contains(producerId);
+  }
+
+  /** The keys in a partition of the transaction coordinator; none for another log. */
+  Set<ByteBuffer> transactionalIdsIn(LogId log) {
+    return transactionalIds.getOrDefault(log, Set.of());
+  }
+
+  /**
+   * Passes on what a read_committed consumer gets. A record is valid only during the call. The log
+   * is downloaded twice, because a transaction's outcome follows its records.
+   */
+  public void forEachCommitted(LogCopy log, java.util.function.Consumer<Record> action)
+      throws IOException {
+    Map<Long, Long> firstOffsets = new HashMap<>();
+    Set<Long> aborted = new HashSet<>();
+    forEachBatch(
+        log,
+        batch -> {
+          long first = transactionOf(batch, firstOffsets);
+          if (batch.isControlBatch()) {
+            for (Record marker : batch) {
+              if (ControlRecordType.parse(marker.key()) == ControlRecordType.ABORT) {
+                aborted.add(first);
+              }
+            }
+          }
+        });
+    firstOffsets.keySet().removeIf(this::commits);
+    aborted.addAll(firstOffsets.values());
+    firstOffsets.clear();
+    forEachBatch(
+        log,
+        batch -> {
+          if (!aborted.contains(transactionOf(batch, firstOffsets)) && !batch.isControlBatch()) {
+            for (Record record : batch) {
+              if (record.offset() >= log.start()) {
+                action.accept(record);
+              }
+            }
+          }
+        });
+  }
+
+  /** The first offset of a batch's transaction; its own if it has none. */
+  private static long transactionOf(MutableRecordBatch batch, Map<Long, Long> open) {
+    if (!batch.isTransactional()) {
+      return batch.baseOffset();
+    }
+    long first = open.computeIfAbsent(batch.producerId(), id -> batch.baseOffset());
+    if (batch.isControlBatch()) {
+      open.remove(batch.producerId());
+    }
+    return first;
+  }
+
+  private void forEachBatch(LogCopy log, java.util.function.Consumer<MutableRecordBatch> action)
+      throws IOException {
+    try (Download download = new Download(archive, log.runs())) {
+      for (Run run : log.runs()) {
+        MemoryRecords.readableRecords(download.next(run)).batches().forEach(action);
+      }
+    }
+  }
+}

@@ -1,0 +1,253 @@
+package io.tidelog.backup.write;
+
+import io.tidelog.backup.format.Archive;
+import io.tidelog.config.BackupSettings;
+import io.tidelog.config.ServerSettings;
+import io.tidelog.coordinator.txn.Transactions;
+import io.tidelog.metrics.BackupProbe;
+import io.tidelog.replica.CombinedNode;
+import io.tidelog.store.Surroundings;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.kafka.metadata.BrokerRegistration;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs the backup on the live broker with the lowest id. The others only serve the barrier. */
+public final class BackupAgent implements BackupProbe, Closeable {
+  private static final Logger LOG = LoggerFactory.getLogger(BackupAgent.class);
+  private static final long FIRST_RETRY_MS = 50;
+  private static final long STANDBY_MS = 500;
+  private static final long LAST_POINT_MS = 5_000;
+  private static final long STALE_MS = 60_000;
+  private static final int INTERVALS_PER_CLEANUP = 30;
+
+  private final CombinedNode node;
+  private final Surroundings around;
+  private final Archive archive;
+  private final Barrier barrier;
+  private final Backup backup;
+  private final long intervalMs;
+  private final ScheduledExecutorService thread;
+  private final AtomicBoolean isClosed = new AtomicBoolean();
+  private long retryMs = FIRST_RETRY_MS;
+  private long cleanupDueMs;
+  private boolean isCleanupFailing;
+
+  private volatile long point;
+
+  /** By the wall clock: the last moment whose state that point has. */
+  private volatile long currentMs;
+
+  /** By the monotonic clock: when a round last succeeded, or was another broker's job. */
+  private volatile long lastGoodMs;
+
+  private volatile String error = "";
+
+  private BackupAgent(
+      CombinedNode node, Transactions transactions, Surroundings around, Archive archive) {
+    this.node = node;
+    this.around = around;
+    this.archive = archive;
+    ServerSettings settings = node.cache().settings();
+    barrier = new Barrier(node.cache(), transactions, around.scheduler());
+    backup =
+        new Backup(
+            archive,
+            new NodeSource(node, barrier, around.platform()),
+            settings,
+            around.disk(),
+            around.clock());
+    intervalMs = settings.number(BackupSettings.INTERVAL_MS);
+    thread = around.platform().newTimer("tidelog-backup");
+    cleanupDueMs = elapsedMs();
+    standBy();
+  }
+
+  /** Does not wait for the store. */
+  public static BackupAgent start(CombinedNode node, Transactions transactions, Surroundings around)
+      throws IOException {
+    Archive archive;
+    try {
+      archive = Archive.of(node.cache().settings().explicit(), around.disk());
+      archive.requireOutside(node.store().directories());
+    } catch (IllegalArgumentException e) {
+      throw new IOException(e.getMessage(), e);
+    }
+    BackupAgent agent = new BackupAgent(node, transactions, around, archive);
+    node.cache().probes().setBackup(agent);
+    agent.schedule(Math.min(STANDBY_MS, agent.intervalMs));
+    return agent;
+  }
+
+  private long elapsedMs() {
+    return TimeUnit.NANOSECONDS.toMillis(around.platform().nanoTime());
+  }
+
+  private void schedule(long delayMs) {
+    Future<?> unused = thread.schedule(this::tick, delayMs, TimeUnit.MILLISECONDS);
+  }
+
+  private void standBy() {
+    point = 0;
+    error = "";
+    currentMs = around.clock().millis();
+    lastGoodMs = elapsedMs();
+  }
+
+  private void tick() {
+    long beganMs = elapsedMs();
+    long delayMs = Math.min(STANDBY_MS, intervalMs);
+    try {
+      if (isWriter()) {
+        writePoint();
+        cleanUp(beganMs + intervalMs / 2);
+        delayMs = beganMs + intervalMs - elapsedMs();
+      } else {
+        standBy();
+      }
+    } catch (IOException | RuntimeException e) {
+      failed(e);
+      delayMs = retryMs;
+      retryMs = Math.min(2 * retryMs, Math.min(intervalMs, STALE_MS) / 2);
+    } finally {
+      schedule(delayMs);
+    }
+  }
+
+  private void writePoint() throws IOException {
+    currentMs = backup.writePoint();
+    long number = backup.newest().orElseThrow().number();
+    if (point == 0 || !error.isEmpty()) {
+      LOG.info("The backup in {} is current, with restore point {}", archive.location(), number);
+    }
+    point = number;
+    error = "";
+    lastGoodMs = elapsedMs();
+    retryMs = FIRST_RETRY_MS;
+  }
+
+  /** A change of leaders or topics fails a round too, so a failure must last to be reported. */
+  private void failed(Exception failure) {
+    if (isClosed.get()
+        || elapsedMs() - lastGoodMs < (point == 0 ? 0 : intervalMs) + LAST_POINT_MS) {
+      return;
+    }
+    if (point == 0) {
+      backup
+          .newest()
+          .ifPresent(
+              last -> {
+                currentMs = last.timeMs();
+                point = last.number();
+              });
+    }
+    if (error.isEmpty()) {
+      LOG.warn(
+          "The backup cannot write a restore point, and keeps trying: {}",
+          Archive.describe(failure));
+    }
+    error = Archive.describe(failure);
+  }
+
+  /** It takes at least a tenth of an interval, so that it also advances under a heavy load. */
+  private void cleanUp(long untilMs) {
+    long endMs = Math.max(untilMs, elapsedMs() + intervalMs / 10);
+    try {
+      while (elapsedMs() >= cleanupDueMs && elapsedMs() < endMs && !isClosed.get()) {
+        if (!backup.cleanUp()) {
+          cleanupDueMs = elapsedMs() + INTERVALS_PER_CLEANUP * intervalMs;
+          isCleanupFailing = false;
+        }
+      }
+    } catch (IOException e) {
+      if (!isCleanupFailing) {
+        LOG.warn("The backup cannot delete old objects, and keeps trying: {}", Archive.describe(e));
+      }
+      isCleanupFailing = true;
+    }
+  }
+
+  private int writer() {
+    return node.cluster().isEmpty()
+        ? node.cache().node().nodeId()
+        : node.cache().image().cluster().brokers().values().stream()
+            .filter(broker -> !broker.fenced() && !broker.inControlledShutdown())
+            .mapToInt(BrokerRegistration::id)
+            .min()
+            .orElse(-1);
+  }
+
+  @Override
+  public boolean isWriter() {
+    return writer() == node.cache().node().nodeId();
+  }
+
+  @Override
+  public BackupProbe.Status status() {
+    return new BackupProbe.Status(
+        writer(),
+        point,
+        Math.max(0, around.clock().millis() - currentMs),
+        elapsedMs() - lastGoodMs > Math.max(STALE_MS, 3 * intervalMs),
+        error);
+  }
+
+  @Override
+  public long uploadedBytes() {
+    return archive.uploadedBytes();
+  }
+
+  @Override
+  public long requests() {
+    return archive.requests();
+  }
+
+  @Override
+  public CompletableFuture<List<String>> barrier(List<String> step) {
+    return barrier.run(step);
+  }
+
+  @Override
+  public CompletableFuture<Void> runNow() {
+    return CompletableFuture.runAsync(
+        () -> {
+          try {
+            writePoint();
+          } catch (IOException e) {
+            throw new CompletionException(e);
+          }
+        },
+        thread);
+  }
+
+  /** A single node writes a last point. In a cluster, the next broker takes over. */
+  @Override
+  public void close() throws IOException {
+    if (isClosed.getAndSet(true)) {
+      return;
+    }
+    try (archive) {
+      if (node.cluster().isEmpty()) {
+        around.platform().await(runNow(), LAST_POINT_MS);
+      }
+    } catch (ExecutionException | TimeoutException e) {
+      LOG.warn(
+          "The last changes are not backed up until the next startup: {}",
+          e.getCause() == null ? "the upload takes too long" : Archive.describe(e.getCause()));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } finally {
+      thread.shutdown(); // An interrupt would close the file of a segment that it reads.
+    }
+  }
+}

@@ -1,0 +1,139 @@
+package io.tidelog.backup.write;
+
+import io.tidelog.backup.format.LogCopy;
+import io.tidelog.backup.format.Run;
+import io.tidelog.log.Filler;
+import io.tidelog.record.RecordBatch;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Keeps the copy of one partition up to date. What it has read outlasts a failure. */
+final class Copier {
+  /** A compacted log is copied again when its copy is twice as large, and this much more. */
+  private static final long SLACK_BYTES = 1 << 20;
+
+  private final Source source;
+  private final Packer packer;
+  private final InstantSource clock;
+  private LogCopy copy;
+
+  /** The leader epoch in which the copy is known to be a prefix of the log. */
+  private int checkedEpoch = -1;
+
+  /** The time of the cut that the copy last reached, or at which it was begun. */
+  private long currentMs;
+
+  Copier(Source source, Packer packer, InstantSource clock, LogCopy copy, long currentMs) {
+    this.source = source;
+    this.packer = packer;
+    this.clock = clock;
+    this.copy = copy;
+    this.currentMs = currentMs;
+  }
+
+  LogCopy copy() {
+    return copy;
+  }
+
+  void replace(List<Run> runs) {
+    copy = copy.with(runs);
+  }
+
+  /**
+   * Copies up to a cut.
+   *
+   * @return false if it met compacted offsets. The records that replaced them may lie after this
+   *     cut, so only a later cut can be a point.
+   */
+  boolean advance(Source.Log log, long cutMs) throws IOException {
+    List<Run> runs = new ArrayList<>(copy.runs());
+    runs.removeIf(run -> run.end() <= log.start());
+    if (log.isCompacted() && copy.sizeBytes() > 2 * log.sizeBytes() + SLACK_BYTES) {
+      runs.clear();
+    }
+    if (checkedEpoch != log.leaderEpoch() || copy.end() > log.end()) {
+      while (!runs.isEmpty() && !isInLog(runs.get(runs.size() - 1), log)) {
+        runs.subList(log.isCompacted() ? 0 : runs.size() - 1, runs.size()).clear();
+      }
+      checkedEpoch = log.leaderEpoch();
+    }
+    if (!runs.isEmpty() && log.start() < Math.min(copy.start(), runs.get(0).base())) {
+      runs.clear(); // A new leader, or an older directory, has records that were deleted here.
+    }
+    try {
+      return readOn(log, runs, cutMs);
+    } finally {
+      copy = new LogCopy(log.id(), log.leaderEpoch(), log.start(), runs);
+    }
+  }
+
+  private boolean isInLog(Run run, Source.Log log) throws IOException {
+    if (run.end() > log.end()) {
+      return false;
+    }
+    RecordBatch found = read(log, run.end() - 1, 1).get(0);
+    // If the log has lost the batch, the copy is the better one.
+    return Filler.is(found)
+        ? found.leaderEpoch() == (int) (run.last() >> 32)
+        : found.nextOffset() == run.end() && Run.fingerprint(found) == run.last();
+  }
+
+  private boolean readOn(Source.Log log, List<Run> runs, long cutMs) throws IOException {
+    if (runs.isEmpty()) {
+      currentMs = cutMs;
+    }
+    boolean isResumed = !runs.isEmpty();
+    boolean isWhole = true;
+    long next = runs.isEmpty() ? log.start() : runs.get(runs.size() - 1).end();
+    while (next < log.end()) {
+      List<RecordBatch> batches = read(log, next, LocalReader.READ_BYTES);
+      RecordBatch first = batches.get(0);
+      if (Filler.is(first) && first.baseOffset() < next) {
+        batches = List.of(Filler.of(next, first.nextOffset(), first.leaderEpoch()));
+      }
+      RecordBatch last = null;
+      for (RecordBatch batch : batches) {
+        if (batch.baseOffset() >= log.end()) {
+          break;
+        }
+        boolean mayStartEarlier = runs.isEmpty() && last == null;
+        if (batch.crc() != batch.computeCrc()
+            || batch.leaderEpoch() > log.leaderEpoch()
+            || batch.nextOffset() <= next
+            || (batch.baseOffset() < next && !mayStartEarlier)) {
+          throw new IOException(
+              "%s has a corrupt batch at offset %d. Run tidelog verify.".formatted(log.id(), next));
+        }
+        isWhole &=
+            batch.baseOffset() <= next && batch.recordCount() == batch.lastOffsetDelta() + 1L;
+        next = batch.nextOffset();
+        last = batch;
+      }
+      if (last == null) {
+        return false;
+      }
+      if (!isWhole && isResumed && mayHaveMissedDeletions(log)) {
+        runs.clear();
+        return readOn(log, runs, cutMs);
+      }
+      packer.extend(runs, batches.get(0), last);
+    }
+    currentMs = cutMs;
+    return isWhole;
+  }
+
+  /** Compaction removes tombstones and markers that the older part of the copy still needs. */
+  private boolean mayHaveMissedDeletions(Source.Log log) {
+    return log.isCompacted() && Math.abs(clock.millis() - currentMs) >= log.deleteRetentionMs() / 2;
+  }
+
+  private List<RecordBatch> read(Source.Log log, long offset, int maxBytes) throws IOException {
+    List<RecordBatch> batches = Run.batchesOf(source.read(log, offset, maxBytes));
+    if (batches.isEmpty()) {
+      throw new IOException("%s returned no records at offset %d".formatted(log.id(), offset));
+    }
+    return batches;
+  }
+}

@@ -1,0 +1,223 @@
+package io.tidelog.backup.write;
+
+import io.tidelog.backup.format.LogId;
+import io.tidelog.backup.write.Barrier.Step;
+import io.tidelog.config.BackupSettings;
+import io.tidelog.health.ReportConfigs;
+import io.tidelog.log.ReadUpTo;
+import io.tidelog.metadata.NodeIdentity;
+import io.tidelog.metrics.BackupProbe;
+import io.tidelog.replica.CombinedNode;
+import io.tidelog.replica.Partition;
+import io.tidelog.store.Platform;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.requests.DescribeConfigsRequest;
+import org.apache.kafka.common.requests.DescribeConfigsResponse;
+import org.apache.kafka.common.requests.FetchRequest;
+import org.apache.kafka.common.requests.FetchResponse;
+import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.metadata.BrokerRegistration;
+
+/**
+ * A running node or cluster. Partitions that other brokers lead are read as a consumer reads them.
+ */
+final class NodeSource implements Source {
+  private static final long STEP_TIMEOUT_MS = 3_000;
+  private static final long READ_TIMEOUT_MS = 60_000;
+
+  private final CombinedNode node;
+  private final Barrier barrier;
+  private final Platform platform;
+  private final LocalReader reader = new LocalReader();
+
+  NodeSource(CombinedNode node, Barrier barrier, Platform platform) {
+    this.node = node;
+    this.barrier = barrier;
+    this.platform = platform;
+  }
+
+  @Override
+  public NodeIdentity node() {
+    return node.cache().node();
+  }
+
+  @Override
+  public MetadataImage image() {
+    return node.cache().image();
+  }
+
+  @Override
+  public boolean isStopped() {
+    return false;
+  }
+
+  @Override
+  public Cut cut() throws IOException {
+    MetadataImage image = image();
+    List<Integer> brokers =
+        node.cluster().isEmpty()
+            ? List.of(node().nodeId())
+            : image.cluster().brokers().values().stream()
+                .filter(broker -> !broker.fenced())
+                .map(BrokerRegistration::id)
+                .toList();
+    Attempt attempt =
+        new Attempt(brokers, node().nodeId() + "-" + platform.nanoTime(), Barrier.viewOf(image));
+    List<LogId> ids = Source.logsOf(image);
+    Map<LogId, Source.Log> starts = parse(await(send(attempt, Step.STARTS)), ids);
+    List<String> lines = new ArrayList<>();
+    Map<Integer, CompletableFuture<List<String>>> released;
+    try {
+      for (Step step : List.of(Step.HOLD, Step.INTERNAL_ENDS, Step.ENDS)) {
+        lines.addAll(await(send(attempt, step)));
+      }
+    } finally {
+      released = send(attempt, Step.RELEASE);
+    }
+    await(released);
+    Map<LogId, Source.Log> ends = parse(lines, ids);
+    return new Cut(
+        image, ids.stream().map(id -> ends.get(id).startingAt(starts.get(id).start())).toList());
+  }
+
+  private record Attempt(List<Integer> brokers, String id, String view) {}
+
+  private static Map<LogId, Source.Log> parse(List<String> lines, List<LogId> needed)
+      throws IOException {
+    Map<LogId, Source.Log> logs = new HashMap<>();
+    lines.stream().map(Barrier::parse).forEach(log -> logs.put(log.id(), log));
+    for (LogId id : needed) {
+      if (!logs.containsKey(id)) {
+        throw new IOException(id + " has no leader that knows its high watermark");
+      }
+    }
+    return logs;
+  }
+
+  private Map<Integer, CompletableFuture<List<String>>> send(Attempt attempt, Step step) {
+    List<String> keys = List.of(BackupProbe.BARRIER, step.name(), attempt.id, attempt.view);
+    Map<Integer, CompletableFuture<List<String>>> responses = new TreeMap<>();
+    for (int broker : attempt.brokers) {
+      responses.put(
+          broker,
+          broker == node().nodeId()
+              ? barrier.run(keys)
+              : node.cluster()
+                  .orElseThrow()
+                  .sendToBroker(
+                      broker,
+                      new DescribeConfigsRequest.Builder(ReportConfigs.request(broker, keys)))
+                  .thenApply(
+                      response ->
+                          ReportConfigs.barrierLines(((DescribeConfigsResponse) response).data())));
+    }
+    return responses;
+  }
+
+  private List<String> await(Map<Integer, CompletableFuture<List<String>>> responses)
+      throws IOException {
+    List<String> all = new ArrayList<>();
+    for (Map.Entry<Integer, CompletableFuture<List<String>>> response : responses.entrySet()) {
+      String broker = "broker " + response.getKey();
+      List<String> lines = await(response.getValue(), STEP_TIMEOUT_MS, broker);
+      if (lines.isEmpty()) {
+        throw new IOException(
+            broker + " has no " + BackupSettings.LOCATION + ", or does not support it");
+      }
+      if (!lines.get(0).equals(Barrier.OK)) {
+        throw new IOException(broker + ": " + lines.get(0));
+      }
+      all.addAll(lines.subList(1, lines.size()));
+    }
+    return all;
+  }
+
+  private <T> T await(CompletableFuture<T> result, long timeoutMs, String from) throws IOException {
+    try {
+      return platform.await(result, timeoutMs);
+    } catch (ExecutionException e) {
+      throw new IOException(from + ": " + e.getCause().getMessage(), e);
+    } catch (TimeoutException e) {
+      result.cancel(false);
+      throw new IOException(from + " did not respond in " + timeoutMs + " ms", e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException();
+    }
+  }
+
+  @Override
+  public ByteBuffer read(Source.Log log, long offset, int maxBytes) throws IOException {
+    try {
+      return log.leader() == node().nodeId()
+          ? readHere(log, offset, maxBytes)
+          : fetch(log, offset, maxBytes);
+    } catch (KafkaException | io.tidelog.log.OffsetOutOfRangeException e) {
+      throw new IOException(
+          "cannot read %s at offset %d: %s".formatted(log.id(), offset, e.getMessage()), e);
+    }
+  }
+
+  private ByteBuffer readHere(Source.Log log, long offset, int maxBytes) throws IOException {
+    Partition partition =
+        node.cache()
+            .find(log.id().topicId())
+            .flatMap(topic -> topic.partition(log.id().index()))
+            .orElseThrow(Errors.UNKNOWN_TOPIC_OR_PARTITION::exception);
+    ByteBuffer bytes =
+        partition.isRemote(offset)
+            ? reader.take(
+                await(
+                    partition.readRemote(offset, maxBytes, ReadUpTo.HIGH_WATERMARK),
+                    READ_TIMEOUT_MS,
+                    "the remote store"))
+            : reader.read(partition, offset, maxBytes);
+    if (partition.leaderEpoch() != log.leaderEpoch() || !partition.isStillLeader()) {
+      throw Errors.NOT_LEADER_OR_FOLLOWER.exception();
+    }
+    return bytes;
+  }
+
+  private ByteBuffer fetch(Source.Log log, long offset, int maxBytes) throws IOException {
+    FetchRequestData.FetchPartition wanted =
+        new FetchRequestData.FetchPartition()
+            .setPartition(log.id().index())
+            .setCurrentLeaderEpoch(log.leaderEpoch())
+            .setFetchOffset(offset)
+            .setPartitionMaxBytes(maxBytes);
+    FetchRequestData request = new FetchRequestData().setMaxBytes(maxBytes);
+    request
+        .topics()
+        .add(
+            new FetchRequestData.FetchTopic()
+                .setTopicId(log.id().topicId())
+                .setPartitions(List.of(wanted)));
+    FetchResponse response =
+        (FetchResponse)
+            await(
+                node.cluster()
+                    .orElseThrow()
+                    .sendForUser(log.leader(), new FetchRequest.SimpleBuilder(request)),
+                READ_TIMEOUT_MS,
+                "broker " + log.leader());
+    response.error().maybeThrow();
+    FetchResponseData.PartitionData result = response.data().responses().get(0).partitions().get(0);
+    Errors.forCode(result.errorCode()).maybeThrow();
+    return ((MemoryRecords) FetchResponse.recordsOrFail(result)).buffer();
+  }
+}

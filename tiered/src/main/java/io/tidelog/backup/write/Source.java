@@ -1,0 +1,84 @@
+package io.tidelog.backup.write;
+
+import io.tidelog.backup.format.LogId;
+import io.tidelog.config.TierSettings;
+import io.tidelog.log.LogSettings;
+import io.tidelog.log.LogView;
+import io.tidelog.metadata.NodeIdentity;
+import io.tidelog.replica.Partition;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Comparator;
+import java.util.List;
+import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.image.TopicImage;
+
+/** What is backed up: a running cluster or node, or a stopped directory. For one thread. */
+interface Source {
+  /**
+   * A partition at a cut.
+   *
+   * @param end its high watermark
+   * @param sizeBytes of the leader's local segments
+   * @param deleteRetentionMs -1 unless it is compacted
+   */
+  record Log(
+      LogId id,
+      int leader,
+      int leaderEpoch,
+      long start,
+      long end,
+      long sizeBytes,
+      long deleteRetentionMs) {
+    static Log of(LogId id, int leader, Partition partition) {
+      LogView view = partition.offsets();
+      LogSettings settings = partition.settings();
+      return new Log(
+          id,
+          leader,
+          partition.leaderEpoch(),
+          view.start(),
+          view.highWatermark(),
+          view.sizeBytes(),
+          settings.compacts() ? settings.compaction().deleteRetentionMs() : -1);
+    }
+
+    boolean isCompacted() {
+      return deleteRetentionMs >= 0;
+    }
+
+    Log startingAt(long offset) {
+      return new Log(id, leader, leaderEpoch, offset, end, sizeBytes, deleteRetentionMs);
+    }
+  }
+
+  /** A consistent state of all partitions. */
+  record Cut(MetadataImage image, List<Log> logs) {}
+
+  NodeIdentity node();
+
+  MetadataImage image();
+
+  boolean isStopped();
+
+  Cut cut() throws IOException;
+
+  /**
+   * Reads at least one committed batch, in the leader epoch of the cut. The result is valid until
+   * the next call.
+   */
+  ByteBuffer read(Log log, long offset, int maxBytes) throws IOException;
+
+  /** A point holds the remote records themselves, so it leaves out the list of remote segments. */
+  static List<LogId> logsOf(MetadataImage image) {
+    return image.topics().topicsById().values().stream()
+        .filter(topic -> !topic.name().equals(TierSettings.METADATA_TOPIC))
+        .sorted(Comparator.comparing(TopicImage::name))
+        .flatMap(
+            topic ->
+                topic.partitions().keySet().stream()
+                    .sorted()
+                    .map(index -> new LogId(topic.name(), topic.id(), index)))
+        .toList();
+  }
+}
