@@ -81,7 +81,7 @@ public final class BackupBench {
     metricsPort = Ports.free();
     Map<String, String> settings = new HashMap<>(store);
     settings.put("tidelog.backup.interval.ms", "" + INTERVAL_MS);
-    settings.put("tidelog.metrics.listen", "127.0.0.1:" + metricsPort);
+    settings.put("tidelog.metrics.address", "127.0.0.1:" + metricsPort);
     return RunningServer.startNew(
         new ConfiguredTidelog(launcher, node -> node.with(settings)), scratch.folder(name));
   }
