@@ -274,24 +274,6 @@ public final class TierSettings {
         "Whether an empty follower starts at the first offset that is not uploaded, instead of the leader's local start offset.");
     number(
         "remote.log.manager.expiration.thread.pool.size", INT, "10", 1, "Threads for deletions.");
-    number(
-        "remote.log.manager.follower.thread.pool.size",
-        INT,
-        "2",
-        1,
-        "Threads for the work of followers.");
-    number(
-        "remote.log.reader.max.pending.tasks",
-        INT,
-        "100",
-        1,
-        "Remote reads that may wait for a thread.");
-    number(
-        "remote.log.index.file.cache.total.size.bytes",
-        LONG,
-        "1073741824",
-        1,
-        "The cache for the indexes of remote segments.");
   }
 
   private void metadata() {
