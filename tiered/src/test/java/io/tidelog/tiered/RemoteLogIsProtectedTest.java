@@ -105,7 +105,7 @@ class RemoteLogIsProtectedTest {
   @Test
   void from_a_wrong_digit_in_the_log_start_offset() throws Exception {
     try (TieredNode node = withSixRemoteRecords()) {
-      node.close();
+      node.stop();
       Files.writeString(node.data.resolve("log-start-offset-checkpoint"), "0\n1\nkept 0 4\n");
       node.start();
 
@@ -116,7 +116,7 @@ class RemoteLogIsProtectedTest {
   @Test
   void from_the_library_which_opens_the_directory_without_the_configs() throws Exception {
     try (TieredNode node = withSixRemoteRecords()) {
-      node.close();
+      node.stop();
       try (LogDirectory library = LogDirectory.open(node.data)) {
         assertThat(library.log("kept").startOffset()).isEqualTo(6);
       }
@@ -133,7 +133,7 @@ class RemoteLogIsProtectedTest {
         producer.send(new ProducerRecord<>(LIST, 0, null, "unreadable")).get();
         producer.send(new ProducerRecord<>(LIST, 1, null, "unreadable")).get();
       }
-      node.close();
+      node.stop();
       Utils.delete(node.data.resolve("kept-0").toFile());
       node.start();
       node.probe().runNow().get();

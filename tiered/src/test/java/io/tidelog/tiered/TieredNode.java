@@ -223,6 +223,10 @@ final class TieredNode implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
+    stop();
+  }
+
+  void stop() throws IOException {
     admin.close(Duration.ZERO);
     broker.close();
   }

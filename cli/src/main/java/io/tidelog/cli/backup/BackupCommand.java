@@ -72,7 +72,7 @@ public final class BackupCommand {
         "Exits with 1 unless the backup is current.",
         ""
       },
-      footer = {"", "Example:", "  tidelog backup status"})
+      footer = {"", "Example:", "  tidelog backup status --json"})
   static final class Status implements Callable<Integer> {
     private final Streams streams;
     @Mixin private OutputOptions format;
