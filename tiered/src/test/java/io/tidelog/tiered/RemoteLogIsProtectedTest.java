@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -68,6 +69,17 @@ class RemoteLogIsProtectedTest {
 
       node.admin.deleteTopics(List.of("kept")).all().get();
       node.admin.deleteTopics(List.of(LIST)).all().get();
+    }
+  }
+
+  @Test
+  void from_more_partitions_in_the_list_of_segments() throws Exception {
+    try (TieredNode node = withSixRemoteRecords()) {
+      Map<String, NewPartitions> more = Map.of(LIST, NewPartitions.increaseTo(5));
+      assertThatThrownBy(() -> node.admin.createPartitions(more).all().get())
+          .hasCauseInstanceOf(PolicyViolationException.class);
+
+      assertKept(node);
     }
   }
 

@@ -48,7 +48,7 @@ public final class AdminApis {
       MetadataCache cache, TopicWriter writer, AccessControl access) {
     return Map.of(
         ApiKeys.CREATE_TOPICS, new CreateTopicsHandler(writer, access),
-        ApiKeys.CREATE_PARTITIONS, new CreatePartitionsHandler(writer, access),
+        ApiKeys.CREATE_PARTITIONS, new CreatePartitionsHandler(cache, writer, access),
         ApiKeys.DELETE_TOPICS, new DeleteTopicsHandler(cache, writer, access));
   }
 

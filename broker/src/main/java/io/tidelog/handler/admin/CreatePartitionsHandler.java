@@ -1,9 +1,11 @@
 package io.tidelog.handler.admin;
 
+import io.tidelog.config.ConfigLookup;
 import io.tidelog.handler.common.Unique;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
+import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.Permission;
 import java.util.ArrayList;
@@ -22,7 +24,8 @@ import org.apache.kafka.common.requests.CreatePartitionsRequest;
  * CreatePartitions: each topic succeeds or fails separately. The response waits until the new
  * partitions are usable.
  */
-record CreatePartitionsHandler(TopicWriter writer, AccessControl access) implements RequestHandler {
+record CreatePartitionsHandler(MetadataCache cache, TopicWriter writer, AccessControl access)
+    implements RequestHandler {
   @Override
   public void handle(Request request, Responder responder) {
     CreatePartitionsRequestData requested = request.body(CreatePartitionsRequest.class).data();
@@ -39,6 +42,10 @@ record CreatePartitionsHandler(TopicWriter writer, AccessControl access) impleme
         String reason =
             " is an internal topic. Its partition count cannot change, because it determines which partition holds each key.";
         rejected.add(result(name, new ApiError(Errors.INVALID_REQUEST, name + reason)));
+      } else if (ConfigLookup.listsRemoteSegments(cache.image(), name)) {
+        String reason =
+            " lists the remote segments of tiered topics, which would become unreadable with another partition count.";
+        rejected.add(result(name, new ApiError(Errors.POLICY_VIOLATION, name + reason)));
       } else {
         accepted.add(topic);
       }
