@@ -54,6 +54,7 @@ public final class QuorumJoin implements Closeable {
   private volatile boolean isClosed;
   private String problem = "";
   private boolean hasAsked;
+  private int staticPolls;
 
   /** What the leader of this epoch has reported of another voter with this node's id. */
   private int otherEpoch = -1;
@@ -84,6 +85,15 @@ public final class QuorumJoin implements Closeable {
     } else if (raft.kraftVersion() > 0 && context.settings().flag(SETTING)) {
       later(PATIENCE_MS, this::stopWaiting);
       describe();
+    } else if (!raft.hasVoterId()
+        && context.settings().flag(SETTING)
+        && context.cluster().voters().isEmpty()) {
+      // The first image may be a snapshot from before the quorum became dynamic.
+      if (++staticPolls == SLOW_RETRY_MS / RETRY_MS) {
+        warn("The quorum is static.");
+        settled.complete(null);
+      }
+      later(settled.isDone() ? SLOW_RETRY_MS : RETRY_MS, this::awaitMetadata);
     } else {
       if (!raft.hasVoterId()) {
         warn(raft.kraftVersion() == 0 ? "The quorum is static." : SETTING + " is false.");
