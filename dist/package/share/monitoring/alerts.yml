@@ -233,11 +233,12 @@ groups:
     rules:
       # Raise the limit if tidelog.backup.interval.ms is above a minute.
       - alert: TidelogBackupStale
-        expr: tidelog_backup_age_seconds{job="tidelog"} > 180
+        expr: tidelog_backup_age_seconds{job="tidelog"} > 120
+        for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "The backup of {{ $labels.instance }} is {{ $value | humanizeDuration }} old."
-          description: "A restore would lose everything since. tidelog backup status gives the reason."
+          summary: "The backup of {{ $labels.instance }} is not current."
+          description: "A restore would lose minutes or more. tidelog backup status gives the reason."
 
   - name: tidelog-limits
     rules:

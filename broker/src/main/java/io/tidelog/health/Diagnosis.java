@@ -459,8 +459,7 @@ public final class Diagnosis {
       } else if (backup != null && backup.writer() == broker.id()) {
         String state =
             backup.point() == 0
-                ? "broker %d has written no restore point in %d s"
-                    .formatted(broker.id(), backup.ageMs() / 1000)
+                ? "broker %d knows of no restore point".formatted(broker.id())
                 : "restore point %d has the state of %d s ago"
                     .formatted(backup.point(), backup.ageMs() / 1000);
         if (backup.isStale() || backup.point() == 0 || !backup.error().isEmpty()) {

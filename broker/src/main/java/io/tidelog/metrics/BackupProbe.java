@@ -13,7 +13,7 @@ public interface BackupProbe {
    *
    * @param writer the id of the broker that writes the backup, or -1
    * @param point the number of the newest restore point; 0 if none is known
-   * @param ageMs since the last moment whose state that point has
+   * @param ageMs since the last moment whose state that point has; -1 if none is known
    * @param isStale whether several intervals have passed without a point
    * @param error why no point can be written; empty if nothing fails, or only for a moment
    */

@@ -4,9 +4,9 @@
  *
  * <p>Start reading at: {@link io.tidelog.cli.Tidelog}.
  *
- * <p>Uses: quota, text, cli.client, cli.cluster, cli.configs, cli.dump, cli.explain, cli.groups,
- * cli.records, cli.repair, cli.security, cli.topics, cli.transactions, cli.terminal, cli.verify,
- * console, broker, checkpoint, config, metadata, disk, picocli, slf4j.
+ * <p>Uses: cli.backup, quota, text, cli.client, cli.cluster, cli.configs, cli.dump, cli.explain,
+ * cli.groups, cli.records, cli.repair, cli.security, cli.topics, cli.transactions, cli.terminal,
+ * cli.verify, console, broker, checkpoint, config, metadata, disk, picocli, slf4j.
  *
  * <p>Threads: each command runs on the main thread. A signal is answered on a thread of the JVM.
  * {@code serve} also starts a short-lived thread, {@code ServeWarmUp}.

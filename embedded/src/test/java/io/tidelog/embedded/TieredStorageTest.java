@@ -33,6 +33,20 @@ class TieredStorageTest {
   }
 
   @Test
+  void a_backup_shows_in_the_metrics_and_the_console(@TempDir Path store) throws Exception {
+    try (EmbeddedTidelog broker =
+        EmbeddedTidelog.builder()
+            .setting("tidelog.backup.location", store.toUri().toString())
+            .start()) {
+      broker.restart();
+      assertThat(store.resolve("_tidelog/backup/points")).isNotEmptyDirectory();
+      assertThat(get(broker, "/metrics"))
+          .contains("tidelog_backup_writer 1", "tidelog_backup_age_seconds ");
+      assertThat(get(broker, "/api/health/cluster")).contains("restore point");
+    }
+  }
+
+  @Test
   void advancing_the_clock_moves_records_to_a_directory_where_clients_and_the_console_read_them(
       @TempDir Path parent) throws Exception {
     try (EmbeddedTidelog broker =

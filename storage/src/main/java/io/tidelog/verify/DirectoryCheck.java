@@ -28,6 +28,7 @@ final class DirectoryCheck {
           PendingTopics.FILE_NAME,
           TieredLogs.CACHE_DIRECTORY,
           "restored-from",
+          "backup-checkpoint",
           ".lock");
 
   /** Written by kafka-storage.sh for the first startup. */

@@ -6,8 +6,8 @@
  * <p>Start reading at: {@link io.tidelog.tiered.TieredProvider}, then {@link
  * io.tidelog.tiered.log.Tier}.
  *
- * <p>Uses: broker, config, metadata, replica, store, tiered.layout, tiered.log, Kafka's storage
- * API.
+ * <p>Uses: backup.write, coordinator.txn, broker, config, metadata, replica, store, tiered.layout,
+ * tiered.log, Kafka's storage API.
  *
  * <p>Threads: the thread that starts the broker.
  */

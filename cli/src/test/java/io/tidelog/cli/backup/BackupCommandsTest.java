@@ -275,6 +275,27 @@ class BackupCommandsTest {
     ok("backup verify ~/store --all");
   }
 
+  @Test
+  void an_old_copy_of_the_directory_and_a_store_that_is_not_mounted_are_noticed_at_startup()
+      throws Exception {
+    start("data").close();
+    assertThat(
+            new ProcessBuilder("cp", "-R", "data", "copy")
+                .directory(root.toFile())
+                .start()
+                .waitFor())
+        .isZero();
+    start("data").close();
+    start("copy");
+    assertThatThrownBy(() -> point(broker)).hasMessageContaining("belongs to another node");
+
+    Files.move(root.resolve("store"), root.resolve("unmounted"));
+    start("data");
+    assertThatThrownBy(() -> point(broker)).hasMessageContaining("Check that it is mounted");
+    assertThat(fails("backup status @")).contains("ageMs=-1");
+    assertThat(root.resolve("store")).doesNotExist();
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"packs", "points"})
   void a_corrupt_object_is_named_with_the_newest_whole_point(String kind) throws Exception {

@@ -13,10 +13,11 @@ final class BackupFamilies {
         "1 on the broker that writes the backup.",
         backup.isWriter() ? 1 : 0);
     if (backup.isWriter()) {
+      long ageMs = backup.status().ageMs();
       out.gauge(
           "tidelog_backup_age_seconds",
           "The time since the last moment whose state the newest restore point has.",
-          backup.status().ageMs() / 1000.0);
+          ageMs < 0 ? Double.POSITIVE_INFINITY : ageMs / 1000.0);
     }
     out.counter(
         "tidelog_backup_uploaded_bytes_total",

@@ -148,7 +148,8 @@ final class Exposition {
     }
     put(' ');
     long whole = (long) value;
-    put(((double) whole == value ? Long.toString(whole) : Double.toString(value)).getBytes(UTF_8));
+    String text = (double) whole == value ? Long.toString(whole) : Double.toString(value);
+    put((value == Double.POSITIVE_INFINITY ? "+Inf" : text).getBytes(UTF_8));
     put('\n');
   }
 

@@ -185,6 +185,18 @@ class BackupKillLoopIT {
     first.put("log.dirs", grown.toString());
     try (Broker broker = Broker.start(BrokerSettings.of(first))) {
       assertHas("127.0.0.1:" + broker.port(), promised);
+      Map<String, String> second = new HashMap<>(first);
+      second.putAll(
+          Map.of(
+              "node.id",
+              "2",
+              "log.dirs",
+              root.resolve("second").toString(),
+              "listeners",
+              "PLAINTEXT://127.0.0.1:" + Ports.free() + ",CONTROLLER://127.0.0.1:" + Ports.free()));
+      try (Broker joined = Broker.start(BrokerSettings.of(second))) {
+        soon().until(() -> joined.internals().node().cluster().orElseThrow().voters().size() == 2);
+      }
     }
   }
 

@@ -82,13 +82,6 @@ public final class Registry implements SchemaSource {
         : Optional.of(new Registry(settings));
   }
 
-  /** Whether a client's setting is for the registry, and not for Kafka. */
-  public static boolean isSetting(String name) {
-    return name.startsWith(PREFIX)
-        || name.startsWith("basic.auth.")
-        || name.startsWith("bearer.auth.");
-  }
-
   private static Address address(String text, String userInfo, String token) {
     // The text is not repeated, because it may hold a password.
     String invalid =

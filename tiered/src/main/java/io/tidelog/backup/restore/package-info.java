@@ -4,8 +4,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.backup.restore.Restore}.
  *
- * <p>Uses: backup.format, metadata, config, inspect, store, log, segment, producer, checkpoint,
- * record, disk.
+ * <p>Uses: backup.format, metadata, config, inspect, store, log, producer, checkpoint, record,
+ * disk.
  *
  * <p>Threads: the caller's, and a pool that downloads ahead of it.
  */

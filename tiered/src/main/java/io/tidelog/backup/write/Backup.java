@@ -142,10 +142,13 @@ final class Backup {
       return;
     }
     Archive.Head found = archive.head().orElse(null);
-    if (head != null && (found == null || found.lastNumber() < head.lastNumber())) {
+    BackupCheckpoint known = BackupCheckpoint.read(disk, directories(), archive.location());
+    long expected = Math.max(known.stored(), nextNumber() - 1);
+    if ((found == null ? 0 : found.lastNumber()) < expected) {
       throw new IOException(
-          "%s has lost restore point %d. Check that it is mounted, or restart this node to go on without the point."
-              .formatted(archive.location(), head.lastNumber()));
+          ("%s has lost restore point %d. Check that it is mounted. To go on without the point,"
+                  + " delete %s in the data directories and restart.")
+              .formatted(archive.location(), expected, BackupCheckpoint.FILE_NAME));
     }
     if (found == null) {
       return;
@@ -154,9 +157,9 @@ final class Backup {
     Point.Origin other = point.origin();
     boolean isSameOwner = !Collections.disjoint(other.directories(), origin().directories());
     boolean isTwin =
-        head != null
-            && other.nodeId() == source.node().nodeId()
-            && !other.process().equals(process);
+        other.nodeId() == source.node().nodeId()
+            && !other.process().equals(process)
+            && (head != null || (!other.isStopped() && point.number() > known.begun()));
     if (isSameOwner ? isTwin : !wasRestoredAt(point)) {
       throw new IOException(
           ("%s belongs to another node or cluster: node %d of cluster %s wrote restore point %d at %s."
@@ -181,8 +184,12 @@ final class Backup {
     head = found;
   }
 
+  private Set<Path> directories() {
+    return source.node().directoryIds().keySet();
+  }
+
   private boolean wasRestoredAt(Point point) throws IOException {
-    for (Path directory : source.node().directoryIds().keySet()) {
+    for (Path directory : directories()) {
       if (RestoreMark.finished(disk, directory).names(point)) {
         return true;
       }
@@ -285,11 +292,15 @@ final class Backup {
             secrets,
             metadata.secret().size(),
             logs);
+    new BackupCheckpoint(point.number() - 1, point.number())
+        .write(disk, directories(), archive.location());
     if (!archive.putPoint(point)) {
       throw new IOException("restore point " + point.number() + " exists already");
     }
     head = new Archive.Head(point, point.number(), point.listed());
     cleanup.note(point);
+    new BackupCheckpoint(point.number(), point.number())
+        .write(disk, directories(), archive.location());
   }
 
   /** Does one step of the clean-up, and returns whether the pass has more. */

@@ -100,7 +100,6 @@ public final class BackupAgent implements BackupProbe, Closeable {
   private void standBy() {
     point = 0;
     error = "";
-    currentMs = around.clock().millis();
     lastGoodMs = elapsedMs();
   }
 
@@ -197,7 +196,7 @@ public final class BackupAgent implements BackupProbe, Closeable {
     return new BackupProbe.Status(
         writer(),
         point,
-        Math.max(0, around.clock().millis() - currentMs),
+        point == 0 ? -1 : Math.max(0, around.clock().millis() - currentMs),
         elapsedMs() - lastGoodMs > Math.max(STALE_MS, 3 * intervalMs),
         error);
   }

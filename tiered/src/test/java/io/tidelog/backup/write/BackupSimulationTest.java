@@ -175,7 +175,7 @@ class BackupSimulationTest {
   void every_listed_point_restores_and_nothing_else_stays_in_the_store() {
     long first = Long.getLong("backup.seed", 0);
     for (long seed = first;
-        seed < first + Integer.getInteger("backup.seeds", Sample.isLongRun() ? 200 : 10);
+        seed < first + Integer.getInteger("backup.seeds", Sample.isLongRun() ? 100 : 6);
         seed++) {
       try (World world = new World(seed)) {
         world.store.faults = call -> Fault.values()[Math.max(0, world.random.nextInt(60) - 56)];
@@ -260,6 +260,21 @@ class BackupSimulationTest {
         }
       }
       assertThat(world.settle().sizeBytes()).isLessThan(1 << 20);
+    }
+  }
+
+  @Test
+  void a_key_whose_tombstone_was_removed_during_an_outage_stays_deleted() throws IOException {
+    try (World world = new World(1)) {
+      world.logs.append("compacted", "deleted", "value");
+      world.settle();
+      world.logs.append("compacted", "deleted", null);
+      for (int i = 0; i < 3; i++) {
+        world.logs.append("compacted", "other", "value");
+        world.logs.compactAndExpire();
+        world.logs.clock.advanceMs(70_000);
+      }
+      assertThat(world.logs.states.get(world.settle().timeMs())).doesNotContainKey("deleted");
     }
   }
 

@@ -1,0 +1,64 @@
+package io.tidelog.backup.write;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidelog.checkpoint.StateFile;
+import io.tidelog.disk.Disk;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * How far a node's backup has come, in its data directories. It shows after a restart that the
+ * store is not mounted, or that the directories are an old copy. The file is one line: both
+ * numbers, and the location.
+ *
+ * @param stored the store has had this point
+ * @param begun these directories have written no later point
+ */
+record BackupCheckpoint(long stored, long begun) {
+  static final String FILE_NAME = "backup-checkpoint";
+  private static final BackupCheckpoint UNKNOWN = new BackupCheckpoint(0, Long.MAX_VALUE);
+  private static final int MAX_BYTES = 8192;
+
+  static BackupCheckpoint read(Disk disk, Collection<Path> directories, String location) {
+    Pattern format =
+        Pattern.compile("([0-9]{1,18}) ([0-9]{1,18}) " + Pattern.quote(location) + "\\n");
+    List<BackupCheckpoint> found = new ArrayList<>();
+    for (Path directory : directories) {
+      try {
+        Matcher line = format.matcher(UTF_8.decode(fileIn(disk, directory).read()));
+        if (line.matches()) {
+          found.add(
+              new BackupCheckpoint(Long.parseLong(line.group(1)), Long.parseLong(line.group(2))));
+        }
+      } catch (IOException missingOrFailed) {
+        // Another directory may have it.
+      }
+    }
+    return found.stream().max(Comparator.comparingLong(BackupCheckpoint::begun)).orElse(UNKNOWN);
+  }
+
+  /** Fails only if no directory takes it. */
+  void write(Disk disk, Collection<Path> directories, String location) throws IOException {
+    int failures = 0;
+    for (Path directory : directories) {
+      try {
+        fileIn(disk, directory).replace(UTF_8.encode(stored + " " + begun + " " + location + "\n"));
+      } catch (IOException e) {
+        if (++failures == directories.size()) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private static StateFile fileIn(Disk disk, Path directory) {
+    return new StateFile(disk, directory.resolve(FILE_NAME), MAX_BYTES);
+  }
+}
