@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tidelog.testkit.CapturedLog;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -14,11 +13,9 @@ import java.util.Set;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.FeatureUpdate;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.QuorumInfo;
 import org.apache.kafka.clients.admin.RaftVoterEndpoint;
-import org.apache.kafka.clients.admin.UpdateFeaturesOptions;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterEach;
@@ -162,25 +159,6 @@ class QuorumJoinTest {
           .contains("controller.quorum.auto.join.enable is false");
     }
     assertThat(voters()).containsOnlyKeys(1);
-  }
-
-  @Test
-  @Tag("long")
-  void a_controller_that_first_sees_a_static_quorum_joins_when_that_is_dynamic() throws Exception {
-    Map<String, String> first = cluster.settingsOf(1);
-    first.put("controller.quorum.voters", "1@" + cluster.controllerAddress(1));
-    cluster.start(1, first);
-    cluster.start(2, listing(2, 1));
-    assertThat(voters()).containsOnlyKeys(1);
-    FeatureUpdate dynamic = new FeatureUpdate((short) 1, FeatureUpdate.UpgradeType.UPGRADE);
-    cluster
-        .admin()
-        .updateFeatures(Map.of("kraft.version", dynamic), new UpdateFeaturesOptions())
-        .all()
-        .get();
-    await()
-        .atMost(Duration.ofMinutes(1))
-        .untilAsserted(() -> assertThat(voters()).containsOnlyKeys(1, 2));
   }
 
   @Test

@@ -163,13 +163,18 @@ final class Backup {
     if (isSameOwner ? isTwin : !wasRestoredAt(point)) {
       throw new IOException(
           ("%s belongs to another node or cluster: node %d of cluster %s wrote restore point %d at %s."
-                  + " Restore from it, or use another location.")
+                  + " Restore from it, or use another location.%s")
               .formatted(
                   archive.location(),
                   other.nodeId(),
                   other.clusterId(),
                   point.number(),
-                  Instant.ofEpochMilli(point.timeMs())));
+                  Instant.ofEpochMilli(point.timeMs()),
+                  isSameOwner
+                      ? " If this directory is a copy that replaces that node, delete its "
+                          + BackupCheckpoint.FILE_NAME
+                          + " and restart."
+                      : ""));
     }
     forget();
     // After a corrupt point it is unknown which packs still exist.
@@ -182,6 +187,14 @@ final class Backup {
     }
     firstOwn = isSameOwner ? point.firstOwn() : found.lastNumber() + 1;
     head = found;
+  }
+
+  /** Another broker has written a point, so an empty store would be the wrong one. */
+  void expectPoints() {
+    BackupCheckpoint known = BackupCheckpoint.read(disk, directories(), archive.location());
+    if (known.stored() == 0) {
+      new BackupCheckpoint(1, known.begun()).write(disk, directories(), archive.location());
+    }
   }
 
   private Set<Path> directories() {

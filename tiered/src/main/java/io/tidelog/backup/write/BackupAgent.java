@@ -39,6 +39,7 @@ public final class BackupAgent implements BackupProbe, Closeable {
   private final long intervalMs;
   private final ScheduledExecutorService thread;
   private final AtomicBoolean isClosed = new AtomicBoolean();
+  private final AtomicBoolean expectsPoints = new AtomicBoolean();
   private long retryMs = FIRST_RETRY_MS;
   private long cleanupDueMs;
   private boolean isCleanupFailing;
@@ -63,7 +64,7 @@ public final class BackupAgent implements BackupProbe, Closeable {
     backup =
         new Backup(
             archive,
-            new NodeSource(node, barrier, around.platform()),
+            new NodeSource(node, barrier, around.platform(), () -> point > 0),
             settings,
             around.disk(),
             around.clock());
@@ -213,6 +214,9 @@ public final class BackupAgent implements BackupProbe, Closeable {
 
   @Override
   public CompletableFuture<List<String>> barrier(List<String> step) {
+    if (step.contains(Barrier.HAS_POINT) && !expectsPoints.getAndSet(true)) {
+      thread.execute(backup::expectPoints);
+    }
     return barrier.run(step);
   }
 

@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
  */
 record BackupCheckpoint(long stored, long begun) {
   static final String FILE_NAME = "backup-checkpoint";
-  private static final BackupCheckpoint UNKNOWN = new BackupCheckpoint(0, Long.MAX_VALUE);
+  private static final BackupCheckpoint UNKNOWN = new BackupCheckpoint(0, 999_999_999_999_999_999L);
   private static final int MAX_BYTES = 8192;
 
   static BackupCheckpoint read(Disk disk, Collection<Path> directories, String location) {
@@ -44,15 +44,16 @@ record BackupCheckpoint(long stored, long begun) {
     return found.stream().max(Comparator.comparingLong(BackupCheckpoint::begun)).orElse(UNKNOWN);
   }
 
-  /** Fails only if no directory takes it. */
-  void write(Disk disk, Collection<Path> directories, String location) throws IOException {
-    int failures = 0;
+  /** A full or failed disk needs its backup most, so it goes without a checkpoint. */
+  void write(Disk disk, Collection<Path> directories, String location) {
     for (Path directory : directories) {
       try {
         fileIn(disk, directory).replace(UTF_8.encode(stored + " " + begun + " " + location + "\n"));
-      } catch (IOException e) {
-        if (++failures == directories.size()) {
-          throw e;
+      } catch (IOException full) {
+        try {
+          fileIn(disk, directory).remove();
+        } catch (IOException failed) {
+          // The directory goes offline.
         }
       }
     }

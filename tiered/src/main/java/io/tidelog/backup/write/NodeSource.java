@@ -21,6 +21,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
@@ -43,9 +44,11 @@ final class NodeSource implements Source {
   private final CombinedNode node;
   private final Barrier barrier;
   private final Platform platform;
+  private final BooleanSupplier hasPoint;
   private final LocalReader reader = new LocalReader();
 
-  NodeSource(CombinedNode node, Barrier barrier, Platform platform) {
+  NodeSource(CombinedNode node, Barrier barrier, Platform platform, BooleanSupplier hasPoint) {
+    this.hasPoint = hasPoint;
     this.node = node;
     this.barrier = barrier;
     this.platform = platform;
@@ -110,7 +113,13 @@ final class NodeSource implements Source {
   }
 
   private Map<Integer, CompletableFuture<List<String>>> send(Attempt attempt, Step step) {
-    List<String> keys = List.of(BackupProbe.BARRIER, step.name(), attempt.id, attempt.view);
+    List<String> keys =
+        List.of(
+            BackupProbe.BARRIER,
+            step.name(),
+            attempt.id,
+            attempt.view,
+            hasPoint.getAsBoolean() ? Barrier.HAS_POINT : "");
     Map<Integer, CompletableFuture<List<String>>> responses = new TreeMap<>();
     for (int broker : attempt.brokers) {
       responses.put(

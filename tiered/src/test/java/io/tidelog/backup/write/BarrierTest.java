@@ -41,7 +41,8 @@ class BarrierTest {
           new NodeSource(
               node.node(),
               new Barrier(node.node().cache(), node.transactions(), node.around().scheduler()),
-              Platform.SYSTEM);
+              Platform.SYSTEM,
+              () -> false);
       AtomicInteger commits = new AtomicInteger();
       CompletableFuture<?> load =
           CompletableFuture.runAsync(() -> produce(broker.port(), isRunning, commits));

@@ -1,0 +1,80 @@
+package io.tidelog.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.tidelog.backup.format.Archive;
+import io.tidelog.backup.format.Run;
+import io.tidelog.broker.Broker;
+import io.tidelog.disk.NioDisk;
+import io.tidelog.metrics.BackupProbe;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class BackupInClusterTest {
+  @Test
+  void the_next_broker_continues_the_backup_but_not_in_a_store_that_is_not_mounted(
+      @TempDir Path root) throws Exception {
+    Path store = root.resolve("store");
+    Map<String, String> settings =
+        Map.of(
+            "tidelog.backup.location",
+            store.toUri().toString(),
+            "tidelog.backup.interval.ms",
+            "3600000");
+    try (TestCluster cluster = TestCluster.start(root, 3, settings);
+        Archive archive = Archive.of(settings, new NioDisk());
+        var producer =
+            new KafkaProducer<>(
+                Map.<String, Object>of("bootstrap.servers", cluster.address(3)),
+                new StringSerializer(),
+                new StringSerializer())) {
+      cluster
+          .admin()
+          .createTopics(List.of(new NewTopic("orders", Map.of(0, List.of(3)))))
+          .all()
+          .get();
+      producer.send(new ProducerRecord<>("orders", "one")).get();
+      writePoint(cluster.broker(1));
+      writePoint(cluster.broker(1));
+      await().until(() -> Files.exists(cluster.directory(2).resolve("backup-checkpoint")));
+
+      Files.move(store, root.resolve("unmounted"));
+      cluster.stop(1);
+      assertThatThrownBy(() -> backupOf(cluster.broker(2)).runNow().get())
+          .hasMessageContaining("Check that it is mounted");
+
+      Files.move(root.resolve("unmounted"), store);
+      producer.send(new ProducerRecord<>("orders", "two")).get();
+      writePoint(cluster.broker(2));
+      assertThat(archive.head().orElseThrow().point().logs().get(0).runs())
+          .extracting(Run::end)
+          .containsExactly(1L, 2L);
+    }
+  }
+
+  private static BackupProbe backupOf(Broker broker) {
+    return broker.internals().node().cache().probes().backup().orElseThrow();
+  }
+
+  private static void writePoint(Broker broker) {
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .ignoreExceptions()
+        .untilAsserted(
+            () -> {
+              assertThat(backupOf(broker).isWriter()).isTrue();
+              backupOf(broker).runNow().get();
+            });
+  }
+}
