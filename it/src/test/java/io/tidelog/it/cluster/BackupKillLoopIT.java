@@ -47,7 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
 class BackupKillLoopIT {
   private static final int ROUNDS = Integer.getInteger("backup.kills", 3);
   private static final long SEED = Long.getLong("backup.seed", 1);
-  private static final int INTERVAL_MS = 1000;
+  private static final int INTERVAL_MS = 2000;
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path root;
