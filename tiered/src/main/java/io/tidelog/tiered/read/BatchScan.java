@@ -85,6 +85,7 @@ final class BatchScan {
   private RecordBatch seek(long offset, int windowBytes) throws IOException {
     CorruptLogException skipped = null;
     boolean isFromIndex = position > 0 && nextOffset < offset;
+    boolean followsIndexed = false;
     while (leftBytes() > 0) {
       RecordBatch batch = batchHere(windowBytes, skipped);
       String fault = faultOf(batch);
@@ -99,10 +100,17 @@ final class BatchScan {
             ? skipped
             : corrupt("the offset index gives a batch after offset " + offset);
       }
+      if (batch.baseOffset() > offset && followsIndexed) {
+        // Only the batches before it show whether the indexed one has too low a base offset.
+        position = 0;
+        nextOffset = segment.startOffset();
+        return seek(offset, windowBytes);
+      }
       if (batch.lastOffset() >= offset) {
         return batch;
       }
       skipped = null;
+      followsIndexed = isFromIndex;
       isFromIndex = false;
       pass(batch);
     }

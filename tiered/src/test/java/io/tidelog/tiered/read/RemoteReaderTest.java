@@ -191,7 +191,8 @@ class RemoteReaderTest {
     Sample sample = Sample.oneIn(5);
     int bits = RecordBatch.BASE_TIMESTAMP_AT * Byte.SIZE;
     for (int i = 0; i < 6 * bits; i++) {
-      if (!sample.includes(i)) {
+      // The lowest bits of a base offset give offsets that look valid.
+      if (!sample.includes(i) && i % bits / Byte.SIZE != Long.BYTES - 1) {
         continue;
       }
       int position = i / bits * BATCH_BYTES + i % bits / Byte.SIZE;
