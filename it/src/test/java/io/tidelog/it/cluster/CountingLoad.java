@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Properties;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -33,6 +34,7 @@ import org.apache.kafka.streams.errors.StreamsUncaughtExceptionHandler.StreamThr
 import org.apache.kafka.streams.kstream.Grouped;
 import org.apache.kafka.streams.kstream.Materialized;
 import org.apache.kafka.streams.kstream.Produced;
+import org.apache.kafka.streams.processor.internals.DefaultKafkaClientSupplier;
 import org.apache.kafka.streams.state.Stores;
 
 /**
@@ -46,6 +48,9 @@ final class CountingLoad implements AutoCloseable {
 
   /** By the time of a commit's response: how many transactions there are. */
   final NavigableMap<Long, Integer> committed = new java.util.concurrent.ConcurrentSkipListMap<>();
+
+  /** Streams would wait for ever for its producers to reach a killed broker. */
+  private final List<Runnable> closers = new CopyOnWriteArrayList<>();
 
   private final KafkaStreams streams;
   private final KafkaProducer<String, String> producer;
@@ -102,7 +107,19 @@ final class CountingLoad implements AutoCloseable {
             10_000,
             "retry.backoff.ms",
             20));
-    streams = new KafkaStreams(builder.build(), configs);
+    streams =
+        new KafkaStreams(
+            builder.build(),
+            configs,
+            new DefaultKafkaClientSupplier() {
+              @Override
+              public org.apache.kafka.clients.producer.Producer<byte[], byte[]> getProducer(
+                  Map<String, Object> own) {
+                var created = super.getProducer(own);
+                closers.add(() -> created.close(Duration.ZERO));
+                return created;
+              }
+            });
     streams.setUncaughtExceptionHandler(failure -> StreamThreadExceptionResponse.REPLACE_THREAD);
     streams.start();
     producer =
@@ -260,5 +277,6 @@ final class CountingLoad implements AutoCloseable {
   public void close() {
     producer.close(Duration.ZERO);
     streams.close(Duration.ZERO);
+    closers.forEach(Runnable::run);
   }
 }
