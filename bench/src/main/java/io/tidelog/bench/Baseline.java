@@ -1,5 +1,7 @@
 package io.tidelog.bench;
 
+import io.tidelog.bench.cluster.FirstMinute;
+import io.tidelog.bench.embedded.TypicalUse;
 import io.tidelog.bench.life.Start;
 import io.tidelog.bench.result.Comparison;
 import io.tidelog.bench.result.Figure;
@@ -31,6 +33,14 @@ public final class Baseline {
   private static final double MAX_RATIO = 1.05;
   private static final String START = "start";
   private static final String VERIFY = "verify";
+  private static final String TEST = "typical-test";
+  private static final String FIRST_MINUTE = "first-minute";
+
+  /** Stands for {@link #LARGE_LOADS}, and allows them no loss at all. */
+  private static final String LARGE = "large";
+
+  private static final List<String> LARGE_LOADS =
+      List.of("produce-1m", "produce-zstd", "fetch-64k", "java-consume");
 
   /** Stands for {@link #BROKER_LOADS}. */
   private static final String BROKER = "broker";
@@ -88,6 +98,10 @@ public final class Baseline {
     if (names.remove(BROKER)) {
       names.addAll(BROKER_LOADS);
     }
+    double maxRatio = names.contains(LARGE) ? 1 : MAX_RATIO;
+    if (names.remove(LARGE)) {
+      names.addAll(LARGE_LOADS);
+    }
     Path launcher = Path.of(args[0]);
     Path otherLauncher = Path.of(args[3]);
     Server current = new TidelogServer(launcher);
@@ -102,9 +116,38 @@ public final class Baseline {
         rows.merge(row.load() + row.figure(), row, Comparison::plus);
       }
     }
-    add(report, List.copyOf(rows.values()));
+    add(report, List.copyOf(rows.values()), maxRatio);
     if (names.contains(VERIFY)) {
-      add(report, VerifyBench.beside(launcher, otherLauncher));
+      add(report, VerifyBench.beside(launcher, otherLauncher), MAX_RATIO);
+    }
+    if (names.contains(TEST)) {
+      Path java = Path.of(args[1]);
+      List<Figure> time = List.of(TypicalUse.TIME.besideBaseline());
+      Pairs pairs = new Pairs(plan);
+      pairs
+          .run(
+              "test-process",
+              time,
+              TypicalUse.ofProcess(launcher),
+              TypicalUse.ofProcess(otherLauncher))
+          .forEach(report::add);
+      pairs
+          .run(
+              "test-embedded",
+              time,
+              TypicalUse.ofEmbedded(java, launcher),
+              TypicalUse.ofEmbedded(java, otherLauncher))
+          .forEach(report::add);
+    }
+    if (names.contains(FIRST_MINUTE)) {
+      Duration span = effort.equals(Effort.TRY) ? plan.span() : Duration.ofMinutes(1);
+      new Pairs(plan.withMaxPairs(effort.rounds()))
+          .run(
+              FIRST_MINUTE,
+              List.of(FirstMinute.CPU.besideBaseline()),
+              new FirstMinute(launcher, span),
+              new FirstMinute(otherLauncher, span))
+          .forEach(report::add);
     }
     if (!effort.equals(Effort.TRY)) {
       report.write(Path.of(args[2]), plan.name());
@@ -113,7 +156,7 @@ public final class Baseline {
   }
 
   private static void requireKnown(List<String> names, Plan plan) {
-    List<String> known = new ArrayList<>(List.of(BROKER, START, VERIFY));
+    List<String> known = new ArrayList<>(List.of(BROKER, LARGE, START, VERIFY, TEST, FIRST_MINUTE));
     for (Load.OfRequests load : Loads.ofRequests(plan)) {
       if (load.figures().stream().anyMatch(Baseline::isCompared)) {
         known.add(load.name());
@@ -159,18 +202,23 @@ public final class Baseline {
     }
 
     @Override
+    public int maxPairs() {
+      return load.maxPairs();
+    }
+
+    @Override
     public Subject on(RunningServer server, Plan plan) throws Exception {
       return load.on(server, plan);
     }
   }
 
-  private static void add(Report report, List<Comparison> rows) {
+  private static void add(Report report, List<Comparison> rows, double maxRatio) {
     for (Comparison row : rows) {
       Figure figure = row.figure();
       if (isCompared(figure)) {
         report.add(
             new Comparison(
-                row.load(), figure.besideBaseline().atMost(MAX_RATIO), row.ours(), row.theirs()));
+                row.load(), figure.besideBaseline().atMost(maxRatio), row.ours(), row.theirs()));
       }
     }
   }

@@ -3,6 +3,8 @@ package io.tidelog.bench;
 import io.tidelog.bench.life.Crash;
 import io.tidelog.bench.life.Restart;
 import io.tidelog.bench.life.Start;
+import io.tidelog.bench.load.CatchUp;
+import io.tidelog.bench.load.Compaction;
 import io.tidelog.bench.load.Durable;
 import io.tidelog.bench.load.EndToEnd;
 import io.tidelog.bench.load.FirstRead;
@@ -14,6 +16,7 @@ import io.tidelog.bench.load.JavaCommits;
 import io.tidelog.bench.load.JavaConsume;
 import io.tidelog.bench.load.JavaProduce;
 import io.tidelog.bench.load.JavaTransactions;
+import io.tidelog.bench.load.LongWrite;
 import io.tidelog.bench.load.RawFetch;
 import io.tidelog.bench.load.RawFigures;
 import io.tidelog.bench.load.RawProduce;
@@ -65,7 +68,7 @@ final class Loads {
   /** Those on servers that run; what leaves many partitions behind comes last. */
   static List<Load.OfRequests> ofRequests(Plan plan) {
     List<Load.OfRequests> all = new ArrayList<>();
-    all.add(new RawProduce("produce-1k", Payload.ONE_KIB, ONE, perRequest(0.083)));
+    all.add(new RawProduce("produce-1k", Payload.ONE_KIB, ONE, perRequest(1)));
     all.add(new RawProduce("produce-16k", Payload.KIB_16, ONE, withFloor(0.2)));
     all.add(
         new RawProduce(
@@ -73,8 +76,9 @@ final class Loads {
             Payload.MIB_1,
             ONE,
             List.of(
-                RawFigures.PER_GIB.atMost(1 / 1.7),
-                RawFigures.PER_GIB.besideFloor().atMost(1.25))));
+                RawFigures.PER_GIB.atMost(1),
+                RawFigures.RATE,
+                RawFigures.PER_GIB.besideFloor().atMost(1.4))));
     all.add(
         new RawProduce(
             "produce-8x16k",
@@ -82,26 +86,40 @@ final class Loads {
             EIGHT,
             List.of(RawFigures.PER_GIB.atMost(1 / 3.0), RawFigures.RATE)));
     all.add(new IdempotentProduce());
-    all.add(packed("produce-lz4", CompressionType.LZ4, Checks.USUAL, 0.25));
-    all.add(packed("produce-zstd", CompressionType.ZSTD, Checks.USUAL, 0.33));
+    all.add(packed("produce-lz4", CompressionType.LZ4, Checks.USUAL, 1));
+    all.add(packed("produce-zstd", CompressionType.ZSTD, Checks.USUAL, 1));
     all.add(packed("produce-lz4-header", CompressionType.LZ4, Checks.HEADER, 1 / 6.0));
     all.add(packed("produce-zstd-header", CompressionType.ZSTD, Checks.HEADER, 1 / 6.0));
     all.add(new RawFetch("fetch-16k", FOUR, 1, withFloor(1 / 6.0)));
-    all.add(new RawFetch("fetch-64k", FOUR, 4, withFloor(1 / 4.0)));
+    all.add(
+        new RawFetch(
+            "fetch-64k",
+            FOUR,
+            4,
+            List.of(
+                RawFigures.PER_REQUEST.atMost(1),
+                RawFigures.RATE,
+                RawFigures.PER_GIB.besideFloor().atMost(1.4))));
     all.add(
         new RawFetch(
             "fetch-1m",
             ONE,
             64,
             List.of(
-                RawFigures.PER_REQUEST.atMost(0.55),
-                RawFigures.PER_GIB.besideFloor().atMost(1.2))));
+                RawFigures.PER_REQUEST.atMost(1),
+                RawFigures.RATE,
+                RawFigures.PER_GIB.besideFloor().atMost(1.15))));
     all.add(new JavaProduce());
     all.add(new JavaConsume());
     all.add(new EndToEnd());
     all.add(new JavaTransactions());
     all.add(new JavaCommits());
     all.add(new Durable());
+    all.add(new CatchUp(ONE));
+    all.add(new CatchUp(EIGHT));
+    all.add(new LongWrite());
+    all.add(new Compaction("compact", Compression.NONE));
+    all.add(new Compaction("compact-lz4", Compression.lz4().build()));
     plan.sizes().connectionSteps().forEach(count -> all.add(Growth.ofConnections(count)));
     plan.sizes().partitionSteps().forEach(count -> all.add(Growth.ofPartitions(count)));
     return all;

@@ -15,7 +15,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /** Measures a small producer's latency while one other client does heavy work, beside Kafka. */
@@ -81,12 +80,8 @@ public final class NeighboursBench {
     try (Scratch scratch = new Scratch();
         Serving our = Serving.start(tidelog, scratch.folder("tidelog"), plan);
         Serving their = Serving.start(kafka, scratch.folder("kafka"), plan)) {
-      Map<RunningServer, Path> dataDirectories =
-          Map.of(
-              our.server(), scratch.folder("tidelog").resolve("data"),
-              their.server(), scratch.folder("kafka").resolve("data"));
       for (Neighbour neighbour : cases) {
-        NeighbourLoad load = new NeighbourLoad(neighbour, dataDirectories::get);
+        NeighbourLoad load = new NeighbourLoad(neighbour);
         try {
           new Pairs(plan).run(load, our.server(), their.server()).forEach(report::add);
         } catch (Exception e) {

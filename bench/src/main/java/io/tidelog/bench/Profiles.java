@@ -114,7 +114,7 @@ public final class Profiles {
     try (Subject subject = load.on(server, PLAN)) {
       subject.warmUp();
       profiler.start();
-      for (int i = 0; i < PLAN.pairs(); i++) {
+      for (int i = 0; i < PLAN.withMaxPairs(load.maxPairs()).pairs(); i++) {
         subject.sample();
       }
       profiler.stop(file);

@@ -21,9 +21,9 @@ class ChoiceTest {
         .containsExactly("start", "idle", "restart", "crash");
     assertThat(all.ofRequests())
         .extracting(Load::name)
-        .hasSize(18)
+        .hasSize(23)
         .startsWith("produce-1k")
-        .endsWith("durable");
+        .endsWith("compact-lz4");
   }
 
   @Test

@@ -6,12 +6,14 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.ElectionType;
@@ -66,6 +68,30 @@ final class Cluster implements AutoCloseable {
     admin.createTopics(List.of(wanted)).all().get();
     await("the new topic is served", () -> isInSync(topic) && records(topic) == 0);
     return topic;
+  }
+
+  /** A topic of one partition that only node 1 has. */
+  Topic createUnreplicatedTopic() throws Exception {
+    Topic topic = new Topic("load-" + topics++, 1);
+    NewTopic wanted =
+        new NewTopic(topic.name(), Map.of(0, List.of(1)))
+            .configs(Map.of("file.delete.delay.ms", "100"));
+    admin.createTopics(List.of(wanted)).all().get();
+    await("the new topic is served", () -> records(topic) == 0);
+    return topic;
+  }
+
+  /** Returns when these replicas of the first partition are in sync. */
+  void reassign(Topic topic, List<Integer> replicas) throws Exception {
+    admin
+        .alterPartitionReassignments(
+            Map.of(
+                new TopicPartition(topic.name(), 0),
+                Optional.of(new NewPartitionReassignment(replicas))))
+        .all()
+        .get();
+    await(
+        "the reassignment has ended", () -> describe(topic).get(0).isr().size() == replicas.size());
   }
 
   void delete(Topic topic) throws Exception {

@@ -14,6 +14,7 @@ import io.tidelog.bench.server.ConfiguredTidelog;
 import io.tidelog.bench.server.KafkaServer;
 import io.tidelog.bench.server.RunningServer;
 import io.tidelog.bench.server.ThreeNodes;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,7 +23,7 @@ import java.util.List;
 /** Measures three nodes of Tidelog beside three of Kafka, all on this machine. */
 public final class ClusterBench {
   private static final int OPTIONS_FROM = 3;
-  private static final List<String> PARTS = List.of("produce", "failover", "partitions");
+  private static final List<String> PARTS = List.of("produce", "copy", "failover", "partitions");
   private static final Figure JOINED = Figure.of("all nodes joined", "ms");
 
   /**
@@ -87,12 +88,7 @@ public final class ClusterBench {
   /** The same processes serve all parts, except for the nodes that a part kills. */
   private void run(List<String> parts, Path launcher, Path java, Scratch scratch) throws Exception {
     String classPath = System.getProperty("java.class.path");
-    // The launcher creates a class archive for the first node of a cluster, which is not measured.
-    new ProcessBuilder(launcher.toString(), "serve", "--set", "process.roles=broker", "--help")
-        .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-        .redirectError(ProcessBuilder.Redirect.INHERIT)
-        .start()
-        .waitFor();
+    createClassArchive(launcher);
     try (Cluster tidelog =
         new Cluster(
             ThreeNodes.start(
@@ -106,6 +102,9 @@ public final class ClusterBench {
         add("start", List.of(JOINED, ReplicatedProduce.MEMORY), ourStart, started(kafka));
         if (parts.contains("produce")) {
           produce(tidelog, kafka);
+        }
+        if (parts.contains("copy")) {
+          copy(tidelog, kafka);
         }
         if (parts.contains("failover")) {
           failover("failover-broker", false, tidelog, kafka);
@@ -121,6 +120,15 @@ public final class ClusterBench {
         add(name, ManyPartitions.FIGURES, partitions(tidelog), theirPartitions);
       }
     }
+  }
+
+  /** The launcher does that for the first node of a cluster, which is not to be measured. */
+  static void createClassArchive(Path launcher) throws IOException, InterruptedException {
+    new ProcessBuilder(launcher.toString(), "serve", "--set", "process.roles=broker", "--help")
+        .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+        .redirectError(ProcessBuilder.Redirect.INHERIT)
+        .start()
+        .waitFor();
   }
 
   private static Sample started(Cluster cluster) throws Exception {
@@ -147,6 +155,16 @@ public final class ClusterBench {
         Saturated.FIGURES,
         new Saturated(tidelog, plan, sizes.burstBytes),
         new Saturated(kafka, plan, sizes.burstBytes));
+  }
+
+  private void copy(Cluster tidelog, Cluster kafka) throws Exception {
+    long bytes = 2 * sizes.plan.sizes().mostBytes();
+    try (Subject ours = new ReplicaCopy(tidelog, bytes);
+        Subject theirs = new ReplicaCopy(kafka, bytes)) {
+      new Pairs(sizes.plan.withMaxPairs(3))
+          .run("replica-copy", ReplicaCopy.FIGURES, ours, theirs)
+          .forEach(report::add);
+    }
   }
 
   private void pairs(String name, List<Figure> figures, Subject ours, Subject theirs)

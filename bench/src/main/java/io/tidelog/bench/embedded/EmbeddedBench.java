@@ -60,27 +60,39 @@ public final class EmbeddedBench {
 
   private static List<Double> startsMs(Path java, String broker)
       throws IOException, InterruptedException {
+    return timesMs(
+        java,
+        System.getProperty("java.class.path"),
+        TimedStarts.class,
+        broker,
+        Integer.toString(STARTS));
+  }
+
+  /** Runs a class in a new JVM, and returns the numbers that it prints. */
+  static List<Double> timesMs(Path java, String classPath, Class<?> main, String... arguments)
+      throws IOException, InterruptedException {
     try (Scratch scratch = new Scratch()) {
       Path directory = scratch.folder("run");
       Path output = directory.resolve("output");
       Path errors = directory.resolve("errors");
-      Process process =
-          new ProcessBuilder(
+      List<String> command =
+          new ArrayList<>(
+              List.of(
                   java.toString(),
                   "-Xmx1g",
                   "-Djava.io.tmpdir=" + directory,
                   "-cp",
-                  System.getProperty("java.class.path"),
-                  TimedStarts.class.getName(),
-                  broker,
-                  Integer.toString(STARTS),
-                  directory.toString())
+                  classPath,
+                  main.getName()));
+      command.addAll(List.of(arguments));
+      Process process =
+          new ProcessBuilder(command)
               .redirectOutput(output.toFile())
               .redirectError(errors.toFile())
               .start();
       try {
         if (!process.waitFor(5, TimeUnit.MINUTES) || process.exitValue() != 0) {
-          throw new IOException("Starting " + broker + " failed: " + Files.readString(errors));
+          throw new IOException(main.getSimpleName() + " failed: " + Files.readString(errors));
         }
       } finally {
         process.destroyForcibly();

@@ -25,11 +25,14 @@ public final class TimedStarts {
   private TimedStarts() {}
 
   /**
-   * @param args tidelog or kafka, the number of starts, and a directory for Kafka
+   * @param args tidelog or kafka, and the number of starts
    */
   public static void main(String[] args) throws Exception {
     for (int start = 0; start < Integer.parseInt(args[1]); start++) {
-      long nanos = args[0].equals("kafka") ? kafka(Path.of(args[2], "start-" + start)) : tidelog();
+      long nanos =
+          args[0].equals("kafka")
+              ? kafka(Path.of(System.getProperty("java.io.tmpdir"), "start-" + start))
+              : tidelog();
       System.out.println(nanos / 1e6);
     }
     System.exit(0); // Kafka leaves threads behind.

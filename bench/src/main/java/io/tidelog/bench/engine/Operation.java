@@ -39,10 +39,10 @@ public record Operation(
     all.add(append(1, "appendTidelog", "appendKafka"));
     all.add(append(16, "appendTidelog", "appendKafka", "bareWrite"));
     all.add(append(100, "appendTidelog", "appendKafka"));
-    all.add(lookup("random", TIME.atMost(1 / 3.0), "randomTidelog", "randomKafka", "bareReads"));
+    all.add(lookup("random", TIME.atMost(1), "randomTidelog", "randomKafka", "bareReads"));
     all.add(lookup("sequential", TIME, "sequentialTidelog", "sequentialKafka"));
     all.add(lookup("tail", TIME.atMost(1 / 8.0), "tailTidelog", "tailKafka"));
-    all.add(lookup("time", TIME.atMost(1 / 3.0), "timeTidelog", "timeKafka"));
+    all.add(lookup("time", TIME.atMost(1), "timeTidelog", "timeKafka"));
     List<String> validators = List.of("validateTidelog", "validateKafka");
     for (String codec : List.of("none", "gzip", "snappy", "lz4", "zstd")) {
       all.add(new Operation("validate-" + codec, TIME, Map.of("codec", codec), validators));

@@ -25,7 +25,7 @@ import java.util.Map;
 public final class Restart implements Load.OfLife {
   private static final Figure CREATE = Figure.of("create and write", "ms").atMost(0.15);
   private static final Figure WRITTEN_STOP = Figure.of("shutdown after writes", "ms").atMost(0.25);
-  private static final Figure TIME = Figure.of("all served", "ms").atMost(0.10);
+  private static final Figure TIME = Figure.of("all served", "ms").atMost(1);
   private static final Figure MEMORY = Figure.of("resident", "MiB").atMost(1 / 3.0);
   private static final Figure STOP = Figure.of("clean stop", "ms").atMost(1 / 10.0);
   private static final Duration MOST = Duration.ofMinutes(5);

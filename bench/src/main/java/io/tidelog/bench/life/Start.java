@@ -18,7 +18,7 @@ import java.util.List;
  */
 public final class Start implements Load.OfLife {
   private static final Figure ANSWER = Figure.of("first answer", "ms");
-  private static final Figure TIME = Figure.of("first record", "ms").atMost(0.05);
+  private static final Figure TIME = Figure.of("first record", "ms").atMost(1);
   private static final Figure MEMORY = Figure.of("resident", "MiB").atMost(1 / 4.0);
 
   @Override

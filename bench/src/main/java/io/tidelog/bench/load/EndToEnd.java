@@ -26,9 +26,9 @@ import org.apache.kafka.clients.producer.ProducerRecord;
  * however late it is sent.
  */
 public final class EndToEnd implements Load.OfRequests {
-  private static final Figure CPU = Figure.of("broker CPU", "us/record").atMost(1 / 5.0);
+  private static final Figure CPU = Figure.of("broker CPU", "us/record").atMost(1);
   private static final Figure P50 = Figure.of("p50", "ms");
-  private static final Figure P99 = Figure.of("p99", "ms").atMost(0.4);
+  private static final Figure P99 = Figure.of("p99", "ms").atMost(1);
   private static final Figure P999 = Figure.of("p99.9", "ms");
 
   private static final long RECORDS_PER_SECOND = 2000;

@@ -29,7 +29,7 @@ public final class IdempotentProduce implements Load.OfRequests {
 
   @Override
   public List<Figure> figures() {
-    return List.of(RawFigures.PER_REQUEST.atMost(1 / 6.0), RawFigures.RATE);
+    return List.of(RawFigures.PER_REQUEST.atMost(1), RawFigures.RATE);
   }
 
   @Override

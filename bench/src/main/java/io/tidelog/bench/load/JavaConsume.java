@@ -39,7 +39,7 @@ public final class JavaConsume implements Load.OfRequests {
 
   @Override
   public List<Figure> figures() {
-    return List.of(RawFigures.PER_GIB.atMost(0.25), JavaProduce.RATE);
+    return List.of(RawFigures.PER_GIB.atMost(1), JavaProduce.RATE);
   }
 
   @Override

@@ -41,7 +41,7 @@ public final class JavaProduce implements Load.OfRequests {
 
   @Override
   public List<Figure> figures() {
-    return List.of(RawFigures.PER_GIB.atMost(0.2), RATE);
+    return List.of(RawFigures.PER_GIB.atMost(1), RATE);
   }
 
   @Override

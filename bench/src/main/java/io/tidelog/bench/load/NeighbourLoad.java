@@ -3,6 +3,7 @@ package io.tidelog.bench.load;
 import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.result.Sample;
 import io.tidelog.bench.run.Load;
+import io.tidelog.bench.run.PageCache;
 import io.tidelog.bench.run.Plan;
 import io.tidelog.bench.run.Subject;
 import io.tidelog.bench.server.RunningServer;
@@ -15,23 +16,16 @@ import io.tidelog.bench.wire.Topic;
 import io.tidelog.bench.wire.WideFetchWork;
 import io.tidelog.bench.wire.Work;
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.Function;
 import org.HdrHistogram.Histogram;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
 /**
  * A {@link Bystander}'s produce latency while a {@link Neighbour} works. The neighbour's rate is
  * reported too, since a broker could keep the latency low by starving it.
- *
- * @param dataDirectory where a server keeps its partitions
  */
-public record NeighbourLoad(Neighbour neighbour, Function<RunningServer, Path> dataDirectory)
-    implements Load.OfRequests {
+public record NeighbourLoad(Neighbour neighbour) implements Load.OfRequests {
   private static final Figure MEDIAN = Figure.of("bystander p50", "ms");
   private static final Figure P99 = Figure.of("bystander p99", "ms").atMost(1);
   private static final Figure MAX = Figure.of("bystander max", "ms");
@@ -96,7 +90,7 @@ public record NeighbourLoad(Neighbour neighbour, Function<RunningServer, Path> d
               : ProduceWork.toAll(topic, batch);
       long endBefore = EndOffsets.sum(topic);
       if (reads) {
-        evict();
+        PageCache.evict(serving.segments(topic));
       }
       pageCache.touch();
       Bystander bystander = Bystander.start(light, bystanders);
@@ -119,34 +113,6 @@ public record NeighbourLoad(Neighbour neighbour, Function<RunningServer, Path> d
           .with(P99, latencies.getValueAtPercentile(99) / NS_PER_MS)
           .with(MAX, latencies.getMaxValue() / NS_PER_MS)
           .with(RATE, done.requests() / done.seconds());
-    }
-
-    /** Removes the topic's segments, and nothing else, from the page cache. */
-    private void evict() throws IOException, InterruptedException {
-      for (int partition = 0; partition < topic.partitions(); partition++) {
-        Path directory =
-            dataDirectory.apply(serving.server()).resolve(topic.name() + "-" + partition);
-        try (DirectoryStream<Path> segments = Files.newDirectoryStream(directory, "*.log")) {
-          for (Path segment : segments) {
-            evict(segment);
-          }
-        }
-      }
-    }
-
-    /** Java has no posix_fadvise. This writes nothing; dirty pages must be synced first. */
-    private void evict(Path file) throws IOException, InterruptedException {
-      List<String> command =
-          List.of(
-              "dd",
-              "of=" + file,
-              "oflag=nocache",
-              "conv=notrunc,fdatasync",
-              "count=0",
-              "status=none");
-      if (new ProcessBuilder(command).inheritIO().start().waitFor() != 0) {
-        throw new IOException(command + " failed; the case cold needs GNU dd");
-      }
     }
 
     @Override

@@ -13,7 +13,7 @@ public final class RawFigures {
   public static final Figure PER_GIB = Figure.of("broker CPU", "s/GiB");
 
   /** Requests a second. */
-  public static final Figure RATE = Figure.of("throughput", "requests/s");
+  public static final Figure RATE = Figure.of("throughput", "requests/s").atLeast(1);
 
   private static final double US = 1e6;
 

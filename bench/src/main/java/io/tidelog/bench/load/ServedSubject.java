@@ -22,7 +22,7 @@ abstract class ServedSubject implements Subject {
   }
 
   @Override
-  public final void warmUp() throws Exception {
+  public void warmUp() throws Exception {
     // Sample by sample: the code for a new topic has to be compiled too.
     for (long i = Math.max(1, serving.plan().warmUp().dividedBy(serving.span())); i > 0; i--) {
       sample();

@@ -6,12 +6,17 @@ import io.tidelog.bench.server.Server;
 import io.tidelog.bench.wire.RawConnection;
 import io.tidelog.bench.wire.Topic;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
@@ -83,6 +88,46 @@ public final class Serving implements AutoCloseable {
   /** A topic of a name of its own, with configs. */
   public Topic topic(int partitions, Map<String, String> configs) throws Exception {
     return Topic.create(server.port(), server.nextTopicName(), partitions, configs);
+  }
+
+  /** The {@code .log} files of a topic. */
+  List<Path> segments(Topic topic) throws IOException {
+    List<Path> all = new ArrayList<>();
+    for (int partition = 0; partition < topic.partitions(); partition++) {
+      Path directory = server.data().resolve(topic.name() + "-" + partition);
+      try (DirectoryStream<Path> segments = Files.newDirectoryStream(directory, "*.log")) {
+        segments.forEach(all::add);
+      }
+    }
+    return all;
+  }
+
+  /**
+   * Deletes a topic and empties its segments, so that their writeback does not slow the next
+   * sample.
+   */
+  void deleteWithFiles(Topic topic) throws Exception {
+    List<FileChannel> files = new ArrayList<>();
+    List<Path> segments = segments(topic);
+    for (Path segment : segments) {
+      files.add(FileChannel.open(segment, StandardOpenOption.WRITE));
+    }
+    topic.delete();
+    await("the topic is deleted", () -> segments.stream().noneMatch(Files::exists));
+    for (FileChannel file : files) {
+      file.truncate(0).close();
+    }
+  }
+
+  void await(String what, Callable<Boolean> condition) throws Exception {
+    long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(10);
+    while (!condition.call()) {
+      server.requireAlive();
+      if (System.nanoTime() > deadline) {
+        throw new IOException("timed out, waiting until " + what);
+      }
+      Thread.sleep(20);
+    }
   }
 
   /** So many connections; those that were made before are the first of them. */

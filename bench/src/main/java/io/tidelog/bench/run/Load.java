@@ -15,6 +15,11 @@ public interface Load {
   /** What its samples hold. */
   List<Figure> figures();
 
+  /** The most pairs that are worth their time. */
+  default int maxPairs() {
+    return Integer.MAX_VALUE;
+  }
+
   /** Requests to a server that runs, and goes on to serve the next load. */
   interface OfRequests extends Load {
     /** Prepares it. */

@@ -4,7 +4,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.List;
 
 /**
  * A virtual machine may give free memory back to its host within seconds. Whoever writes to it next
@@ -23,6 +25,23 @@ public final class PageCache {
   /** A sample has written so much; the next one may write twice that. */
   public void used(long writtenBytes) {
     bytes = Math.max(bytes, Math.min(mostBytes, 2 * writtenBytes));
+  }
+
+  /** Syncs these files and removes them from the page cache. Java has no posix_fadvise. */
+  public static void evict(List<Path> files) throws IOException, InterruptedException {
+    for (Path file : files) {
+      List<String> command =
+          List.of(
+              "dd",
+              "of=" + file,
+              "oflag=nocache",
+              "conv=notrunc,fdatasync",
+              "count=0",
+              "status=none");
+      if (new ProcessBuilder(command).inheritIO().start().waitFor() != 0) {
+        throw new IOException(command + " failed; reading uncached data needs GNU dd");
+      }
+    }
   }
 
   /** Uses enough of it and frees it, for the sample that follows at once. */

@@ -29,7 +29,8 @@ public final class Pairs {
         Subject our = load.on(tidelog, plan);
         Subject their = load.on(kafka, plan);
         Subject floor = load.floor(scratch.folder("floor"), plan).orElseGet(NoFloor::new)) {
-      return rows(load.name(), load.figures(), our, their, floor);
+      return new Pairs(plan.withMaxPairs(load.maxPairs()))
+          .rows(load.name(), load.figures(), our, their, floor);
     }
   }
 
@@ -38,7 +39,8 @@ public final class Pairs {
     try (Scratch scratch = new Scratch();
         Subject our = load.on(tidelog, scratch.folder("tidelog"), plan);
         Subject their = load.on(kafka, scratch.folder("kafka"), plan)) {
-      return run(load.name(), load.figures(), our, their);
+      return new Pairs(plan.withMaxPairs(load.maxPairs()))
+          .run(load.name(), load.figures(), our, their);
     }
   }
 

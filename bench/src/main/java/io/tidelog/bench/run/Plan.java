@@ -75,6 +75,11 @@ public record Plan(String name, int pairs, Times times, Sizes sizes) {
           new Times(Duration.ofMillis(300), Duration.ofMillis(700), Duration.ofSeconds(1)),
           new Sizes(1L << 28, 1L << 28, 100, List.of(1, 100), List.of(1, 100)));
 
+  /** The same with at most so many pairs. */
+  public Plan withMaxPairs(int max) {
+    return new Plan(name, Math.min(pairs, max), times, sizes);
+  }
+
   public Duration warmUp() {
     return times.warmUp;
   }

@@ -2,6 +2,7 @@ package io.tidelog.bench.server;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Matcher;
@@ -22,13 +23,39 @@ public final class ProcessFigures {
 
   private final Path folder;
 
+  /** A lower bound for the time of the threads that have ended. */
+  private double endedSeconds;
+
   /** Of the process with this id. */
   public ProcessFigures(long pid) {
     this.folder = Path.of("/proc", Long.toString(pid));
   }
 
-  /** Processor time since it was started, in seconds. */
+  /**
+   * Processor time since it was started, in seconds. The total comes in ticks, which are a tenth of
+   * a short sample, so it serves only for the threads that have ended.
+   */
   public double cpuSeconds() throws IOException {
+    double total = secondsByTicks();
+    double live = 0;
+    try (DirectoryStream<Path> threads = Files.newDirectoryStream(folder.resolve("task"))) {
+      for (Path thread : threads) {
+        live += secondsOf(thread);
+      }
+    }
+    endedSeconds = Math.max(endedSeconds, total - live);
+    return endedSeconds + live;
+  }
+
+  private static double secondsOf(Path thread) {
+    try {
+      return Long.parseLong(Files.readString(thread.resolve("schedstat")).split(" ", -1)[0]) / 1e9;
+    } catch (IOException ended) {
+      return 0;
+    }
+  }
+
+  private double secondsByTicks() throws IOException {
     String stat = Files.readString(folder.resolve("stat"));
     String[] afterName = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
     return (Long.parseLong(afterName[UTIME]) + Long.parseLong(afterName[STIME])) / TICKS_PER_SECOND;

@@ -61,6 +61,11 @@ public final class RunningServer implements AutoCloseable {
     return "load-" + topics++;
   }
 
+  /** Where it keeps its partitions. */
+  public Path data() {
+    return log.resolveSibling("data");
+  }
+
   public long pid() {
     return process.pid();
   }
