@@ -4,7 +4,6 @@ import io.tidelog.log.LastBatch;
 import io.tidelog.log.LogSettings;
 import io.tidelog.record.BatchRemains;
 import io.tidelog.record.RecordBatch;
-import io.tidelog.record.RecordCursor;
 import io.tidelog.segment.SegmentDraft;
 import java.io.IOException;
 import java.util.BitSet;
@@ -32,7 +31,7 @@ final class BatchFilter {
   private final BitSet kept = new BitSet();
   private Map<Long, LastBatch> lastBatches = Map.of();
   private long highWatermark;
-  private int tombstones;
+  private final BitSet tombstones = new BitSet();
   private boolean isOfNothing;
   private long firstUnread = Long.MAX_VALUE;
 
@@ -86,7 +85,7 @@ final class BatchFilter {
     boolean goes =
         batch.isControl() ? isOfNothing && rules.isPast(batch) : transactions.isAborted(batch);
     kept.clear();
-    tombstones = 0;
+    tombstones.clear();
     if (!goes) {
       choose(source);
     }
@@ -95,7 +94,7 @@ final class BatchFilter {
 
   /** The number of tombstones among the selected records. */
   int tombstones() {
-    return tombstones;
+    return tombstones.cardinality();
   }
 
   /** Selects the records of the current batch, writes them, and returns their number. */
@@ -124,35 +123,39 @@ final class BatchFilter {
   }
 
   private void choose(OpenSegment source) throws IOException {
-    RecordWalk walk = tools.records();
-    RecordCursor record = walk.record();
     boolean isControl = source.batch().isControl();
     boolean keepsTombstones = !rules.isPast(source.batch());
-    walk.open(source);
-    while (walk.next()) {
-      if (isControl || stays(walk, keepsTombstones)) {
-        kept.set(record.index());
-        tombstones += record.hasValue() ? 0 : 1;
+    KeyGroup group = tools.group();
+    group.open(
+        source,
+        record -> {
+          boolean alwaysStays = isControl || record.offset() > rules.latest;
+          boolean mayStay =
+              alwaysStays || (record.hasKey() && (record.hasValue() || keepsTombstones));
+          if (mayStay) {
+            kept.set(record.index());
+          }
+          if (!record.hasValue()) {
+            tombstones.set(record.index());
+          }
+          return mayStay && !alwaysStays;
+        });
+    while (group.next()) {
+      if (group.isSuperseded()) {
+        kept.clear(group.index());
       }
     }
-  }
-
-  private boolean stays(RecordWalk walk, boolean keepsTombstones) {
-    RecordCursor record = walk.record();
-    if (record.offset() > rules.latest) {
-      return true;
-    }
-    return record.hasKey()
-        && (record.hasValue() || keepsTombstones)
-        && record.offset() >= tools.keys().get(walk.key(), record.keySizeBytes());
+    tombstones.and(kept);
   }
 
   private void write(OpenSegment source, SegmentDraft target) throws IOException {
     RecordBatch batch = source.batch();
     boolean needsHorizon =
-        (tombstones > 0 || isOfNothing) && !batch.hasDeleteHorizon() && rules.newHorizonMs() >= 0;
+        (!tombstones.isEmpty() || isOfNothing)
+            && !batch.hasDeleteHorizon()
+            && rules.newHorizonMs() >= 0;
     long offset = Math.max(batch.baseOffset(), rules.start);
-    if (needsHorizon && tombstones > 0 && offset < rules.first) {
+    if (needsHorizon && !tombstones.isEmpty() && offset < rules.first) {
       firstUnread = Math.min(firstUnread, offset);
       needsHorizon = false;
     }

@@ -1,9 +1,7 @@
 package io.tidelog.compaction;
 
 import java.nio.ByteBuffer;
-import java.security.DigestException;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
+import java.nio.ByteOrder;
 
 /**
  * The offset map: the latest offset of each key, in a fixed-size hash table. A key is represented
@@ -12,9 +10,12 @@ import java.security.NoSuchAlgorithmException;
  *
  * <pre>
  *  at  size  field   meaning
- *   0    16  hash    MD5 of the key
+ *   0    16  hash    see KeyHash
  *  16     8  offset  latest offset + 1; 0 in a free slot
  * </pre>
+ *
+ * <p>Between the slot of a key and its entry there are only larger hashes. So the search for an
+ * absent key ends at the first smaller one, long before a free slot.
  *
  * <p>For one thread.
  */
@@ -26,25 +27,16 @@ public final class KeyOffsets {
 
   private static final int PIECE_BYTES = 1 << 16;
   private static final int LEAST_REDUCED_BYTES = 1 << 20;
+  private static final int CACHE_LINE_BYTES = 64;
   private static final int HIGH_AT = 0;
   private static final int LOW_AT = 8;
   private static final int OFFSET_AT = 16;
 
-  private final MessageDigest digest = md5();
-  private final byte[] hash = new byte[16];
-  private final ByteBuffer hashed = ByteBuffer.wrap(hash);
+  private KeyHash hash;
   private ByteBuffer table = ByteBuffer.allocate(0);
   private int slots;
   private int most;
   private int size;
-
-  private static MessageDigest md5() {
-    try {
-      return MessageDigest.getInstance("MD5");
-    } catch (NoSuchAlgorithmException everyJdkHasIt) {
-      throw new IllegalStateException(everyJdkHasIt);
-    }
-  }
 
   /**
    * The size limit of a table.
@@ -77,7 +69,8 @@ public final class KeyOffsets {
     } else {
       zero(slots * ENTRY_BYTES);
     }
-    most = wanted <= slots ? Integer.MAX_VALUE : (int) (slots * room.load());
+    // Without a free slot, a search might never end.
+    most = wanted <= slots ? Integer.MAX_VALUE : Math.min(slots - 1, (int) (slots * room.load()));
   }
 
   /** Takes a smaller table if direct memory is short. Compaction then needs more passes. */
@@ -85,7 +78,7 @@ public final class KeyOffsets {
     table = ByteBuffer.allocate(0);
     while (true) {
       try {
-        table = ByteBuffer.allocateDirect(slots * ENTRY_BYTES);
+        table = ByteBuffer.allocateDirect(slots * ENTRY_BYTES).order(ByteOrder.nativeOrder());
         return;
       } catch (OutOfMemoryError e) {
         if (slots * ENTRY_BYTES <= LEAST_REDUCED_BYTES) {
@@ -121,42 +114,82 @@ public final class KeyOffsets {
 
   /** Records the latest offset of a key. It must be larger than all earlier offsets. */
   public void put(byte[] key, int keyBytes, long offset) {
-    int at = find(key, keyBytes);
-    if (table.getLong(at + OFFSET_AT) == 0) {
-      table.putLong(at + HIGH_AT, hashed.getLong(HIGH_AT));
-      table.putLong(at + LOW_AT, hashed.getLong(LOW_AT));
-      size++;
+    hash().compute(key, keyBytes);
+    put(hash.first(), hash.second(), offset);
+  }
+
+  void put(long first, long second, long offset) {
+    int at = skipLarger(slotOf(first), first, second);
+    if (holds(at, first, second)) {
+      table.putLong(at + OFFSET_AT, offset + 1);
+      return;
     }
-    table.putLong(at + OFFSET_AT, offset + 1);
+    size++;
+    long high = first;
+    long low = second;
+    for (long stored = offset + 1; stored != 0; ) {
+      at = skipLarger(at, high, low);
+      high = exchange(at + HIGH_AT, high);
+      low = exchange(at + LOW_AT, low);
+      stored = exchange(at + OFFSET_AT, stored);
+    }
   }
 
   /** The latest offset of a key, or {@link #NONE}. */
   public long get(byte[] key, int keyBytes) {
-    return size == 0 ? NONE : table.getLong(find(key, keyBytes) + OFFSET_AT) - 1;
+    hash().compute(key, keyBytes);
+    return get(hash.first(), hash.second());
   }
 
-  /** The position of a key in the table, or of the free slot for it. */
-  private int find(byte[] key, int keyBytes) {
-    hash(key, keyBytes);
-    long high = hashed.getLong(HIGH_AT);
-    long low = hashed.getLong(LOW_AT);
-    int slot = (int) Long.remainderUnsigned(high, slots);
-    while (true) {
-      int at = slot * ENTRY_BYTES;
-      if (table.getLong(at + OFFSET_AT) == 0
-          || (table.getLong(at + HIGH_AT) == high && table.getLong(at + LOW_AT) == low)) {
-        return at;
+  long get(long first, long second) {
+    if (size == 0) {
+      return NONE;
+    }
+    int at = skipLarger(slotOf(first), first, second);
+    return holds(at, first, second) ? table.getLong(at + OFFSET_AT) - 1 : NONE;
+  }
+
+  /** Created on first use, because a secure random number would slow startup. */
+  KeyHash hash() {
+    if (hash == null) {
+      hash = KeyHash.withRandomSecret();
+    }
+    return hash;
+  }
+
+  /** Reads the memory in which the search for a hash begins. The result has no meaning. */
+  int touch(long first) {
+    int at = slotOf(first);
+    return at < table.capacity() - 2 * CACHE_LINE_BYTES
+        ? table.get(at) + table.get(at + CACHE_LINE_BYTES) + table.get(at + 2 * CACHE_LINE_BYTES)
+        : 0;
+  }
+
+  private int slotOf(long first) {
+    return (int) (((first & 0xffffffffL) * slots) >>> Integer.SIZE) * ENTRY_BYTES;
+  }
+
+  private boolean holds(int at, long high, long low) {
+    return table.getLong(at + HIGH_AT) == high
+        && table.getLong(at + LOW_AT) == low
+        && table.getLong(at + OFFSET_AT) != 0;
+  }
+
+  private int skipLarger(int from, long high, long low) {
+    int at = from;
+    while (table.getLong(at + OFFSET_AT) != 0) {
+      long other = table.getLong(at + HIGH_AT);
+      if (other == high ? table.getLong(at + LOW_AT) <= low : other < high) {
+        break;
       }
-      slot = slot + 1 == slots ? 0 : slot + 1;
+      at = at == (slots - 1) * ENTRY_BYTES ? 0 : at + ENTRY_BYTES;
     }
+    return at;
   }
 
-  private void hash(byte[] key, int keyBytes) {
-    try {
-      digest.update(key, 0, keyBytes);
-      digest.digest(hash, 0, hash.length);
-    } catch (DigestException noRoom) {
-      throw new IllegalStateException(noRoom);
-    }
+  private long exchange(int at, long value) {
+    long old = table.getLong(at);
+    table.putLong(at, value);
+    return old;
   }
 }

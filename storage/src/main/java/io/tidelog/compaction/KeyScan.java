@@ -1,7 +1,6 @@
 package io.tidelog.compaction;
 
 import io.tidelog.record.RecordBatch;
-import io.tidelog.record.RecordCursor;
 import io.tidelog.segment.AbortedTransaction;
 import java.io.Closeable;
 import java.io.IOException;
@@ -107,18 +106,14 @@ final class KeyScan implements Closeable {
   }
 
   private void noteKeys() throws IOException {
-    RecordWalk walk = tools.records();
-    RecordCursor record = walk.record();
-    KeyOffsets keys = tools.keys();
-    walk.open(open);
-    while (!isDone && walk.next()) {
-      if (record.hasKey() && record.offset() >= from) {
-        if (keys.isFull()) {
-          isDone = true;
-        } else {
-          keys.put(walk.key(), record.keySizeBytes(), record.offset());
-          latest = record.offset();
-        }
+    KeyGroup group = tools.group();
+    group.open(open, record -> record.hasKey() && record.offset() >= from);
+    while (!isDone && group.next()) {
+      if (tools.keys().isFull()) {
+        isDone = true;
+      } else {
+        group.put();
+        latest = group.offset();
       }
     }
   }

@@ -15,6 +15,7 @@ public final class Workspace implements Closeable {
   private final KafkaCodecs codecs = KafkaCodecs.create();
   private final KeyOffsets keys = new KeyOffsets();
   private final RecordWalk records = new RecordWalk(codecs);
+  private final KeyGroup group = new KeyGroup(records, keys);
   private final BatchRemains remains = new BatchRemains(codecs);
   private ByteBuffer output;
 
@@ -66,6 +67,10 @@ public final class Workspace implements Closeable {
 
   RecordWalk records() {
     return records;
+  }
+
+  KeyGroup group() {
+    return group;
   }
 
   BatchRemains remains() {
