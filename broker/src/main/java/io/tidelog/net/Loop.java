@@ -32,6 +32,7 @@ final class Loop implements EventLoop, Runnable {
   private static final int TASKS_PER_ROUND = 1024;
   private static final long NANOS_PER_MS = 1_000_000;
   private static final long IDLE_CHECKS_PER_PERIOD = 8;
+  private static final int LATEST_REQUESTS = 32;
 
   /** What a selection key of a loop stands for. */
   interface Selectable {
@@ -58,6 +59,7 @@ final class Loop implements EventLoop, Runnable {
   private final Coalescing coalescing;
   private TlsBuffers tlsBuffers;
   private long round;
+  private long largeRequestsInARow;
   private boolean isDraining;
   private volatile boolean isPaused;
   private volatile boolean hasEnded;
@@ -94,8 +96,15 @@ final class Loop implements EventLoop, Runnable {
     return round;
   }
 
-  Coalescing coalescing() {
-    return coalescing;
+  /** See {@link Coalescing#started}. */
+  void started(Coalescing.Depth depth, int unanswered, int sizeBytes, long nowNanos) {
+    coalescing.started(depth, round, unanswered, sizeBytes, nowNanos);
+    largeRequestsInARow = sizeBytes > MAX_SMALL_REQUEST_BYTES ? largeRequestsInARow + 1 : 0;
+  }
+
+  @Override
+  public boolean servesSmallRequests() {
+    return largeRequestsInARow <= LATEST_REQUESTS;
   }
 
   /** Where the connection whose turn it is writes its responses. */

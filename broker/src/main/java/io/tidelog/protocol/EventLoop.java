@@ -4,6 +4,8 @@ import java.util.concurrent.Executor;
 
 /** The thread that reads, dispatches and responds for a set of connections, as handlers see it. */
 public interface EventLoop extends Executor {
+  /** A write of more can take milliseconds when the kernel has to find pages for it. */
+  int MAX_SMALL_REQUEST_BYTES = 256 << 10;
 
   /**
    * Runs the task on the loop's thread, after what it is doing now. From any thread; order is kept
@@ -25,6 +27,11 @@ public interface EventLoop extends Executor {
 
   /** The loop's clock: nanoseconds from an arbitrary origin. */
   long nanoTime();
+
+  /** False if all of its latest requests were large. Only from the loop's thread. */
+  default boolean servesSmallRequests() {
+    return true;
+  }
 
   /** A task that waits for its time. */
   interface Timeout {

@@ -89,6 +89,23 @@ class FairLoopsTest extends WithHeldWork {
   }
 
   @Test
+  void large_requests_stay_on_the_loop_only_while_it_has_no_small_ones() throws Exception {
+    Topic topic = broker.create("heavy");
+    for (int i = 0; i < 35; i++) {
+      workerCalls.clear();
+      assertThat(client.produce(topic, 0, Batches.sized(1, 270_000)).baseOffset()).isEqualTo(i);
+      assertThat(workerCalls.isEmpty()).as("request %d is on the loop", i).isEqualTo(i >= 32);
+    }
+    requireBystanderIsServed();
+    Hold hold = hold("write", HEAVY);
+
+    client.wire().send(client.produceRequest(topic, 0, Batches.sized(1, 270_000)));
+
+    requireOnlyTheClientWaits(hold, DISK_WORKER);
+    assertThat(produced(client).baseOffset()).isEqualTo(35);
+  }
+
+  @Test
   void small_requests_use_no_worker() throws IOException {
     Topic topic = broker.create("small");
     List<Compression> codecs =
@@ -238,11 +255,37 @@ class FairLoopsTest extends WithHeldWork {
 
   @Test
   void a_sequential_reader_of_cold_records_needs_few_workers() throws IOException {
+    assertThat(handOffsToRead(oldRecords())).isBetween(2, 10);
+  }
+
+  @Test
+  void old_records_in_the_page_cache_need_a_worker_only_for_the_first_lookup() throws IOException {
+    isAllCached = true;
+
+    assertThat(handOffsToRead(oldRecords())).isOne();
+  }
+
+  @Test
+  void records_in_the_page_cache_get_their_first_crc_check_off_the_loop() throws IOException {
+    Topic topic = oldRecords();
+    broker.log(topic, 0).rollIfNotEmpty();
+    stop();
+    isAllCached = true;
+    start();
+
+    assertThat(handOffsToRead(topic)).isBetween(2, 10);
+  }
+
+  private Topic oldRecords() throws IOException {
     Topic topic = broker.create("heavy");
     for (int i = 0; i < 200; i++) {
       client.produce(topic, 0, Batches.sized(1, 10_000));
     }
     letDataGoCold();
+    return topic;
+  }
+
+  private int handOffsToRead(Topic topic) throws IOException {
     int handOffs = 0;
     for (long offset = 0; offset < 200; offset++) {
       workerCalls.clear();
@@ -250,7 +293,7 @@ class FairLoopsTest extends WithHeldWork {
           .containsExactly(offset);
       handOffs += workerCalls.isEmpty() ? 0 : 1;
     }
-    assertThat(handOffs).isBetween(1, 10);
+    return handOffs;
   }
 
   @Test

@@ -35,6 +35,7 @@ final class LoopGuard implements DiskCalls.Observer {
           "close",
           "exists",
           "sizeBytes",
+          "isCached",
           "usableBytes");
 
   private static final int PAGE_BYTES = 4096;

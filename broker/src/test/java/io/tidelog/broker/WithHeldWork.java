@@ -2,6 +2,8 @@ package io.tidelog.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.disk.Disk;
+import io.tidelog.disk.ForwardingDisk;
 import io.tidelog.net.Server;
 import io.tidelog.protocol.Dispatcher;
 import io.tidelog.protocol.Request;
@@ -51,6 +53,9 @@ abstract class WithHeldWork {
 
   /** Runs on the loop before each request. */
   volatile Consumer<Request> beforeRequest = request -> {};
+
+  /** What the disk responds when it is asked whether the page cache holds a range. */
+  volatile boolean isAllCached;
 
   TestBroker broker;
   Server server;
@@ -111,9 +116,16 @@ abstract class WithHeldWork {
 
   @BeforeEach
   void start() throws IOException {
+    Disk withCache =
+        new ForwardingDisk(disk) {
+          @Override
+          public boolean isCached(Path file, long position, int sizeBytes) {
+            return isAllCached;
+          }
+        };
     Surroundings around =
         new Surroundings(
-            DiskCalls.observe(disk, this::beforeDiskCall),
+            DiskCalls.observe(withCache, this::beforeDiskCall),
             () -> Instant.ofEpochMilli(nowMs.get()),
             new SplittableRandom(1),
             SimBroker.background(),

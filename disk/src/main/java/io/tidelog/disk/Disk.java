@@ -99,6 +99,12 @@ public interface Disk {
    */
   DiskLock lock(Path file) throws IOException;
 
+  /** Whether all of this range of a file is known to be in the page cache. It reads none of it. */
+  @Internal
+  default boolean isCached(Path file, long position, int sizeBytes) {
+    return false;
+  }
+
   /** Bytes that may still be written on the file system that holds this path. */
   long usableBytes(Path path) throws IOException;
 

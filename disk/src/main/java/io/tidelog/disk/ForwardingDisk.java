@@ -104,6 +104,11 @@ public abstract class ForwardingDisk implements Disk {
   }
 
   @Override
+  public boolean isCached(Path file, long position, int sizeBytes) {
+    return disk.isCached(file, position, sizeBytes);
+  }
+
+  @Override
   public long usableBytes(Path path) throws IOException {
     return disk.usableBytes(path);
   }

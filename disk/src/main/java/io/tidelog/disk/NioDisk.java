@@ -173,6 +173,12 @@ public final class NioDisk implements Disk {
     return Explained.call(file, () -> NioLock.take(file));
   }
 
+  @Internal
+  @Override
+  public boolean isCached(Path file, long position, int sizeBytes) {
+    return PageCache.holds(file, position, sizeBytes);
+  }
+
   @Override
   public long usableBytes(Path path) throws IOException {
     return fileStore(path).getUsableSpace();

@@ -26,6 +26,23 @@ class NioDiskTest {
   private final Disk disk = new NioDisk();
 
   @Test
+  void only_pages_in_memory_are_cached_and_asking_never_changes_the_file() throws IOException {
+    Path path = root.resolve("sparse");
+    int last = 64 << 20;
+    try (DiskFile file = disk.create(path)) {
+      file.write(ByteBuffer.allocate(10_000), last);
+    }
+    boolean canTell =
+        Runtime.version().feature() >= 22 && System.getProperty("os.name").equals("Linux");
+
+    assertThat(disk.isCached(path, last + 1, 9_999)).isEqualTo(canTell);
+    assertThat(disk.isCached(path, last / 2, last / 2 + 1)).as("with a hole").isFalse();
+    assertThat(disk.isCached(path, last, 10_001)).as("past the end").isFalse();
+    assertThat(disk.isCached(root.resolve("missing"), 0, 1)).isFalse();
+    assertThat(disk.sizeBytes(path)).isEqualTo(last + 10_000L);
+  }
+
+  @Test
   void more_buffers_than_the_system_takes_at_once_are_written_in_their_order(@TempDir Path folder)
       throws IOException {
     ByteBuffer numbers = ByteBuffer.allocate(3000 * Integer.BYTES);

@@ -1,7 +1,6 @@
 package io.tidelog.log;
 
 import io.tidelog.disk.NullChannel;
-import io.tidelog.disk.WouldBlockException;
 import io.tidelog.segment.Extent;
 import io.tidelog.segment.LogPart;
 import io.tidelog.segment.Segment;
@@ -13,9 +12,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The parts of a log that can be read without waiting: what was appended or {@linkplain #load
- * loaded} in the last two seconds. Java cannot ask the page cache without mapping the file, so all
- * other data counts as cold. Any number of threads; only {@link #load} takes a lock.
+ * The parts of a log that can be read without waiting: what was appended, {@linkplain #load loaded}
+ * or {@linkplain #probe found in the page cache} in the last two seconds. All other data counts as
+ * cold. Any number of threads; only {@link #load} takes a lock. If two add a range at once, one
+ * range is lost, which costs another load.
  */
 final class CachedData {
   private static final long TRUSTED_MS = 2000;
@@ -31,6 +31,9 @@ final class CachedData {
   private static final int MAX_GAP_BYTES = 256 << 10;
 
   private static final int STEP_BYTES = 1 << 20;
+
+  /** A probe of this size takes about as long as sending 1 MiB. */
+  private static final int MAX_PROBE_BYTES = 16 << 20;
 
   /** The reader waits for the read-ahead, so a slow disk gets less of it. */
   private static final long MAX_READ_AHEAD_MS = 3;
@@ -73,9 +76,8 @@ final class CachedData {
   }
 
   /**
-   * The position up to which a segment is cached, starting at the batch with this offset.
-   *
-   * @throws WouldBlockException if that batch is cold
+   * The position up to which a segment is cached, starting at the batch with this offset; 0 if that
+   * batch is cold.
    */
   int cachedTo(Segment segment, long offset) {
     long nowMs = clock.millis();
@@ -92,9 +94,7 @@ final class CachedData {
         to = Math.max(to, range.to);
       }
     }
-    if (to == 0) {
-      throw new WouldBlockException();
-    }
+
     return to;
   }
 
@@ -118,18 +118,8 @@ final class CachedData {
     // A segment that has left the log is still sent, but needs no read-ahead.
     boolean isInLog = view.segment(index) == slice.segment() && view.publishedBytes(index) >= end;
     Extent extent = isInLog ? view.extent(index) : new Extent(end, LogPart.OPEN);
-    List<Range> kept = new ArrayList<>();
-    Range range = null;
-    for (Range known : ranges) {
-      if (!isWithin(TRUSTED_MS, known.sinceMs, nowMs)) {
-        continue;
-      }
-      if (range == null && isContinuedBy(known, slice, offset)) {
-        range = known;
-      } else {
-        kept.add(known);
-      }
-    }
+    Range continued = continuedBy(slice.segment(), offset, start, nowMs);
+    Range range = continued;
     if (range == null) {
       range = new Range(slice.segment(), offset, start, LogPart.AS_FOUND, start, nowMs);
     } else if (range.to - end >= Math.max(STEP_BYTES, slice.sizeBytes())) {
@@ -139,18 +129,69 @@ final class CachedData {
     long target = (long) loadedTo + Math.min(maxAheadBytes, range.to - range.from);
     try (WritableByteChannel sink = NullChannel.open()) {
       range = extend(range, end, (int) Math.min(target, extent.bytes()), extent, sink);
-      kept.add(range);
+      replace(continued, range, nowMs);
     } catch (IOException e) {
       // The reader gets this error when it reaches the failing bytes.
     }
-    ranges = kept.subList(Math.max(0, kept.size() - MAX_RANGES), kept.size()).toArray(NO_RANGES);
     return Math.max(0, range.to - loadedTo);
   }
 
-  private static boolean isContinuedBy(Range range, LogSlice slice, long offset) {
-    return range.segment == slice.segment()
-        && offset >= range.fromOffset
-        && slice.position() - range.to <= MAX_GAP_BYTES;
+  /**
+   * Asks the page cache for the bytes of a read, and looks as far ahead as {@link #load} would
+   * read.
+   *
+   * @param from where the batch with this offset begins
+   * @return whether the read finds all that it needs
+   */
+  boolean probe(Segment segment, long offset, int from, int least, Extent extent)
+      throws IOException {
+    long nowMs = clock.millis();
+    Range continued = continuedBy(segment, offset, from, nowMs);
+    Range range =
+        continued != null && continued.to >= from
+            ? continued
+            : new Range(segment, offset, from, LogPart.AS_FOUND, from, nowMs);
+    long ahead = Math.min(MAX_PROBE_BYTES, Math.max(STEP_BYTES, range.to - range.from));
+    int to = (int) Math.min(least + ahead, extent.bytes());
+    if (least - range.to > MAX_PROBE_BYTES
+        || to <= range.to
+        || !segment.isCached(range.to, to, MARGIN_BYTES)) {
+      return false;
+    }
+    SegmentBatches batches = segment.batches();
+    range =
+        range.upTo(
+            batches.boundary(range.to, to, batches.soundTo(range.to, range.toOffset, to, extent)));
+    if (range.to < least || range.to > to) {
+      return false;
+    }
+    replace(continued, range, nowMs);
+    return true;
+  }
+
+  /** Null if a read from here continues no range. */
+  private Range continuedBy(Segment segment, long offset, int position, long nowMs) {
+    for (Range range : ranges) {
+      if (range.segment == segment
+          && offset >= range.fromOffset
+          && position - range.to <= MAX_GAP_BYTES
+          && isWithin(TRUSTED_MS, range.sinceMs, nowMs)) {
+        return range;
+      }
+    }
+    return null;
+  }
+
+  @SuppressWarnings("ReferenceEquality")
+  private void replace(Range old, Range next, long nowMs) {
+    List<Range> kept = new ArrayList<>();
+    for (Range range : ranges) {
+      if (range != old && isWithin(TRUSTED_MS, range.sinceMs, nowMs)) {
+        kept.add(range);
+      }
+    }
+    kept.add(next);
+    ranges = kept.subList(Math.max(0, kept.size() - MAX_RANGES), kept.size()).toArray(NO_RANGES);
   }
 
   /** Loads and checks batches up to {@code least}, and on to {@code most} while there is time. */

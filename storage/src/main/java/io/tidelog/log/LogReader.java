@@ -81,15 +81,19 @@ final class LogReader {
     Segment segment = view.segment(index);
     int cachedTo =
         request.only == null ? Integer.MAX_VALUE : request.only.cachedTo(segment, request.offset);
+    Extent extent = view.extent(index);
+    Mark known = marked(segment, request.offset, extent);
+    if (cachedTo == 0 && (known == null || known.position == extent.bytes())) {
+      throw new WouldBlockException();
+    }
     if (!segment.pin()) {
       return null;
     }
     boolean handedOn = false;
     PrefetchBuffer prefetched = null;
     try {
-      Extent extent = view.extent(index);
       prefetched = request.only == null ? null : PrefetchBuffer.tryAcquire(request.maxBytes);
-      Mark from = marked(segment, request.offset, extent);
+      Mark from = known;
       if (from == null) {
         SegmentBatches batches = segment.batches();
         int position =
@@ -102,7 +106,10 @@ final class LogReader {
       if (from.position == extent.bytes()) {
         return nextSegment(view, index, request);
       }
-      if (Math.min((long) from.position + request.maxBytes, extent.bytes()) > cachedTo) {
+      int least =
+          (int) Math.min((long) from.position + Math.max(1, request.maxBytes), extent.bytes());
+      if (least > cachedTo
+          && !request.only.probe(segment, request.offset, from.position, least, extent)) {
         throw new WouldBlockException();
       }
       SegmentBatches.Boundary end;

@@ -741,7 +741,7 @@ public final class PartitionLog implements Appender {
   }
 
   /**
-   * Like {@link #read}, for data that was appended or {@linkplain #load loaded} just before.
+   * Like {@link #read}, for data that is known to be in the page cache.
    *
    * @throws WouldBlockException the read, or sending its result, could wait for the disk
    */

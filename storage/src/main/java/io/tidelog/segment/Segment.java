@@ -265,6 +265,17 @@ public final class Segment implements TimedSegment {
     return file().transferTo(position, count, target);
   }
 
+  /**
+   * Whether a range can be served without waiting: it is in the page cache, and needs no CRC check.
+   */
+  @Internal
+  public boolean isCached(int from, int to, int marginBytes) {
+    int start = Math.max(0, from - marginBytes);
+    long end = Math.min((long) to + marginBytes, sizeBytes);
+    return checked.soundTo(from) >= to
+        && setting.disk().isCached(log.path(), start, (int) end - start);
+  }
+
   /** Reads bytes of the log; the caller holds a pin. */
   public int read(ByteBuffer target, long position) throws IOException {
     return file().read(target, position);

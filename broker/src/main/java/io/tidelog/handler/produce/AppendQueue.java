@@ -40,18 +40,15 @@ final class AppendQueue {
   /** So many ordinary compressed batches fit in one {@link WorkBudget}. */
   private static final int MAX_COMPRESSED_PER_BUDGET = 16;
 
-  /** A write of more can take milliseconds when the kernel has to find pages for it. */
-  private static final int MAX_REQUEST_BYTES_ON_LOOP = 256 << 10;
-
   /** A queued request. */
   interface Entry {
     List<PartitionAppend> appends();
 
     Request request();
 
-    /** Whether its size alone sends it to a worker. */
+    /** Whether its size alone sends it to a worker, if the loop has small requests to serve. */
     default boolean isLarge() {
-      return request().sizeBytes() > MAX_REQUEST_BYTES_ON_LOOP;
+      return request().sizeBytes() > EventLoop.MAX_SMALL_REQUEST_BYTES;
     }
 
     /** The logs have accepted or rejected all of its offers. */
@@ -124,7 +121,8 @@ final class AppendQueue {
       budget = new WorkBudget();
       compressedOfOwner = 0;
     }
-    WorkBudget allowed = request.isLarge() ? WorkBudget.spent() : budget;
+    WorkBudget allowed =
+        request.isLarge() && loop.servesSmallRequests() ? WorkBudget.spent() : budget;
     requests.add(request);
     fieldBytes += request.request().sizeBytes();
     for (PartitionAppend append : request.appends()) {
