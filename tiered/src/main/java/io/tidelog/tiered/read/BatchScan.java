@@ -101,10 +101,7 @@ final class BatchScan {
             : corrupt("the offset index gives a batch after offset " + offset);
       }
       if (batch.baseOffset() > offset && followsIndexed) {
-        // Only the batches before it show whether the indexed one has too low a base offset.
-        position = 0;
-        nextOffset = segment.startOffset();
-        return seek(offset, windowBytes);
+        return seekFromStart(offset, windowBytes);
       }
       if (batch.lastOffset() >= offset) {
         return batch;
@@ -117,7 +114,16 @@ final class BatchScan {
     if (skipped != null) {
       throw skipped;
     }
-    return null;
+    return followsIndexed && offset <= segment.endOffset()
+        ? seekFromStart(offset, windowBytes)
+        : null;
+  }
+
+  /** Only the batches before it show whether an indexed batch has too low a base offset. */
+  private RecordBatch seekFromStart(long offset, int windowBytes) throws IOException {
+    position = 0;
+    nextOffset = segment.startOffset();
+    return seek(offset, windowBytes);
   }
 
   private void pass(RecordBatch batch) {

@@ -25,6 +25,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentMetadata;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RemoteReaderTest {
   private static final Path CACHE = Path.of("/cache");
@@ -185,12 +187,15 @@ class RemoteReaderTest {
     assertThat(baseOffsets(read(segment, 10, MIB))).containsExactly(10L, 12L, 14L);
   }
 
-  @Test
-  void no_flipped_bit_in_a_header_makes_a_read_skip_or_repeat_an_offset() throws Exception {
-    RemoteLogSegmentMetadata segment = store.upload(100, 6, 25);
+  /** The last batch is indexed in one case, and not in the other. */
+  @ParameterizedTest
+  @ValueSource(ints = {5, 6})
+  void no_flipped_bit_in_a_header_makes_a_read_skip_or_repeat_an_offset(int batches)
+      throws Exception {
+    RemoteLogSegmentMetadata segment = store.upload(100, batches, 25);
     Sample sample = Sample.oneIn(5);
     int bits = RecordBatch.BASE_TIMESTAMP_AT * Byte.SIZE;
-    for (int i = 0; i < 6 * bits; i++) {
+    for (int i = 0; i < batches * bits; i++) {
       // The lowest bits of a base offset give offsets that look valid.
       if (!sample.includes(i) && i % bits / Byte.SIZE != Long.BYTES - 1) {
         continue;
@@ -198,7 +203,7 @@ class RemoteReaderTest {
       int position = i / bits * BATCH_BYTES + i % bits / Byte.SIZE;
       store.flip(logOf(segment), position, 1 << (i % Byte.SIZE));
       reader = newReader(0);
-      for (long offset = 111; offset >= 100; offset--) {
+      for (long offset = segment.endOffset(); offset >= 100; offset--) {
         try {
           List<Long> found = baseOffsets(read(segment, offset, MIB));
           assertThat(found).as("bit %d, offset %d", i, offset).isNotEmpty();
