@@ -64,7 +64,8 @@ public final class BackupAgent implements BackupProbe, Closeable {
     backup =
         new Backup(
             archive,
-            new NodeSource(node, barrier, around.platform(), () -> point > 0),
+            new NodeSource(
+                node, barrier, around.platform(), () -> point > 0 ? archive.location() : ""),
             settings,
             around.disk(),
             around.clock());
@@ -214,7 +215,7 @@ public final class BackupAgent implements BackupProbe, Closeable {
 
   @Override
   public CompletableFuture<List<String>> barrier(List<String> step) {
-    if (step.contains(Barrier.HAS_POINT) && !expectsPoints.getAndSet(true)) {
+    if (step.contains(archive.location()) && !expectsPoints.getAndSet(true)) {
       thread.execute(backup::expectPoints);
     }
     return barrier.run(step);

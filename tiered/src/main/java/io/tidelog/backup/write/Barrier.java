@@ -30,9 +30,6 @@ import org.apache.kafka.metadata.PartitionRegistration;
 final class Barrier {
   static final String OK = "ok";
 
-  /** Follows the view once the store has a point. */
-  static final String HAS_POINT = "has-point";
-
   /** A writer that dies delays the markers for this long. */
   private static final long MAX_HOLD_MS = 2_000;
 

@@ -21,7 +21,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
-import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
@@ -44,11 +44,16 @@ final class NodeSource implements Source {
   private final CombinedNode node;
   private final Barrier barrier;
   private final Platform platform;
-  private final BooleanSupplier hasPoint;
+  private final Supplier<String> storeWithPoint;
   private final LocalReader reader = new LocalReader();
 
-  NodeSource(CombinedNode node, Barrier barrier, Platform platform, BooleanSupplier hasPoint) {
-    this.hasPoint = hasPoint;
+  /**
+   * @param storeWithPoint the location once it has a point, and empty before; it follows the view
+   *     in each step
+   */
+  NodeSource(
+      CombinedNode node, Barrier barrier, Platform platform, Supplier<String> storeWithPoint) {
+    this.storeWithPoint = storeWithPoint;
     this.node = node;
     this.barrier = barrier;
     this.platform = platform;
@@ -114,12 +119,7 @@ final class NodeSource implements Source {
 
   private Map<Integer, CompletableFuture<List<String>>> send(Attempt attempt, Step step) {
     List<String> keys =
-        List.of(
-            BackupProbe.BARRIER,
-            step.name(),
-            attempt.id,
-            attempt.view,
-            hasPoint.getAsBoolean() ? Barrier.HAS_POINT : "");
+        List.of(BackupProbe.BARRIER, step.name(), attempt.id, attempt.view, storeWithPoint.get());
     Map<Integer, CompletableFuture<List<String>>> responses = new TreeMap<>();
     for (int broker : attempt.brokers) {
       responses.put(
