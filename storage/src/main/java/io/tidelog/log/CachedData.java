@@ -32,8 +32,13 @@ final class CachedData {
 
   private static final int STEP_BYTES = 1 << 20;
 
-  /** A probe of this size takes about as long as sending 1 MiB. */
-  private static final int MAX_PROBE_BYTES = 16 << 20;
+  /**
+   * A probe takes about a hundredth of the time to send its bytes, so it costs less than its first
+   * read.
+   */
+  private static final long READS_PER_PROBE = 64;
+
+  private static final int MAX_PROBE_BYTES = 64 << 20;
 
   /** The reader waits for the read-ahead, so a slow disk gets less of it. */
   private static final long MAX_READ_AHEAD_MS = 3;
@@ -143,15 +148,14 @@ final class CachedData {
    * @param from where the batch with this offset begins
    * @return whether the read finds all that it needs
    */
-  boolean probe(Segment segment, long offset, int from, int least, Extent extent)
-      throws IOException {
+  boolean probe(Segment segment, long offset, int from, int least, Extent extent) {
     long nowMs = clock.millis();
     Range continued = continuedBy(segment, offset, from, nowMs);
     Range range =
         continued != null && continued.to >= from
             ? continued
             : new Range(segment, offset, from, LogPart.AS_FOUND, from, nowMs);
-    long ahead = Math.min(MAX_PROBE_BYTES, Math.max(STEP_BYTES, range.to - range.from));
+    long ahead = Math.min(MAX_PROBE_BYTES, Math.max(STEP_BYTES, READS_PER_PROBE * (least - from)));
     int to = (int) Math.min(least + ahead, extent.bytes());
     if (least - range.to > MAX_PROBE_BYTES
         || to <= range.to
@@ -159,9 +163,14 @@ final class CachedData {
       return false;
     }
     SegmentBatches batches = segment.batches();
-    range =
-        range.upTo(
-            batches.boundary(range.to, to, batches.soundTo(range.to, range.toOffset, to, extent)));
+    try {
+      range =
+          range.upTo(
+              batches.boundary(
+                  range.to, to, batches.soundTo(range.to, range.toOffset, to, extent)));
+    } catch (IOException furtherOn) {
+      return false; // The reader gets this error when it reaches the failing bytes.
+    }
     if (range.to < least || range.to > to) {
       return false;
     }

@@ -13,8 +13,8 @@ import java.nio.ByteBuffer;
  */
 @Internal
 public final class PrefetchBuffer {
-  /** The broker copies slices up to this size anyway. Longer ones leave with sendfile. */
-  private static final int MAX_BYTES = 32 << 10;
+  /** Up to about 64 KiB, one read and one write cost less than sendfile and the calls around it. */
+  private static final int MAX_BYTES = 72 << 10;
 
   private static final int PER_THREAD = 8;
   private static final ThreadLocal<PrefetchBuffer[]> OF_THREAD = new ThreadLocal<>();
