@@ -36,7 +36,7 @@ public final class Baseline {
   private static final String TEST = "typical-test";
   private static final String FIRST_MINUTE = "first-minute";
 
-  /** Stands for {@link #LARGE_LOADS}, and allows them no loss at all. */
+  /** Stands for {@link #LARGE_LOADS}, and allows no load of the run any loss. */
   private static final String LARGE = "large";
 
   private static final List<String> LARGE_LOADS =

@@ -45,7 +45,7 @@ public record CatchUp(int partitions) implements Load.OfRequests {
     return "catch-up-" + partitions;
   }
 
-  /** Either target for the throughput is enough. */
+  /** The throughput has two rows, and it is enough to meet one of them. */
   @Override
   public List<Figure> figures() {
     return List.of(
@@ -93,11 +93,13 @@ public record CatchUp(int partitions) implements Load.OfRequests {
     private final Topic tail;
     private final int fetchBytes;
     private final long fetches;
+    private final KafkaConsumer<byte[], byte[]> consumer;
 
     Running(Serving serving) throws Exception {
       super(serving);
       topic = serving.topic(partitions);
       tail = serving.topic(1);
+      consumer = JavaClients.consumer(tail);
       MemoryRecords batch = Payload.KIB_16.batch();
       fetchBytes = BATCHES_PER_FETCH * batch.sizeInBytes();
       fetches = serving.plan().sizes().mostBytes() / 2 / partitions / fetchBytes;
@@ -135,15 +137,14 @@ public record CatchUp(int partitions) implements Load.OfRequests {
     }
 
     private void follow(AtomicBoolean isOver) {
-      try (KafkaConsumer<byte[], byte[]> consumer = JavaClients.consumer(tail)) {
-        while (!isOver.get()) {
-          consumer.poll(Duration.ofMillis(100));
-        }
+      while (!isOver.get()) {
+        consumer.poll(Duration.ofMillis(100));
       }
     }
 
     @Override
     public void close() throws IOException {
+      consumer.close();
       topic.delete();
       tail.delete();
       super.close();
