@@ -34,7 +34,6 @@ final class CachedData {
 
   /**
    * A probe takes about a hundredth of the time to send its bytes, so it costs less than its first
-   * read.
    */
   private static final long READS_PER_PROBE = 64;
 
@@ -142,8 +141,7 @@ final class CachedData {
   }
 
   /**
-   * Asks the page cache for the bytes of a read, and looks as far ahead as {@link #load} would
-   * read.
+   * Asks the page cache for the bytes of a read, and of the next reads of that size.
    *
    * @param from where the batch with this offset begins
    * @return whether the read finds all that it needs

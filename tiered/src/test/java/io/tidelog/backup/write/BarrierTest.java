@@ -42,7 +42,7 @@ class BarrierTest {
               node.node(),
               new Barrier(node.node().cache(), node.transactions(), node.around().scheduler()),
               Platform.SYSTEM,
-              () -> false);
+              () -> "");
       AtomicInteger commits = new AtomicInteger();
       CompletableFuture<?> load =
           CompletableFuture.runAsync(() -> produce(broker.port(), isRunning, commits));
