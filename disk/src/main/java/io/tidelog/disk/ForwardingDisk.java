@@ -103,6 +103,7 @@ public abstract class ForwardingDisk implements Disk {
     return disk.lock(file);
   }
 
+  @Internal
   @Override
   public boolean isCached(Path file, long position, int sizeBytes) {
     return disk.isCached(file, position, sizeBytes);

@@ -126,7 +126,7 @@ public final class Serving implements AutoCloseable {
       if (System.nanoTime() > deadline) {
         throw new IOException("timed out, waiting until " + what);
       }
-      Thread.sleep(20);
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
     }
   }
 
