@@ -34,6 +34,7 @@ final class CachedData {
 
   /**
    * A probe takes about a hundredth of the time to send its bytes, so it costs less than its first
+   * read.
    */
   private static final long READS_PER_PROBE = 64;
 

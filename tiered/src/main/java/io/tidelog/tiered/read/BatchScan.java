@@ -89,6 +89,9 @@ final class BatchScan {
     while (leftBytes() > 0) {
       RecordBatch batch = batchHere(windowBytes, skipped);
       String fault = faultOf(batch);
+      if (fault != null && isFromIndex) {
+        return seekFromStart(offset, windowBytes);
+      }
       if (fault != null) {
         // The wanted offset may still be in a later batch.
         skipped = skipped != null ? skipped : corrupt(fault);
@@ -119,7 +122,10 @@ final class BatchScan {
         : null;
   }
 
-  /** Only the batches before it show whether an indexed batch has too low a base offset. */
+  /**
+   * Only the batches before it show whether an indexed batch, or the next one, has a wrong base
+   * offset.
+   */
   private RecordBatch seekFromStart(long offset, int windowBytes) throws IOException {
     position = 0;
     nextOffset = segment.startOffset();
