@@ -205,12 +205,10 @@ public final class RaftNode implements MetadataSource, Closeable {
             .setHighWaterMarkAccessor(client::highWatermark)
             .build();
     closeLater(opened);
+    SnapshotEmitter emitter =
+        new SnapshotEmitter.Builder().setNodeId(context.nodeId()).setRaftClient(client).build();
     SnapshotGenerator snapshots =
-        new SnapshotGenerator.Builder(
-                new SnapshotEmitter.Builder()
-                    .setNodeId(context.nodeId())
-                    .setRaftClient(client)
-                    .build())
+        new SnapshotGenerator.Builder(emitter)
             .setNodeId(context.nodeId())
             .setTime(context.time())
             .setThreadNamePrefix(context.threadPrefix())
@@ -236,7 +234,11 @@ public final class RaftNode implements MetadataSource, Closeable {
           @Override
           public void close() {}
         };
-    opened.installPublishers(List.of(latest, snapshots));
+    opened.installPublishers(
+        List.of(
+            latest,
+            snapshots,
+            new DowngradeSnapshots(emitter, snapshotsDisabled, context.logged())));
     return opened;
   }
 

@@ -3,8 +3,15 @@ package io.tidelog.it.guides;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.it.cluster.ReleasedBuild;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.apache.kafka.common.metadata.FeatureLevelRecord;
+import org.apache.kafka.metadata.bootstrap.BootstrapMetadata;
+import org.apache.kafka.metadata.util.BatchFileWriter;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -22,9 +29,10 @@ class UpgradeGuideIT {
     try (Guide guide = new Guide(root)) {
       guide.install("old/bin/tidelog", ReleasedBuild.jar().toString());
       guide.install("new/bin/tidelog", System.getProperty("java.class.path"));
+      guide.run("tidelog init --secure --nodes node1,node2,node3 cluster");
+      leaveShareGroupsOff(root);
       guide.run(
           """
-          tidelog init --secure --nodes node1,node2,node3 cluster
           old/bin/tidelog serve cluster/node1/server.properties
           old/bin/tidelog serve cluster/node2/server.properties
           old/bin/tidelog serve cluster/node3/server.properties
@@ -54,6 +62,23 @@ class UpgradeGuideIT {
           .isEqualTo("new\n");
       assertThat(guide.run("old/bin/tidelog users list")).contains("name=alice");
       guide.assertSurvivesLossOf("node2");
+    }
+  }
+
+  /** The release has no {@code init}, and would not have turned them on. */
+  private static void leaveShareGroupsOff(Path root) throws IOException {
+    try (Stream<Path> files = Files.walk(root)) {
+      for (Path file : files.filter(each -> each.endsWith("bootstrap.checkpoint")).toList()) {
+        var records = new ArrayList<>(BootstrapMetadata.fromCheckpointFile(file).records());
+        records.removeIf(
+            record ->
+                record.message() instanceof FeatureLevelRecord level
+                    && level.name().equals("share.version"));
+        Files.delete(file);
+        try (BatchFileWriter writer = BatchFileWriter.open(file)) {
+          writer.append(records);
+        }
+      }
     }
   }
 }
