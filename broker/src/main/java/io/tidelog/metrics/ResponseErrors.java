@@ -4,6 +4,7 @@ import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
+import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.OffsetCommitResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
@@ -35,6 +36,12 @@ final class ResponseErrors {
     } else if (key == ApiKeys.CREATE_TOPICS.id) {
       for (var topic : ((CreateTopicsResponseData) response).topics()) {
         counters.errorCode(topic.errorCode());
+      }
+    } else if (key == ApiKeys.LIST_OFFSETS.id) {
+      for (var topic : ((ListOffsetsResponseData) response).topics()) {
+        for (var partition : topic.partitions()) {
+          counters.errorCode(partition.errorCode());
+        }
       }
     } else {
       ErrorFields.count(response, counters);

@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
@@ -49,7 +50,20 @@ public final class ConnectionQuotas {
     HTTP
   }
 
-  private record Source(Kind kind, InetAddress address) {}
+  private record Source(Kind kind, InetAddress address) {
+    // The generated methods would delay the first connection while the JVM generates their code.
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Source source
+          && kind == source.kind
+          && Objects.equals(address, source.address);
+    }
+
+    @Override
+    public int hashCode() {
+      return 31 * kind.hashCode() + Objects.hashCode(address);
+    }
+  }
 
   private final ServerSettings settings;
   private final Limits budgets;

@@ -130,6 +130,11 @@ class LauncherIT {
                 new StringSerializer(),
                 new StringSerializer())) {
           producer.send(new ProducerRecord<>("t", run)).get();
+          if (run.equals("first")) {
+            assertThat(Files.readAllLines(loaded))
+                .as("until the first record")
+                .noneMatch(line -> line.contains("source: __JVM_LookupDefineClass__"));
+          }
         }
         if (run.equals("first")) {
           process.toHandle().destroy();
