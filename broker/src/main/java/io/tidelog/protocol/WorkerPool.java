@@ -1,6 +1,9 @@
 package io.tidelog.protocol;
 
 import io.tidelog.store.Platform;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -12,7 +15,7 @@ import java.util.function.Consumer;
  *
  * <p>A connection has at most one task here at a time. That bounds the queue, and makes first come,
  * first served a round robin between connections. A long task checks {@link #shouldYield} between
- * its steps and submits the rest anew.
+ * its steps and submits the rest anew. Only {@link Forks} add to that, while the pool is half idle.
  */
 public final class WorkerPool {
 
@@ -69,6 +72,66 @@ public final class WorkerPool {
     }
   }
 
+  /** Steps of one task that may run at the same time. Only that task's thread uses this. */
+  public final class Forks implements AutoCloseable {
+    /** The newest first, since it is the least likely to have started. */
+    private final Deque<Fork> forks = new ArrayDeque<>();
+
+    private Forks() {}
+
+    /** Starts the step on a spare thread, or else runs it. */
+    public void fork(Runnable step) {
+      if (spareThreads() == 0) {
+        step.run();
+        return;
+      }
+      Fork fork = new Fork(step);
+      forks.push(fork);
+      execute(fork::runOnce);
+    }
+
+    /** Like that of the pool, but a step that an idle thread is about to take is no reason. */
+    public boolean shouldYield() {
+      return WorkerPool.this.shouldYield()
+          && (forks.isEmpty() || executor.isShutdown() || busy() + queued() > threads);
+    }
+
+    /**
+     * Returns or throws only when all steps have ended. It runs those that no thread has started,
+     * so it never waits for a free thread.
+     */
+    @Override
+    public void close() {
+      forks.forEach(Fork::runOnce);
+      for (Fork fork : forks) {
+        if (fork.failure != null) {
+          throw new CompletionException(fork.failure);
+        }
+      }
+    }
+  }
+
+  private static final class Fork {
+    private final Runnable step;
+    private boolean hasRun;
+    private Throwable failure;
+
+    Fork(Runnable step) {
+      this.step = step;
+    }
+
+    synchronized void runOnce() {
+      if (!hasRun) {
+        hasRun = true;
+        try {
+          step.run();
+        } catch (Throwable thrown) {
+          failure = thrown;
+        }
+      }
+    }
+  }
+
   /**
    * @param sliceNanos how long a task runs at least before it yields
    */
@@ -92,12 +155,21 @@ public final class WorkerPool {
    */
   public Task submit(Request request, Runnable work, Consumer<Throwable> onEnd) {
     Task task = new Task(request, work, onEnd);
+    execute(task);
+    return task;
+  }
+
+  private void execute(Runnable task) {
     try {
       executor.execute(task);
     } catch (RejectedExecutionException shutDown) {
       // The connection has closed with its listener.
     }
-    return task;
+  }
+
+  /** For the calling task. Its quota pays for the time until all steps have ended. */
+  public Forks newForks() {
+    return new Forks();
   }
 
   /** Runs the stages of a request's future, which catch what they throw. */
@@ -134,6 +206,11 @@ public final class WorkerPool {
   /** The number of threads that run a task. */
   public int busy() {
     return executor.getActiveCount();
+  }
+
+  /** The threads that {@link Forks} may take now. Half of the pool is left to other requests. */
+  public int spareThreads() {
+    return Math.max(0, threads / 2 - busy() - queued());
   }
 
   /** The largest number of threads. */

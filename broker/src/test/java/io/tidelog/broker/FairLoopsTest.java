@@ -190,6 +190,36 @@ class FairLoopsTest extends WithHeldWork {
   }
 
   @Test
+  void cold_partitions_are_loaded_at_the_same_time_and_the_response_waits_for_all()
+      throws Exception {
+    Topic topic = broker.create("heavy", 2, Map.of());
+    client.produce(topic, 0, Batches.sized(1, 100_000));
+    client.produce(topic, 1, Batches.sized(2, 100_000));
+    letDataGoCold();
+    Hold first = hold("transferTo", "heavy-0/");
+    Hold second = hold("transferTo", "heavy-1/");
+    var request = client.limits(1 << 20, 1 << 20).fetchRequest(topic, 0, 0);
+    var partitions = request.data().topics().get(0).partitions();
+    request
+        .data()
+        .topics()
+        .get(0)
+        .setPartitions(List.of(partitions.get(0), partitions.get(0).duplicate().setPartition(1)));
+    client.wire().send(request);
+
+    first.awaitThreadOf(DISK_WORKER);
+    second.awaitThreadOf(DISK_WORKER);
+    second.release();
+    requireBystanderIsServed();
+    assertThat(client.wire().available()).isZero();
+    first.release();
+
+    assertThat(fetched(client))
+        .extracting(data -> Batches.offsets(data).size())
+        .containsExactly(1, 2);
+  }
+
+  @Test
   void the_first_read_after_startup_checks_crcs_off_the_loop() throws Exception {
     Topic topic = filled();
     stop();

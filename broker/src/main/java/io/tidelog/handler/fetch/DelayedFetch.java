@@ -143,9 +143,7 @@ final class DelayedFetch implements FetchedPartitions.Waiter {
       reading = pass;
       readTask =
           readers.submit(
-              request,
-              () -> pass.readDeferred(readers::shouldYield),
-              failure -> returnToLoop(pass, failure));
+              request, () -> pass.readDeferred(readers), failure -> returnToLoop(pass, failure));
     } else if (awaitsRemote()) {
       pass.discard();
       if (mayHaveMissedAppend) {

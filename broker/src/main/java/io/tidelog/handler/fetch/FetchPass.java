@@ -9,6 +9,7 @@ import io.tidelog.log.LogSlice;
 import io.tidelog.log.LogView;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.protocol.SliceRecords;
+import io.tidelog.protocol.WorkerPool;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.replica.Partition;
 import io.tidelog.replication.LostRangeTag;
@@ -16,7 +17,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.EpochEndOffset;
@@ -50,8 +50,11 @@ final class FetchPass {
   /** The loop leaves further reads of a pass to a worker, even if their records are cached. */
   private static final int MAX_READS_ON_LOOP = 256;
 
-  /** For all partitions of a pass together. */
+  /** For all partitions of a pass together, times the threads that are free to load them. */
   private static final int MAX_READ_AHEAD_BYTES = 16 << 20;
+
+  /** A shorter load is not worth waking a thread. */
+  private static final int MIN_FORKED_BYTES = 64 << 10;
 
   /** A partition of the response. */
   private record Included(FetchedPartition partition, PartitionData data) {}
@@ -72,6 +75,14 @@ final class FetchPass {
       this.read = read;
       this.mustInclude = mustInclude;
       this.place = place;
+    }
+
+    void load(LogSlice slice, int maxAheadBytes) {
+      try {
+        read.partition().load(slice, read.requested().fetchOffset(), maxAheadBytes);
+      } catch (RuntimeException thrown) {
+        failure = thrown;
+      }
     }
   }
 
@@ -128,20 +139,39 @@ final class FetchPass {
     return deferredDone < deferred.size();
   }
 
-  /** Does the deferred reads, at least one, and loads their records into the page cache. */
-  void readDeferred(BooleanSupplier shouldYield) {
-    do {
-      Deferred next = deferred.get(deferredDone++);
-      try {
-        LogSlice slice = next.read.read(bytes, params.maxBytes());
-        bytes += slice.sizeBytes();
-        long offset = next.read.requested().fetchOffset();
-        int maxAheadBytes = Math.max(0, MAX_READ_AHEAD_BYTES - readAheadBytes);
-        readAheadBytes += next.read.partition().load(slice, offset, maxAheadBytes);
-      } catch (IOException | RuntimeException thrown) {
-        next.failure = thrown;
-      }
-    } while (hasDeferred() && !shouldYield.getAsBoolean());
+  /**
+   * Does the deferred reads, at least one, and loads their records into the page cache. Spare
+   * threads of the pool help to load, because a disk is faster with several reads at a time.
+   */
+  void readDeferred(WorkerPool pool) {
+    int threads = Math.min(deferred.size(), 1 + pool.spareThreads());
+    try (WorkerPool.Forks loads = pool.newForks()) {
+      do {
+        Deferred next = deferred.get(deferredDone++);
+        try {
+          LogSlice slice = next.read.read(bytes, params.maxBytes());
+          bytes += slice.sizeBytes();
+          boolean isLong = slice.sizeBytes() >= MIN_FORKED_BYTES;
+          int aheadBytes = reserveReadAhead(slice.sizeBytes(), isLong ? threads : 1);
+          if (isLong && hasDeferred()) {
+            loads.fork(() -> next.load(slice, aheadBytes));
+          } else {
+            next.load(slice, aheadBytes);
+          }
+        } catch (IOException | RuntimeException thrown) {
+          next.failure = thrown;
+        }
+      } while (hasDeferred() && !loads.shouldYield());
+    }
+  }
+
+  /** A slice gets an equal share, or enough for one more read, while the pass has any left. */
+  private int reserveReadAhead(int sizeBytes, int threads) {
+    int maxBytes = MAX_READ_AHEAD_BYTES * threads;
+    int wanted = sizeBytes == 0 ? 0 : Math.max(sizeBytes, maxBytes / deferred.size());
+    int reserved = Math.max(0, Math.min(wanted, maxBytes - readAheadBytes));
+    readAheadBytes += reserved;
+    return reserved;
   }
 
   /** Puts the results of the deferred reads into the response. */
