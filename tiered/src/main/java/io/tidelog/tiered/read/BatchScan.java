@@ -90,7 +90,7 @@ final class BatchScan {
       RecordBatch batch = batchHere(windowBytes, skipped);
       String fault = faultOf(batch);
       if (fault != null && isFromIndex) {
-        return seekFromStart(offset, windowBytes);
+        return seekFromStart(offset);
       }
       if (fault != null) {
         // The wanted offset may still be in a later batch.
@@ -104,7 +104,7 @@ final class BatchScan {
             : corrupt("the offset index gives a batch after offset " + offset);
       }
       if (batch.baseOffset() > offset && followsIndexed) {
-        return seekFromStart(offset, windowBytes);
+        return seekFromStart(offset);
       }
       if (batch.lastOffset() >= offset) {
         return batch;
@@ -117,19 +117,17 @@ final class BatchScan {
     if (skipped != null) {
       throw skipped;
     }
-    return followsIndexed && offset <= segment.endOffset()
-        ? seekFromStart(offset, windowBytes)
-        : null;
+    return followsIndexed && offset <= segment.endOffset() ? seekFromStart(offset) : null;
   }
 
   /**
    * Only the batches before it show whether an indexed batch, or the next one, has a wrong base
    * offset.
    */
-  private RecordBatch seekFromStart(long offset, int windowBytes) throws IOException {
+  private RecordBatch seekFromStart(long offset) throws IOException {
     position = 0;
     nextOffset = segment.startOffset();
-    return seek(offset, windowBytes);
+    return seek(offset, MAX_BYTES);
   }
 
   private void pass(RecordBatch batch) {
