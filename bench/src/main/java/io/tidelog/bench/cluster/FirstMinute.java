@@ -42,9 +42,9 @@ public record FirstMinute(Path launcher, Duration span) implements Subject {
       while (System.nanoTime() < end) {
         Topic topic = cluster.createTopic(6);
         try (Writer writer = new Writer(cluster, topic, VALUE_BYTES, Map.of())) {
-          while (writer.sent() < RECORDS_PER_TOPIC && System.nanoTime() < end) {
+          do {
             writer.burst(RECORDS_PER_BURST);
-          }
+          } while (writer.sent() < RECORDS_PER_TOPIC && System.nanoTime() < end);
           cluster.requireRecords(topic, writer.sent());
           cluster.requireInSync(topic);
           records += writer.sent();

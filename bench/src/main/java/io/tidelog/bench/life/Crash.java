@@ -58,6 +58,11 @@ public final class Crash implements Load.OfLife {
   }
 
   @Override
+  public int maxPairs() {
+    return 3;
+  }
+
+  @Override
   public Subject on(Server server, Path directory, Plan plan) {
     return new Anew(setUp.apply(server), directory, plan);
   }

@@ -42,6 +42,11 @@ public final class Restart implements Load.OfLife {
   }
 
   @Override
+  public int maxPairs() {
+    return 3;
+  }
+
+  @Override
   public Subject on(Server server, Path directory, Plan plan) {
     return new Lives(server, directory, plan);
   }

@@ -28,6 +28,11 @@ public final class Idle implements Load.OfLife {
   }
 
   @Override
+  public int maxPairs() {
+    return 3;
+  }
+
+  @Override
   public Subject on(Server server, Path directory, Plan plan) throws Exception {
     Serving serving = Serving.start(server, directory, plan);
     try {
