@@ -31,6 +31,17 @@ final class FetchedPartition {
    * @param topicId zero if the request uses topic names
    */
   record Key(String topic, Uuid topicId, int index) implements Comparable<Key> {
+    // The generated methods are slow until the optimizing compiler has inlined their handles.
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Key key && index == key.index && isSameTopic(key);
+    }
+
+    @Override
+    public int hashCode() {
+      return 31 * (31 * topic.hashCode() + topicId.hashCode()) + index;
+    }
+
     @Override
     public int compareTo(Key other) {
       int order = topicId.compareTo(other.topicId);
