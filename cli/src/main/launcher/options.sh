@@ -84,7 +84,7 @@ set_heap() {
 
 # start_java MORE_CLASS_PATH ARGUMENT...: replaces this process with the JVM, which keeps its id.
 start_java() {
-  local more_class_path=$1 archive=$tools_archive classes
+  local more_class_path=$1 archive=$tools_archive
   shift
   case ${1:-} in
     serve)
@@ -96,12 +96,6 @@ start_java() {
           -XX:EscapeAnalysisTimeout=0.2 "${options[@]}")
         # Returns the memory that the compiler has freed; the C library would keep it.
         if [ "$java_version" -ge 22 ]; then options=(-XX:TrimNativeHeapInterval=5000 "${options[@]}"); fi
-      else
-        # Startup hardly runs these. With the thresholds below, a consumer would need 20 GiB to get them optimized.
-        for classes in io.tidelog.{net.,protocol.,handler.,quota.,metrics.,log.LogReader,segment.SegmentBatches} \
-          org.apache.kafka.common.{message,requests}. sun.nio.ch.{Socket,Selector,EPoll}; do
-          options=("-XX:CompileCommand=CompileThresholdScaling,$classes*::*,0.1" "${options[@]}")
-        done
       fi
       # Java's default, by name. Otherwise the first socket opens every jar to search for another one.
       case $OSTYPE in
