@@ -22,6 +22,8 @@ import org.junit.jupiter.api.Test;
 class ReceiveMemoryTest {
   private static final int MEMORY_BYTES = 64 << 10;
   private static final int MUCH_MEMORY_BYTES = 512 << 10;
+  private static final int GIVE_WAY_SECONDS = 6;
+  private static final String DROPPED = "the receive memory is exhausted and the client stalled";
 
   @Test
   void reading_pauses_while_the_memory_is_spent_and_goes_on_when_it_is_free() throws Exception {
@@ -97,8 +99,7 @@ class ReceiveMemoryTest {
       waiting.send(TestServer.ask("waiting"));
       server.advanceMs(11_000);
       assertThat(TestServer.echoed(waiting.receive())).isEqualTo("waiting");
-      assertThat(log.linesWith("the receive memory is exhausted and the client stalled"))
-          .isNotEmpty();
+      assertThat(log.linesWith(DROPPED)).isNotEmpty();
     } finally {
       for (RawClient holder : holders) {
         holder.close();
@@ -126,15 +127,14 @@ class ReceiveMemoryTest {
     try (TestServer server = start(MUCH_MEMORY_BYTES);
         CapturedLog log = CapturedLog.start()) {
       holdAllMemory(server, holders);
-      String dropped = "the receive memory is exhausted and the client stalled";
-      for (int i = 0; i < 20 && log.linesWith(dropped).isEmpty(); i++) {
+      for (int i = 0; i < 20 && log.linesWith(DROPPED).isEmpty(); i++) {
         server.advanceMs(4_000);
         for (RawClient holder : holders) {
           sendIfNotDropped(holder);
         }
         server.goRound(1);
       }
-      assertThat(log.linesWith(dropped)).isNotEmpty();
+      assertThat(log.linesWith(DROPPED)).isNotEmpty();
     } finally {
       for (RawClient holder : holders) {
         holder.close();
@@ -146,7 +146,9 @@ class ReceiveMemoryTest {
   void long_frames_that_go_on_slowly_give_way_to_one_that_waits_for_memory() throws Exception {
     List<RawClient> holders = new ArrayList<>();
     try (TestServer server = start(MUCH_MEMORY_BYTES);
+        CapturedLog log = CapturedLog.start();
         RawClient waiting = server.connect()) {
+      server.goRound(0);
       byte[] announced = ByteBuffer.allocate(70_000).putInt(50 << 20).array();
       for (int i = 0; i < 15; i++) {
         RawClient holder = server.connect();
@@ -155,18 +157,26 @@ class ReceiveMemoryTest {
       }
       assertThat(server.events().awaitMemorySpent()).isTrue();
       waiting.send(longRequest(100_000));
-      for (int i = 0; i < 3; i++) {
-        server.advanceMs(1_000);
-        for (RawClient holder : holders) {
-          sendIfNotDropped(holder);
-        }
-      }
+      trickle(server, holders, GIVE_WAY_SECONDS);
+      assertThat(log.linesWith(DROPPED)).as("sooner than a frame that stands still").isNotEmpty();
+      // In the worst order, the holders get the memory one at a time, all before the request.
+      trickle(server, holders, GIVE_WAY_SECONDS * holders.size());
       assertThat(TestServer.echoed(waiting.receive())).startsWith("long");
     } finally {
       for (RawClient holder : holders) {
         holder.close();
       }
     }
+  }
+
+  /** Each holder sends a byte a second, by the server's clock. */
+  private static void trickle(TestServer server, List<RawClient> holders, int seconds) {
+    for (int i = 0; i < seconds; i++) {
+      holders.forEach(ReceiveMemoryTest::sendIfNotDropped);
+      server.goRoundWithoutRequests(50);
+      server.advanceMs(1_000);
+    }
+    server.goRoundWithoutRequests(50);
   }
 
   private static void sendIfNotDropped(RawClient holder) {

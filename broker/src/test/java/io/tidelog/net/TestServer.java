@@ -163,10 +163,18 @@ final class TestServer implements Closeable {
     try (RawClient client = connect()) {
       for (int i = 0; i <= times; i++) {
         client.call(new DescribeClusterRequest(new DescribeClusterRequestData(), (short) 0));
-        CompletableFuture<Void> ran = new CompletableFuture<>();
-        anyLoop.execute(() -> ran.complete(null));
-        ran.join();
+        goRoundWithoutRequests(1);
       }
+    }
+  }
+
+  /** Wakes the loop so often. This needs no receive memory, but an earlier {@link #goRound}. */
+  void goRoundWithoutRequests(int times) {
+    for (int i = 0; i < times; i++) {
+      CompletableFuture<Void> ran = new CompletableFuture<>();
+      // A timer, because several tasks can run in one round.
+      anyLoop.execute(() -> anyLoop.schedule(() -> ran.complete(null), 0));
+      ran.join();
     }
   }
 
