@@ -3,6 +3,7 @@ package io.tidelog.handler.produce;
 import io.tidelog.log.Appender;
 import io.tidelog.log.Offer;
 import io.tidelog.log.WorkBudget;
+import io.tidelog.protocol.EventLoop;
 import io.tidelog.protocol.WorkerPool;
 import io.tidelog.protocol.Workers;
 import java.util.ArrayDeque;
@@ -22,30 +23,50 @@ final class AppendJob {
   /** Consecutive offers for one log. */
   private record Step(Appender log, List<Offer> offers) {}
 
+  private final EventLoop loop;
   private final Workers workers;
   private final Consumer<AppendJob> onDone;
   private final List<AppendQueue.Entry> requests = new ArrayList<>();
   private final Deque<Step> steps = new ArrayDeque<>();
   private boolean needsCompute;
+  private long longestDiskStepNanos;
 
   private final List<Runnable> followers = new ArrayList<>(1);
+  private long followerBytes;
 
   /**
    * @param onDone runs on the loop when no offer is left, before the requests continue
    */
-  AppendJob(Workers workers, Consumer<AppendJob> onDone) {
+  AppendJob(EventLoop loop, Workers workers, Consumer<AppendJob> onDone) {
+    this.loop = loop;
     this.workers = workers;
     this.onDone = onDone;
   }
 
-  /** Adds a request with deferred offers. Call this in request order, before {@link #start}. */
-  void add(AppendQueue.Entry request) {
+  /**
+   * Adds a request with deferred offers. Call this in request order, before {@link #start}.
+   *
+   * @param isLarge whether its offers may have had no budget because of its size
+   */
+  void add(AppendQueue.Entry request, boolean isLarge) {
     requests.add(request);
+    for (PartitionAppend append : request.appends()) {
+      needsCompute |= !isLarge && append.isDeferred() && append.offer().isOverBudget();
+    }
   }
 
-  /** Runs the action on the loop after the job. */
-  void thenRun(Runnable action) {
-    followers.add(action);
+  long longestDiskStepNanos() {
+    return longestDiskStepNanos;
+  }
+
+  /** Continues a later request of the connection on the loop, after the job and in order. */
+  void thenRun(Runnable follower, int requestBytes) {
+    followers.add(follower);
+    followerBytes += requestBytes;
+  }
+
+  boolean hasFewerFollowersThan(int requests, int sizeBytes) {
+    return followers.size() < requests && followerBytes < sizeBytes;
   }
 
   void start() {
@@ -56,7 +77,6 @@ final class AppendJob {
           byLog
               .computeIfAbsent(append.partition().appender(), log -> new ArrayList<>())
               .add(append.offer());
-          needsCompute |= append.offer().isOverBudget() && !request.isLarge();
         }
       }
     }
@@ -93,7 +113,9 @@ final class AppendJob {
   private void appendWithinBudget(Step step) {
     WorkBudget budget = new WorkBudget();
     step.offers.forEach(offer -> offer.setBudget(budget));
+    long beganNanos = loop.nanoTime();
     step.log.appendAll(step.offers);
+    longestDiskStepNanos = Math.max(longestDiskStepNanos, loop.nanoTime() - beganNanos);
     needsCompute = step.offers.get(0).isDeferred(); // It had the whole budget to itself.
     keep(step.log, step.offers.stream().filter(Offer::isDeferred).toList());
   }

@@ -22,7 +22,7 @@ import java.util.Queue;
  *
  * <p>The loop appends only what is quick. When a log defers an offer, it also defers the later ones
  * of the round, and each connection's deferred offers become an {@link AppendJob}. A connection's
- * next request waits for that job, so nothing overtakes a deferred batch.
+ * later requests wait for that job, so nothing overtakes a deferred batch.
  */
 final class AppendQueue {
   /** Larger writes are no cheaper, and their bytes would have left the CPU cache. */
@@ -46,11 +46,6 @@ final class AppendQueue {
 
     Request request();
 
-    /** Whether its size alone sends it to a worker, if the loop has small requests to serve. */
-    default boolean isLarge() {
-      return request().sizeBytes() > EventLoop.MAX_SMALL_REQUEST_BYTES;
-    }
-
     /** The logs have accepted or rejected all of its offers. */
     void afterAppend();
 
@@ -63,6 +58,7 @@ final class AppendQueue {
   private final Queue<Entry> requests = new ArrayDeque<>();
   private final Workers workers;
   private final Map<Peer, AppendJob> jobs = new IdentityHashMap<>();
+  private final WriteStalls stalls = new WriteStalls();
   private long recordBytes;
   private long fieldBytes;
   private boolean isInRound;
@@ -85,6 +81,16 @@ final class AppendQueue {
   /** The job that a new request of this connection must wait for; null if there is none. */
   AppendJob jobOf(Peer peer) {
     return jobs.isEmpty() ? null : jobs.get(peer);
+  }
+
+  /**
+   * Whether one more request may wait for this job. While writes stall, requests that would have
+   * shared a write on the loop share one in the next job. They continue outside of their
+   * connection's turn, so they must fit in one flush.
+   */
+  boolean mayGatherBehind(AppendJob job) {
+    return stalls.isStalling()
+        && job.hasFewerFollowersThan(MAX_COMPRESSED_PER_BUDGET, MAX_RECORD_BYTES);
   }
 
   /**
@@ -122,7 +128,7 @@ final class AppendQueue {
       compressedOfOwner = 0;
     }
     WorkBudget allowed =
-        request.isLarge() && loop.servesSmallRequests() ? WorkBudget.spent() : budget;
+        isLarge(request) && loop.servesSmallRequests() ? WorkBudget.spent() : budget;
     requests.add(request);
     fieldBytes += request.request().sizeBytes();
     for (PartitionAppend append : request.appends()) {
@@ -137,6 +143,11 @@ final class AppendQueue {
     }
   }
 
+  /** Whether its size alone sends it to a worker, if the loop has small requests to serve. */
+  private boolean isLarge(Entry request) {
+    return request.request().sizeBytes() > stalls.maxRequestBytes();
+  }
+
   private void endRound() {
     isInRound = false;
     fieldBytes = 0;
@@ -148,9 +159,12 @@ final class AppendQueue {
     if (requests.isEmpty()) {
       return;
     }
+    long beganNanos = loop.nanoTime();
     try {
       offers.forEach(Appender::tryAppendAll);
     } finally {
+      long nowNanos = loop.nanoTime();
+      stalls.appendedOnLoop(recordBytes, nowNanos - beganNanos, nowNanos);
       offers.clear();
       recordBytes = 0;
       budgetOwner = null;
@@ -158,7 +172,7 @@ final class AppendQueue {
       for (Entry request = requests.poll(); request != null; request = requests.poll()) {
         if (isDeferred(request)) {
           newJobs = newJobs.isEmpty() ? new ArrayList<>() : newJobs;
-          jobFor(request.request().peer(), newJobs).add(request);
+          jobFor(request.request().peer(), newJobs).add(request, isLarge(request));
         } else {
           finish(request);
         }
@@ -179,11 +193,16 @@ final class AppendQueue {
   private AppendJob jobFor(Peer peer, List<AppendJob> newJobs) {
     AppendJob job = jobs.get(peer);
     if (job == null || !newJobs.contains(job)) {
-      job = new AppendJob(workers, done -> jobs.remove(peer, done));
+      job = new AppendJob(loop, workers, done -> ended(peer, done));
       jobs.put(peer, job);
       newJobs.add(job);
     }
     return job;
+  }
+
+  private void ended(Peer peer, AppendJob job) {
+    jobs.remove(peer, job);
+    stalls.appendedOnWorker(job.longestDiskStepNanos(), loop.nanoTime());
   }
 
   /** Continues a request whose offers all have an outcome. */

@@ -84,9 +84,6 @@ final class ProduceOperation implements AppendQueue.Entry {
       reject(rejected);
       return;
     }
-    if (isImmediate()) {
-      queue.flush(); // A transaction guard must reflect every earlier append.
-    }
     append();
   }
 
@@ -99,10 +96,16 @@ final class ProduceOperation implements AppendQueue.Entry {
   }
 
   private void append() {
+    if (isImmediate()) {
+      queue.flush(); // A transaction guard must reflect every earlier append.
+    }
     AppendJob earlier = queue.jobOf(request.peer());
     if (earlier != null) {
-      // This request does not keep its place yet, so the connection starts no further one.
-      earlier.thenRun(this::appendOrFail);
+      earlier.thenRun(this::appendOrFail, request.sizeBytes());
+      // Unless this request keeps its place, the connection starts no further one.
+      if (!isImmediate() && queue.mayGatherBehind(earlier)) {
+        request.keepPlace();
+      }
       return;
     }
     if (isImmediate()) {
