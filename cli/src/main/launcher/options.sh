@@ -96,6 +96,10 @@ start_java() {
           -XX:EscapeAnalysisTimeout=0.2 "${options[@]}")
         # Returns the memory that the compiler has freed; the C library would keep it.
         if [ "$java_version" -ge 22 ]; then options=(-XX:TrimNativeHeapInterval=5000 "${options[@]}"); fi
+      else
+        # The file's classes also reach the first compiler early. All others wait longer, to make up for that.
+        options=("-XX:CompileCommandFile=${BASH_SOURCE[0]%/*}/request-classes.txt" -XX:Tier0InvokeNotifyFreqLog=9
+          -XX:Tier3InvocationThreshold=500 -XX:Tier3MinInvocationThreshold=250 "${options[@]}")
       fi
       # Java's default, by name. Otherwise the first socket opens every jar to search for another one.
       case $OSTYPE in

@@ -337,6 +337,20 @@ class LauncherIT {
         .isSubsetOf(listed);
   }
 
+  /** The JVM ignores an unknown name, so a renamed class would lose its threshold silently. */
+  @Test
+  void the_classes_with_lower_compile_thresholds_exist() throws Exception {
+    List<String> classes =
+        Files.readAllLines(script("cli/src/main/launcher/request-classes.txt")).stream()
+            .filter(line -> line.startsWith("CompileThresholdScaling,"))
+            .map(line -> line.replaceFirst(".*,(.*)::.*", "$1").replace('.', '/') + ".class")
+            .toList();
+
+    assertThat(classes)
+        .isNotEmpty()
+        .allMatch(file -> ClassLoader.getSystemResource(file) != null, "on the class path");
+  }
+
   @Test
   void options_for_java_are_taken_from_the_environment() throws Exception {
     Process process =
