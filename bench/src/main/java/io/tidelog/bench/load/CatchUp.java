@@ -54,6 +54,12 @@ public record CatchUp(int partitions) implements Load.OfRequests {
         RawFigures.PER_GIB.atMost(1));
   }
 
+  /** Two samples of one broker can differ by a factor of three on a virtual disk. */
+  @Override
+  public int pairsFactor() {
+    return 3;
+  }
+
   @Override
   public Subject on(RunningServer server, Plan plan) throws Exception {
     return new Running(Serving.of(server, plan));

@@ -22,6 +22,11 @@ public interface Load {
 
   /** Requests to a server that runs, and goes on to serve the next load. */
   interface OfRequests extends Load {
+    /** A load whose samples vary much takes this multiple of the plan's pairs. */
+    default int pairsFactor() {
+      return 1;
+    }
+
     /** Prepares it. */
     Subject on(RunningServer server, Plan plan) throws Exception;
 

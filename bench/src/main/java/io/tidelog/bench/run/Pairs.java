@@ -29,7 +29,7 @@ public final class Pairs {
         Subject our = load.on(tidelog, plan);
         Subject their = load.on(kafka, plan);
         Subject floor = load.floor(scratch.folder("floor"), plan).orElseGet(NoFloor::new)) {
-      return new Pairs(plan.withMaxPairs(load.maxPairs()))
+      return new Pairs(plan.withMaxPairs(load.maxPairs()).withPairsMultiplied(load.pairsFactor()))
           .rows(load.name(), load.figures(), our, their, floor);
     }
   }

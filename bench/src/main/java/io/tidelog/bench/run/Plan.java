@@ -80,6 +80,10 @@ public record Plan(String name, int pairs, Times times, Sizes sizes) {
     return new Plan(name, Math.min(pairs, max), times, sizes);
   }
 
+  Plan withPairsMultiplied(int factor) {
+    return new Plan(name, pairs * factor, times, sizes);
+  }
+
   public Duration warmUp() {
     return times.warmUp;
   }
