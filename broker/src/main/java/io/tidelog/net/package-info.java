@@ -48,9 +48,9 @@
  * io.tidelog.net.Connection#MAX_UNSENT} requests are in flight. A connection is not read while it
  * holds a complete frame that cannot start, or while the receive memory is exhausted. A client can
  * therefore occupy one receive buffer, the buffers of its produce requests until the end of the
- * round or of their work on a worker, and its responses as objects and pinned slices. An eighth of
- * the receive memory is reserved for small frames. While connections wait for memory, a connection
- * whose frame arrives too slowly is closed.
+ * round or of their work on a worker, which some may wait for, and its responses as objects and
+ * pinned slices. An eighth of the receive memory is reserved for small frames. While connections
+ * wait for memory, a connection whose frame arrives too slowly is closed.
  */
 @Internal
 package io.tidelog.net;

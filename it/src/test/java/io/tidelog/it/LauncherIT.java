@@ -87,6 +87,10 @@ class LauncherIT {
       assertThat(out.readLine()).startsWith("Tidelog is ready at 127.0.0.1:");
       assertThat(process.info().command())
           .hasValueSatisfying(it -> assertThat(it).endsWith("java"));
+      assertThat(process.info().arguments().orElseThrow())
+          .filteredOn(option -> option.startsWith("-XX:CompileCommandFile="))
+          .singleElement()
+          .satisfies(option -> assertThat(Path.of(option.split("=", 2)[1])).isRegularFile());
 
       process.toHandle().destroy();
 

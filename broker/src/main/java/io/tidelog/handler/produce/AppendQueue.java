@@ -86,7 +86,7 @@ final class AppendQueue {
   /**
    * Whether one more request may wait for this job. While writes stall, requests that would have
    * shared a write on the loop share one in the next job. They continue outside of their
-   * connection's turn, so they must fit in one flush.
+   * connection's turn, so they are limited as a flush is.
    */
   boolean mayGatherBehind(AppendJob job) {
     return stalls.isStalling()
@@ -164,7 +164,7 @@ final class AppendQueue {
       offers.forEach(Appender::tryAppendAll);
     } finally {
       long nowNanos = loop.nanoTime();
-      stalls.appendedOnLoop(recordBytes, nowNanos - beganNanos, nowNanos);
+      long sizeBytes = recordBytes;
       offers.clear();
       recordBytes = 0;
       budgetOwner = null;
@@ -177,6 +177,8 @@ final class AppendQueue {
           finish(request);
         }
       }
+      // Not earlier, because a job must judge a request's size as enqueue did.
+      stalls.appendedOnLoop(sizeBytes, nowNanos - beganNanos, nowNanos);
       newJobs.forEach(AppendJob::start);
     }
   }
