@@ -33,6 +33,7 @@ final class Loop implements EventLoop, Runnable {
   private static final long NANOS_PER_MS = 1_000_000;
   private static final long IDLE_CHECKS_PER_PERIOD = 8;
   private static final int LATEST_REQUESTS = 32;
+  private static final int MAX_REQUESTS_SINCE_TINY = 1024;
 
   /** What a selection key of a loop stands for. */
   interface Selectable {
@@ -60,6 +61,7 @@ final class Loop implements EventLoop, Runnable {
   private TlsBuffers tlsBuffers;
   private long round;
   private long largeRequestsInARow;
+  private long requestsSinceTiny;
   private boolean isDraining;
   private volatile boolean isPaused;
   private volatile boolean hasEnded;
@@ -100,11 +102,17 @@ final class Loop implements EventLoop, Runnable {
   void started(Coalescing.Depth depth, int unanswered, int sizeBytes, long nowNanos) {
     coalescing.started(depth, round, unanswered, sizeBytes, nowNanos);
     largeRequestsInARow = sizeBytes > MAX_SMALL_REQUEST_BYTES ? largeRequestsInARow + 1 : 0;
+    requestsSinceTiny = sizeBytes > MAX_TINY_REQUEST_BYTES ? requestsSinceTiny + 1 : 0;
   }
 
   @Override
   public boolean servesSmallRequests() {
     return largeRequestsInARow <= LATEST_REQUESTS;
+  }
+
+  @Override
+  public boolean servesTinyRequests() {
+    return requestsSinceTiny <= MAX_REQUESTS_SINCE_TINY;
   }
 
   /** Where the connection whose turn it is writes its responses. */

@@ -7,6 +7,9 @@ public interface EventLoop extends Executor {
   /** A write of more can take milliseconds when the kernel has to find pages for it. */
   int MAX_SMALL_REQUEST_BYTES = 256 << 10;
 
+  /** Heartbeats, most fetches and single records have no more. */
+  int MAX_TINY_REQUEST_BYTES = 4 << 10;
+
   /**
    * Runs the task on the loop's thread, after what it is doing now. From any thread; order is kept
    * per caller.
@@ -30,6 +33,11 @@ public interface EventLoop extends Executor {
 
   /** False if all of its latest requests were large. Only from the loop's thread. */
   default boolean servesSmallRequests() {
+    return true;
+  }
+
+  /** False if it has long had no tiny request. Only from the loop's thread. */
+  default boolean servesTinyRequests() {
     return true;
   }
 

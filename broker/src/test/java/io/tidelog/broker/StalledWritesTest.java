@@ -80,6 +80,24 @@ class StalledWritesTest extends WithHeldWork {
   }
 
   @Test
+  void requests_return_to_the_loop_while_it_has_no_tiny_ones() throws Exception {
+    Topic other = broker.create("other");
+    for (int i = 0; i < 1024; i++) {
+      client.produce(other, 0, Batches.sized(1, 5000));
+    }
+    Hold onLoop = hold("write", "other-0/");
+    client.wire().send(client.produceRequest(other, 0, Batches.sized(1, 5000)));
+    onLoop.awaitThreadOf("tidelog-loop-");
+    Thread.sleep(25); // Another stall, in case the first one has been forgotten by now.
+    onLoop.release();
+    assertThat(produced(client).baseOffset()).isEqualTo(1024);
+    requireBystanderIsServed();
+
+    holdFirstBatch().release();
+    requireAppendedInOrder(1);
+  }
+
+  @Test
   void sixteen_requests_gather_behind_a_job_and_small_ones_overtake_nothing() throws Exception {
     Hold hold = holdFirstBatch();
     for (int i = 1; i < 40; i++) {

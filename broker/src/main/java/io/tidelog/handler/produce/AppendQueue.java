@@ -128,7 +128,7 @@ final class AppendQueue {
       compressedOfOwner = 0;
     }
     WorkBudget allowed =
-        isLarge(request) && loop.servesSmallRequests() ? WorkBudget.spent() : budget;
+        isLarge(request) && delaysSmallerOnes(request) ? WorkBudget.spent() : budget;
     requests.add(request);
     fieldBytes += request.request().sizeBytes();
     for (PartitionAppend append : request.appends()) {
@@ -143,9 +143,15 @@ final class AppendQueue {
     }
   }
 
-  /** Whether its size alone sends it to a worker, if the loop has small requests to serve. */
+  /** Whether its size alone sends it to a worker, if the loop has smaller ones to serve. */
   private boolean isLarge(Entry request) {
     return request.request().sizeBytes() > stalls.maxRequestBytes();
+  }
+
+  private boolean delaysSmallerOnes(Entry large) {
+    return (stalls.isStalling() && loop.servesTinyRequests())
+        || (large.request().sizeBytes() > EventLoop.MAX_SMALL_REQUEST_BYTES
+            && loop.servesSmallRequests());
   }
 
   private void endRound() {

@@ -12,7 +12,6 @@ import java.util.concurrent.TimeUnit;
 final class WriteStalls {
   static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
   static final long REMEMBERED_NANOS = TimeUnit.SECONDS.toNanos(10);
-  static final int MAX_BYTES_WHILE_STALLING = 4 << 10;
 
   /** The first appends are slow because their classes are loaded and not compiled yet. */
   static final long WARM_UP_BYTES = 16 << 20;
@@ -27,7 +26,7 @@ final class WriteStalls {
 
   /** The size of the largest request that should stay on the loop. */
   int maxRequestBytes() {
-    return isStalling ? MAX_BYTES_WHILE_STALLING : EventLoop.MAX_SMALL_REQUEST_BYTES;
+    return isStalling ? EventLoop.MAX_TINY_REQUEST_BYTES : EventLoop.MAX_SMALL_REQUEST_BYTES;
   }
 
   /** The loop has appended, or deferred, this many bytes. */
