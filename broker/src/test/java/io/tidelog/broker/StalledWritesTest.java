@@ -4,10 +4,17 @@ import static io.tidelog.net.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.replica.Topic;
+import io.tidelog.store.Platform;
+import io.tidelog.store.Scheduler;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -20,9 +27,35 @@ import org.junit.jupiter.api.Test;
 class StalledWritesTest extends WithHeldWork {
   private static final String BULK = "bulk-0/";
   private static final int VALUE_BYTES = 8 << 10;
+  private static final long STALL_NANOS = 20_000_000;
 
   private final AtomicInteger started = new AtomicInteger();
+  private final AtomicLong skippedNanos = new AtomicLong();
   private Topic topic;
+
+  /** The loop's clock runs ahead of the system's by the time that the test has skipped. */
+  @Override
+  Scheduler scheduler() {
+    Platform platform =
+        replacing(
+            Platform.class,
+            Platform.SYSTEM,
+            "nanoTime",
+            () -> System.nanoTime() + skippedNanos.get());
+    return replacing(Scheduler.class, super.scheduler(), "platform", () -> platform);
+  }
+
+  private static <T> T replacing(Class<T> type, T target, String name, Supplier<?> result) {
+    InvocationHandler handler =
+        (proxy, method, arguments) -> {
+          try {
+            return method.getName().equals(name) ? result.get() : method.invoke(target, arguments);
+          } catch (InvocationTargetException e) {
+            throw e.getCause();
+          }
+        };
+    return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
+  }
 
   @BeforeEach
   void stallOnce() throws Exception {
@@ -35,7 +68,7 @@ class StalledWritesTest extends WithHeldWork {
     Hold hold = hold("write", "stalling-0/");
     client.wire().send(client.produceRequest(stalling, 0, Batches.of("small")));
     hold.awaitThreadOf("tidelog-loop-");
-    Thread.sleep(25);
+    skippedNanos.addAndGet(STALL_NANOS);
     hold.release();
     assertThat(produced(client).errorCode()).isZero();
     client.wire().as("bulk");
@@ -88,7 +121,8 @@ class StalledWritesTest extends WithHeldWork {
     Hold onLoop = hold("write", "other-0/");
     client.wire().send(client.produceRequest(other, 0, Batches.sized(1, 5000)));
     onLoop.awaitThreadOf("tidelog-loop-");
-    Thread.sleep(25); // Another stall, in case the first one has been forgotten by now.
+    skippedNanos.addAndGet(
+        STALL_NANOS); // Another stall, in case the first one has been forgotten by now.
     onLoop.release();
     assertThat(produced(client).baseOffset()).isEqualTo(1024);
     requireBystanderIsServed();

@@ -10,6 +10,7 @@ import io.tidelog.protocol.Request;
 import io.tidelog.protocol.Responder;
 import io.tidelog.protocol.SupportedApis;
 import io.tidelog.replica.Topic;
+import io.tidelog.store.Scheduler;
 import io.tidelog.store.Surroundings;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
@@ -114,6 +115,10 @@ abstract class WithHeldWork {
         .with("transaction.state.log.num.partitions", "1");
   }
 
+  Scheduler scheduler() {
+    return SimBroker.background();
+  }
+
   @BeforeEach
   void start() throws IOException {
     Disk withCache =
@@ -128,7 +133,7 @@ abstract class WithHeldWork {
             DiskCalls.observe(withCache, this::beforeDiskCall),
             () -> Instant.ofEpochMilli(nowMs.get()),
             new SplittableRandom(1),
-            SimBroker.background(),
+            scheduler(),
             (kind, sentence) -> {});
     broker = TestBroker.start(settings(), around, new Hooks());
     client = connect();
