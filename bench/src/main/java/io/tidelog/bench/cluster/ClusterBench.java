@@ -159,10 +159,12 @@ public final class ClusterBench {
 
   private void copy(Cluster tidelog, Cluster kafka) throws Exception {
     long bytes = 2 * sizes.plan.sizes().mostBytes();
-    try (Subject ours = new ReplicaCopy(tidelog, bytes);
-        Subject theirs = new ReplicaCopy(kafka, bytes)) {
+    try (Scratch scratch = new Scratch();
+        Subject ours = new ReplicaCopy(tidelog, bytes);
+        Subject theirs = new ReplicaCopy(kafka, bytes);
+        Subject floor = new BareCopy(scratch.folder("floor"), bytes)) {
       new Pairs(sizes.plan.withMaxPairs(3))
-          .run("replica-copy", ReplicaCopy.FIGURES, ours, theirs)
+          .run("replica-copy", ReplicaCopy.FIGURES, ours, theirs, floor)
           .forEach(report::add);
     }
   }

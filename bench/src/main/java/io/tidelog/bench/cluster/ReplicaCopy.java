@@ -5,15 +5,18 @@ import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.result.Sample;
 import io.tidelog.bench.run.Subject;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
 /** A reassignment adds a replica, which copies a partition from its leader's page cache. */
 final class ReplicaCopy implements Subject {
   private static final int VALUE_BYTES = 16 << 10;
-  private static final Figure TIME = Figure.of("time", "s").atMost(0.5);
+  static final Figure TIME = Figure.of("time", "s").atMost(0.5);
   private static final Figure CPU = Figure.of("all nodes' CPU", "s").atMost(1);
-  static final List<Figure> FIGURES = List.of(TIME, CPU);
+
+  /** The time has two rows, and it is enough to meet one of them. */
+  static final List<Figure> FIGURES = List.of(TIME, TIME.besideFloor().atMost(1.25), CPU);
 
   private final Cluster cluster;
   private final Topic topic;
@@ -33,11 +36,7 @@ final class ReplicaCopy implements Subject {
 
   @Override
   public Sample sample() throws Exception {
-    // The writeback of earlier data would share the disk with the copy.
-    new ProcessBuilder("sync", "--file-system", cluster.nodes().node(1).data().toString())
-        .inheritIO()
-        .start()
-        .waitFor();
+    syncFileSystemOf(cluster.nodes().node(1).data());
     double before = cluster.nodes().cpuSeconds();
     long begun = System.nanoTime();
     cluster.reassign(topic, List.of(1, 2));
@@ -47,6 +46,11 @@ final class ReplicaCopy implements Subject {
             .with(CPU, cluster.nodes().cpuSeconds() - before);
     cluster.reassign(topic, List.of(1));
     return sample;
+  }
+
+  /** The writeback of earlier data would share the disk with a copy. */
+  static void syncFileSystemOf(Path path) throws IOException, InterruptedException {
+    new ProcessBuilder("sync", "--file-system", path.toString()).inheritIO().start().waitFor();
   }
 
   @Override

@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
@@ -36,6 +37,12 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
  */
 public record CatchUp(int partitions) implements Load.OfRequests {
   private static final Duration LONGEST = Duration.ofMinutes(10);
+
+  /**
+   * Between two reads by one broker. Tidelog takes what it has loaded in the last two seconds for
+   * cached, and a consumer that catches up reads nothing that recent.
+   */
+  private static final Duration PAUSE = Duration.ofSeconds(2);
 
   /** About the 1 MiB per partition that a consumer requests by default. */
   private static final int BATCHES_PER_FETCH = 63;
@@ -100,6 +107,7 @@ public record CatchUp(int partitions) implements Load.OfRequests {
     private final int fetchBytes;
     private final long fetches;
     private final KafkaConsumer<byte[], byte[]> consumer;
+    private long lastUseNanos;
 
     Running(Serving serving) throws Exception {
       super(serving);
@@ -113,6 +121,7 @@ public record CatchUp(int partitions) implements Load.OfRequests {
           new Pipeline(serving.connect(1), ProduceWork.toAll(topic, batch), 16)
               .run(LONGEST, fetches * BATCHES_PER_FETCH);
       pageCache.used(written.bytes() / 2);
+      lastUseNanos = System.nanoTime();
     }
 
     @Override
@@ -125,6 +134,10 @@ public record CatchUp(int partitions) implements Load.OfRequests {
       List<RawConnection> connections = serving.connect(2);
       Work work =
           new WideFetchWork(topic, fetchBytes, BATCHES_PER_FETCH * Payload.KIB_16.records());
+      long due = lastUseNanos + PAUSE.toNanos();
+      while (System.nanoTime() - due < 0) {
+        LockSupport.parkNanos(due - System.nanoTime());
+      }
       PageCache.evict(serving.segments(topic));
       AtomicBoolean isOver = new AtomicBoolean();
       CompletableFuture<Void> tailing = CompletableFuture.runAsync(() -> follow(isOver));
@@ -136,6 +149,7 @@ public record CatchUp(int partitions) implements Load.OfRequests {
         return RawFigures.sample(read, serving.cpuSeconds() - before)
             .with(JavaProduce.RATE, read.gibibytes() * 1024 / read.seconds());
       } finally {
+        lastUseNanos = System.nanoTime();
         isOver.set(true);
         tailing.get();
         bystander.stop();

@@ -30,7 +30,7 @@ public final class Pairs {
         Subject their = load.on(kafka, plan);
         Subject floor = load.floor(scratch.folder("floor"), plan).orElseGet(NoFloor::new)) {
       return new Pairs(plan.withMaxPairs(load.maxPairs()).withPairsMultiplied(load.pairsFactor()))
-          .rows(load.name(), load.figures(), our, their, floor);
+          .run(load.name(), load.figures(), our, their, floor);
     }
   }
 
@@ -47,10 +47,11 @@ public final class Pairs {
   /** One row for each figure of a load that is prepared already. */
   public List<Comparison> run(String name, List<Figure> figures, Subject our, Subject their)
       throws Exception {
-    return rows(name, figures, our, their, new NoFloor());
+    return run(name, figures, our, their, new NoFloor());
   }
 
-  private List<Comparison> rows(
+  /** The same, for figures of which some are compared with a floor. */
+  public List<Comparison> run(
       String name, List<Figure> figures, Subject our, Subject their, Subject floor)
       throws Exception {
     List<Subject> order = new ArrayList<>(List.of(their, our, floor));
