@@ -15,7 +15,8 @@ import java.util.function.Consumer;
  *
  * <p>A connection has at most one task here at a time. That bounds the queue, and makes first come,
  * first served a round robin between connections. A long task checks {@link #shouldYield} between
- * its steps and submits the rest anew. Only {@link Forks} add to that, while the pool is half idle.
+ * its steps and submits the rest anew. Only {@link Forks} and read-ahead add to that, on
+ * {@linkplain #spareThreads spare threads}.
  */
 public final class WorkerPool {
 
@@ -92,8 +93,7 @@ public final class WorkerPool {
 
     /** Like that of the pool, but a step that an idle thread is about to take is no reason. */
     public boolean shouldYield() {
-      return WorkerPool.this.shouldYield()
-          && (forks.isEmpty() || executor.isShutdown() || busy() + queued() > threads);
+      return WorkerPool.this.shouldYield() && (forks.isEmpty() || isNeeded());
     }
 
     /**
@@ -198,6 +198,11 @@ public final class WorkerPool {
         || (queued() > 0 && platform.nanoTime() - startNanos >= sliceNanos);
   }
 
+  /** Whether a task waits although all threads are busy, or the pool shuts down. */
+  public boolean isNeeded() {
+    return executor.isShutdown() || busy() + queued() > threads;
+  }
+
   /** The number of tasks that wait for a thread. */
   public int queued() {
     return executor.getQueue().size();
@@ -208,7 +213,7 @@ public final class WorkerPool {
     return executor.getActiveCount();
   }
 
-  /** The threads that {@link Forks} may take now. Half of the pool is left to other requests. */
+  /** The threads that optional work may take now. Half of the pool is left to other requests. */
   public int spareThreads() {
     return Math.max(0, threads / 2 - busy() - queued());
   }

@@ -26,6 +26,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 import org.apache.kafka.common.errors.NotEnoughReplicasException;
 import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
@@ -332,6 +333,14 @@ public sealed interface Partition
 
   default int load(LogSlice slice, long offset, int maxAheadBytes) {
     return log().load(slice, offset, maxAheadBytes);
+  }
+
+  default boolean needsReadAhead(LogSlice slice, long offset, int maxAheadBytes) {
+    return log().needsReadAhead(slice, offset, maxAheadBytes);
+  }
+
+  default void readAhead(LogSlice slice, long offset, int maxAheadBytes, BooleanSupplier mustStop) {
+    log().readAhead(slice, offset, maxAheadBytes, mustStop);
   }
 
   // ---- Tiered storage

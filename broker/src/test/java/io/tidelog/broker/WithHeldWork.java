@@ -1,9 +1,11 @@
 package io.tidelog.broker;
 
+import static io.tidelog.net.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.ForwardingDisk;
+import io.tidelog.metrics.BrokerMetrics;
 import io.tidelog.net.Server;
 import io.tidelog.protocol.Dispatcher;
 import io.tidelog.protocol.Request;
@@ -60,6 +62,7 @@ abstract class WithHeldWork {
 
   TestBroker broker;
   Server server;
+  private BrokerMetrics metrics;
   DataClient client;
   private DataClient bystander;
   private Topic bystanderTopic;
@@ -71,6 +74,11 @@ abstract class WithHeldWork {
     private final BlockingQueue<String> threads = new LinkedBlockingQueue<>();
     private final CountDownLatch released = new CountDownLatch(1);
 
+    /** Whether it applies to further calls of the loop, and of workers. */
+    private volatile boolean holdsLoop = true;
+
+    private volatile boolean holdsWorkers = true;
+
     private Hold(String call, String pathPart) {
       this.call = call;
       this.pathPart = pathPart;
@@ -79,6 +87,16 @@ abstract class WithHeldWork {
     /** Waits until one more thread is held, which must be of this pool. */
     void awaitThreadOf(String pool) throws InterruptedException {
       assertThat(threads.poll(20, TimeUnit.SECONDS)).as(call + " of " + pathPart).startsWith(pool);
+    }
+
+    Hold exceptLoop() {
+      holdsLoop = false;
+      return this;
+    }
+
+    /** The threads that are held stay held. */
+    void admitOtherWorkers() {
+      holdsWorkers = false;
     }
 
     void release() {
@@ -100,7 +118,7 @@ abstract class WithHeldWork {
       workerCalls.add(call + " " + path);
     }
     for (Hold hold : holds) {
-      if ((isWorker || LoopGuard.isOnLoop())
+      if ((isWorker ? hold.holdsWorkers : hold.holdsLoop && LoopGuard.isOnLoop())
           && hold.call.equals(call)
           && path.toString().contains(hold.pathPart)) {
         hold.threads.add(thread);
@@ -162,6 +180,16 @@ abstract class WithHeldWork {
     nowMs.addAndGet(10_000);
   }
 
+  /** A thread that has just taken a task is not busy yet, but it has left its wait for one. */
+  void awaitIdleDiskWorkers() {
+    await(
+        () ->
+            metrics.workers().disk().queued() == 0
+                && Thread.getAllStackTraces().keySet().stream()
+                    .filter(thread -> thread.getName().startsWith(DISK_WORKER))
+                    .allMatch(thread -> thread.getState() == Thread.State.TIMED_WAITING));
+  }
+
   /** After these round trips the loop has also read what other connections sent before. */
   void requireBystanderIsServed() throws IOException {
     for (int i = 0; i < 3; i++) {
@@ -183,6 +211,7 @@ abstract class WithHeldWork {
   private final class Hooks implements BrokerHooks {
     @Override
     public Dispatcher beforeListening(Components components, Dispatcher dispatcher) {
+      metrics = components.metrics();
       return new Dispatcher() {
         @Override
         public SupportedApis supportedApis() {

@@ -10,6 +10,7 @@ import java.nio.channels.WritableByteChannel;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 
 /**
  * The parts of a log that can be read without waiting: what was appended, {@linkplain #load loaded}
@@ -49,6 +50,9 @@ final class CachedData {
   private volatile Appends appends;
   private volatile Range[] ranges = NO_RANGES;
 
+  /** Only saves work: two threads that read ahead at once do no harm. */
+  private volatile boolean isReadingAhead;
+
   /**
    * All offsets from {@code from} on were appended since {@code sinceMs}; the next pair follows.
    */
@@ -58,11 +62,30 @@ final class CachedData {
    * Whole batches that are loaded and CRC-checked.
    *
    * @param sinceMs when its first bytes were loaded
+   * @param isProbed whether its last bytes were found in the page cache, not loaded
    */
   private record Range(
-      Segment segment, long fromOffset, int from, long toOffset, int to, long sinceMs) {
-    Range upTo(SegmentBatches.Boundary end) {
-      return new Range(segment, fromOffset, from, end.nextOffset(), end.position(), sinceMs);
+      Segment segment,
+      long fromOffset,
+      int from,
+      long toOffset,
+      int to,
+      long sinceMs,
+      boolean isProbed) {
+    static Range empty(Segment segment, long offset, int position, long nowMs) {
+      return new Range(segment, offset, position, LogPart.AS_FOUND, position, nowMs, false);
+    }
+
+    Range upTo(SegmentBatches.Boundary end, boolean wasProbed) {
+      return new Range(
+          segment, fromOffset, from, end.nextOffset(), end.position(), sinceMs, wasProbed);
+    }
+
+    boolean beginsLike(Range other) {
+      return other != null
+          && segment == other.segment
+          && from == other.from
+          && sinceMs == other.sinceMs;
     }
   }
 
@@ -119,14 +142,11 @@ final class CachedData {
     long nowMs = clock.millis();
     int start = slice.position();
     int end = start + slice.sizeBytes();
-    int index = view.floor(Math.max(slice.segment().baseOffset(), view.segment(0).baseOffset()));
-    // A segment that has left the log is still sent, but needs no read-ahead.
-    boolean isInLog = view.segment(index) == slice.segment() && view.publishedBytes(index) >= end;
-    Extent extent = isInLog ? view.extent(index) : new Extent(end, LogPart.OPEN);
+    Extent extent = extentOf(view, slice);
     Range continued = continuedBy(slice.segment(), offset, start, nowMs);
     Range range = continued;
     if (range == null) {
-      range = new Range(slice.segment(), offset, start, LogPart.AS_FOUND, start, nowMs);
+      range = Range.empty(slice.segment(), offset, start, nowMs);
     } else if (range.to - end >= Math.max(STEP_BYTES, slice.sizeBytes())) {
       return 0;
     }
@@ -141,6 +161,64 @@ final class CachedData {
     return Math.max(0, range.to - loadedTo);
   }
 
+  /** A segment that has left the log is still sent, but needs no read-ahead. */
+  private static Extent extentOf(LogView view, LogSlice slice) {
+    int end = slice.position() + slice.sizeBytes();
+    int index = view.floor(Math.max(slice.segment().baseOffset(), view.segment(0).baseOffset()));
+    boolean isInLog = view.segment(index) == slice.segment() && view.publishedBytes(index) >= end;
+    return isInLog ? view.extent(index) : new Extent(end, LogPart.OPEN);
+  }
+
+  /** Whether the reader of a slice has used up half of what {@link #readAhead} would load. */
+  boolean needsReadAhead(LogView view, LogSlice slice, long offset, int maxAheadBytes) {
+    Range range = isReadingAhead ? null : loadedBefore(slice, offset);
+    if (range == null) {
+      return false;
+    }
+    int end = slice.position() + slice.sizeBytes();
+    return range.to - end < aheadBytes(range, slice, maxAheadBytes) / 2
+        && extentOf(view, slice).bytes() - range.to >= slice.sizeBytes();
+  }
+
+  /**
+   * Loads the data after a slice while its reader goes on. Each step is readable at once, and a
+   * reader that overtakes it waits only for its own pages.
+   */
+  void readAhead(
+      LogView view, LogSlice slice, long offset, int maxAheadBytes, BooleanSupplier mustStop) {
+    Range range = loadedBefore(slice, offset);
+    if (range == null) {
+      return;
+    }
+    Extent extent = extentOf(view, slice);
+    long end = slice.position() + slice.sizeBytes();
+    int target = (int) Math.min(end + aheadBytes(range, slice, maxAheadBytes), extent.bytes());
+    isReadingAhead = true;
+    try (WritableByteChannel sink = NullChannel.open()) {
+      while (range.to < target && !mustStop.getAsBoolean()) {
+        int to = range.to + Math.min(STEP_BYTES, target - range.to);
+        Range longer = extend(range, to, to, extent, sink);
+        replace(range, longer, clock.millis());
+        range = longer;
+      }
+    } catch (IOException e) {
+      // The reader gets this error when it reaches the failing bytes.
+    } finally {
+      isReadingAhead = false;
+    }
+  }
+
+  /** The loaded range that holds a slice and an earlier one; null if there is none. */
+  private Range loadedBefore(LogSlice slice, long offset) {
+    Range range = continuedBy(slice.segment(), offset, slice.position(), clock.millis());
+    return range != null && !range.isProbed && range.from < slice.position() ? range : null;
+  }
+
+  /** It grows with what the reader has used, so a slow reader gets little. */
+  private static int aheadBytes(Range range, LogSlice slice, int maxAheadBytes) {
+    return Math.min(maxAheadBytes, slice.position() + slice.sizeBytes() - range.from);
+  }
+
   /**
    * Asks the page cache for the bytes of a read, and of the next reads of that size.
    *
@@ -153,7 +231,7 @@ final class CachedData {
     Range range =
         continued != null && continued.to >= from
             ? continued
-            : new Range(segment, offset, from, LogPart.AS_FOUND, from, nowMs);
+            : Range.empty(segment, offset, from, nowMs);
     long ahead = Math.min(MAX_PROBE_BYTES, Math.max(STEP_BYTES, READS_PER_PROBE * (least - from)));
     int to = (int) Math.min(least + ahead, extent.bytes());
     if (least - range.to > MAX_PROBE_BYTES
@@ -165,8 +243,8 @@ final class CachedData {
     try {
       range =
           range.upTo(
-              batches.boundary(
-                  range.to, to, batches.soundTo(range.to, range.toOffset, to, extent)));
+              batches.boundary(range.to, to, batches.soundTo(range.to, range.toOffset, to, extent)),
+              true);
     } catch (IOException furtherOn) {
       return false; // The reader gets this error when it reaches the failing bytes.
     }
@@ -190,11 +268,14 @@ final class CachedData {
     return null;
   }
 
-  @SuppressWarnings("ReferenceEquality")
+  /** Does nothing if another thread has extended the range further. */
   private void replace(Range old, Range next, long nowMs) {
     List<Range> kept = new ArrayList<>();
     for (Range range : ranges) {
-      if (range != old && isWithin(TRUSTED_MS, range.sinceMs, nowMs)) {
+      if (range.beginsLike(next) && range.to > next.to) {
+        return;
+      }
+      if (!range.beginsLike(old) && isWithin(TRUSTED_MS, range.sinceMs, nowMs)) {
         kept.add(range);
       }
     }
@@ -215,7 +296,7 @@ final class CachedData {
       int to = range.to < least ? least : range.to + Math.min(STEP_BYTES, most - range.to);
       loaded = transfer(segment, loaded, to, extent, sink);
       int valid = batches.soundTo(range.to, range.toOffset, to, extent);
-      range = range.upTo(batches.boundary(range.to, Math.min(to, valid), valid));
+      range = range.upTo(batches.boundary(range.to, Math.min(to, valid), valid), false);
       loaded = transfer(segment, loaded, range.to, extent, sink);
     }
     return range;

@@ -35,6 +35,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -764,6 +765,20 @@ public final class PartitionLog implements Appender {
   @Internal
   public int load(LogSlice slice, long offset, int maxAheadBytes) {
     return slice.sizeBytes() == 0 ? 0 : cached.load(view, slice, offset, maxAheadBytes);
+  }
+
+  /** Whether a sequential reader with this slice will soon reach cold data. It never waits. */
+  @Internal
+  public boolean needsReadAhead(LogSlice slice, long offset, int maxAheadBytes) {
+    return slice.segment() != null && cached.needsReadAhead(view, slice, offset, maxAheadBytes);
+  }
+
+  /** Loads the data after a slice for a sequential reader, which does not wait for it. */
+  @Internal
+  public void readAhead(LogSlice slice, long offset, int maxAheadBytes, BooleanSupplier mustStop) {
+    if (slice.segment() != null) {
+      cached.readAhead(view, slice, offset, maxAheadBytes, mustStop);
+    }
   }
 
   /** The lowest readable offset below the bound whose timestamp is at or after the target. */

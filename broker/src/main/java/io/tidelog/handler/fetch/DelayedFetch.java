@@ -211,6 +211,7 @@ final class DelayedFetch implements FetchedPartitions.Waiter {
 
   private void complete(FetchPass pass) {
     stopWaiting();
+    pass.startReadAhead(readers);
     responder.complete(context.complete(pass));
   }
 

@@ -128,6 +128,7 @@ final class FetchHandler implements RequestHandler {
     boolean isFinal =
         pass.isSatisfied() || params.maxWaitMs() <= 0 || context.partitions().count() == 0;
     if (isFinal && !pass.hasDeferred() && !params.remote().isUsed()) {
+      pass.startReadAhead(readers);
       responder.complete(context.complete(pass));
     } else {
       new DelayedFetch(context, params, errors, purgatory, readers, request, responder).start(pass);

@@ -50,11 +50,8 @@ final class FetchPass {
   /** The loop leaves further reads of a pass to a worker, even if their records are cached. */
   private static final int MAX_READS_ON_LOOP = 256;
 
-  /** For all partitions of a pass together, times the threads that are free to load them. */
+  /** For all slices of a pass that are not left to {@link ReadAhead}. The response waits for it. */
   private static final int MAX_READ_AHEAD_BYTES = 16 << 20;
-
-  /** A shorter load is not worth waking a thread. */
-  private static final int MIN_FORKED_BYTES = 64 << 10;
 
   /** A partition of the response. */
   private record Included(FetchedPartition partition, PartitionData data) {}
@@ -93,6 +90,7 @@ final class FetchPass {
   private final FetchResponseData response = new FetchResponseData();
   private final List<Included> included = new ArrayList<>();
   private List<Deferred> deferred = List.of();
+  private final ReadAhead readAhead = new ReadAhead();
   private int deferredDone;
   private int readAheadBytes;
   private int reads;
@@ -144,15 +142,15 @@ final class FetchPass {
    * threads of the pool help to load, because a disk is faster with several reads at a time.
    */
   void readDeferred(WorkerPool pool) {
-    int threads = Math.min(deferred.size(), 1 + pool.spareThreads());
+    boolean hasSpareThreads = pool.spareThreads() > 0;
     try (WorkerPool.Forks loads = pool.newForks()) {
       do {
         Deferred next = deferred.get(deferredDone++);
         try {
           LogSlice slice = next.read.read(bytes, params.maxBytes());
           bytes += slice.sizeBytes();
-          boolean isLong = slice.sizeBytes() >= MIN_FORKED_BYTES;
-          int aheadBytes = reserveReadAhead(slice.sizeBytes(), isLong ? threads : 1);
+          boolean isLong = readAhead.addIfLong(next.read, slice);
+          int aheadBytes = isLong && hasSpareThreads ? 0 : reserveReadAhead(slice.sizeBytes());
           if (isLong && hasDeferred()) {
             loads.fork(() -> next.load(slice, aheadBytes));
           } else {
@@ -166,10 +164,9 @@ final class FetchPass {
   }
 
   /** A slice gets an equal share, or enough for one more read, while the pass has any left. */
-  private int reserveReadAhead(int sizeBytes, int threads) {
-    int maxBytes = MAX_READ_AHEAD_BYTES * threads;
-    int wanted = sizeBytes == 0 ? 0 : Math.max(sizeBytes, maxBytes / deferred.size());
-    int reserved = Math.max(0, Math.min(wanted, maxBytes - readAheadBytes));
+  private int reserveReadAhead(int sizeBytes) {
+    int wanted = sizeBytes == 0 ? 0 : Math.max(sizeBytes, MAX_READ_AHEAD_BYTES / deferred.size());
+    int reserved = Math.min(wanted, MAX_READ_AHEAD_BYTES - readAheadBytes);
     readAheadBytes += reserved;
     return reserved;
   }
@@ -198,6 +195,11 @@ final class FetchPass {
   /** Whether a follower's session has not seen a high watermark or log start offset. */
   boolean hasNewOffsetsForFollower() {
     return hasNewOffsetsForFollower;
+  }
+
+  /** Call this before the response is sent, while it has its slices. */
+  void startReadAhead(WorkerPool pool) {
+    readAhead.start(params.origin(), pool);
   }
 
   /** Returns the response, and records that the client has seen its offsets. */
@@ -425,8 +427,9 @@ final class FetchPass {
       return false;
     }
     try {
-      int readBytes = read.tryRead(bytes, params.maxBytes());
-      bytes += readBytes;
+      LogSlice slice = read.tryRead(bytes, params.maxBytes());
+      readAhead.addIfLong(read, slice);
+      bytes += slice.sizeBytes();
       reads += bytes < params.maxBytes() ? 1 : 0;
       return true;
     } catch (WouldBlockException cold) {

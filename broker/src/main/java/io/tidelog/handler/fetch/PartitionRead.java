@@ -23,14 +23,13 @@ record PartitionRead(
    *
    * @param usedBytes the records in the response so far
    * @param maxBytes the limit of the response
-   * @return the size of the records read
    * @throws WouldBlockException the records may be cold; nothing has changed
    */
-  int tryRead(int usedBytes, int maxBytes) throws IOException {
+  LogSlice tryRead(int usedBytes, int maxBytes) throws IOException {
     int limit = limit(usedBytes, maxBytes);
     return usedBytes > 0 && limit <= 0
-        ? 0
-        : take(readLocal(limit, false), usedBytes, limit).sizeBytes();
+        ? LogSlice.EMPTY
+        : take(readLocal(limit, false), usedBytes, limit);
   }
 
   /** Like {@link #tryRead}, for records that were read from the remote store. */

@@ -1,0 +1,105 @@
+package io.tidelog.broker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidelog.replica.Topic;
+import java.io.IOException;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A consumer fetches cold records, one batch of 100 kB at a time. */
+class ReadAheadTest extends WithHeldWork {
+  private static final int BATCHES = 60;
+
+  private Topic topic;
+  private long next;
+
+  @BeforeEach
+  void fill() throws IOException {
+    topic = broker.create("cold");
+    for (int i = 0; i < BATCHES; i++) {
+      client.produce(topic, 0, Batches.sized(1, 100_000));
+    }
+    client.limits(110_000, 110_000);
+    letDataGoCold();
+  }
+
+  @Test
+  void only_the_first_two_fetches_of_a_slow_reader_wait_for_a_worker() throws IOException {
+    fetchUpTo(2);
+    while (next < BATCHES) {
+      awaitIdleDiskWorkers();
+      Hold hold = holdWorkers();
+      fetchUpTo(next + 1);
+      hold.release();
+    }
+  }
+
+  @Test
+  void a_reader_that_overtakes_the_read_ahead_does_not_wait_for_it() throws Exception {
+    holdReadAhead().admitOtherWorkers();
+
+    fetchUpTo(BATCHES);
+  }
+
+  @Test
+  void a_failed_read_ahead_changes_no_response() throws Exception {
+    Hold hold = holdReadAhead();
+    AtomicInteger failures = new AtomicInteger();
+    disk.failWhen(
+        call ->
+            Thread.currentThread().getName().startsWith(DISK_WORKER)
+                && failures.getAndIncrement() == 0);
+    hold.release();
+    awaitIdleDiskWorkers();
+
+    assertThat(failures).hasPositiveValue();
+    fetchUpTo(BATCHES);
+  }
+
+  @Test
+  void a_topic_can_be_deleted_and_created_again_during_a_read_ahead() throws Exception {
+    Hold hold = holdReadAhead();
+    broker.delete(topic);
+    hold.release();
+    topic = broker.create("cold");
+    client.produce(topic, 0, Batches.of("new"));
+    awaitIdleDiskWorkers();
+
+    assertThat(Batches.values(client.fetch(topic, 0, 0))).containsExactly("new");
+  }
+
+  @Test
+  void records_in_the_page_cache_and_a_first_fetch_get_no_read_ahead() throws IOException {
+    isAllCached = true;
+    fetchUpTo(1);
+    awaitIdleDiskWorkers();
+    assertThat(workerCalls).filteredOn(call -> call.startsWith("transferTo")).hasSize(1);
+    workerCalls.clear();
+
+    fetchUpTo(BATCHES);
+    awaitIdleDiskWorkers();
+
+    assertThat(workerCalls).isEmpty();
+  }
+
+  private Hold holdReadAhead() throws Exception {
+    fetchUpTo(2);
+    awaitIdleDiskWorkers();
+    Hold hold = holdWorkers();
+    fetchUpTo(3);
+    hold.awaitThreadOf(DISK_WORKER);
+    return hold;
+  }
+
+  private Hold holdWorkers() {
+    return hold("transferTo", "cold-0/").exceptLoop();
+  }
+
+  private void fetchUpTo(long end) throws IOException {
+    for (; next < end; next++) {
+      assertThat(Batches.offsets(client.fetch(topic, 0, next))).containsExactly(next);
+    }
+  }
+}
