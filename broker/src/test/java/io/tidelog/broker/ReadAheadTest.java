@@ -1,7 +1,10 @@
 package io.tidelog.broker;
 
+import static io.tidelog.net.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.disk.WouldBlockException;
+import io.tidelog.log.ReadUpTo;
 import io.tidelog.replica.Topic;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -41,6 +44,24 @@ class ReadAheadTest extends WithHeldWork {
     holdReadAhead().admitOtherWorkers();
 
     fetchUpTo(BATCHES);
+  }
+
+  @Test
+  void a_second_reader_of_the_partition_gets_a_read_ahead_of_its_own() throws Exception {
+    holdReadAhead().admitOtherWorkers();
+    next = BATCHES / 2;
+    fetchUpTo(next + 2);
+
+    await(() -> isCached(next));
+  }
+
+  private boolean isCached(long offset) {
+    try {
+      broker.log(topic, 0).tryRead(offset, 110_000, ReadUpTo.LOG_END).release();
+      return true;
+    } catch (IOException | WouldBlockException cold) {
+      return false;
+    }
   }
 
   @Test

@@ -10,6 +10,7 @@ import java.nio.channels.WritableByteChannel;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -50,8 +51,8 @@ final class CachedData {
   private volatile Appends appends;
   private volatile Range[] ranges = NO_RANGES;
 
-  /** Only saves work: two threads that read ahead at once do no harm. */
-  private volatile boolean isReadingAhead;
+  /** The ranges that {@link #readAhead} extends now. A second thread would only repeat the work. */
+  private final List<Range> growing = new CopyOnWriteArrayList<>();
 
   /**
    * All offsets from {@code from} on were appended since {@code sinceMs}; the next pair follows.
@@ -171,13 +172,14 @@ final class CachedData {
 
   /** Whether the reader of a slice has used up half of what {@link #readAhead} would load. */
   boolean needsReadAhead(LogView view, LogSlice slice, long offset, int maxAheadBytes) {
-    Range range = isReadingAhead ? null : loadedBefore(slice, offset);
+    Range range = loadedBefore(slice, offset);
     if (range == null) {
       return false;
     }
     int end = slice.position() + slice.sizeBytes();
     return range.to - end < aheadBytes(range, slice, maxAheadBytes) / 2
-        && extentOf(view, slice).bytes() - range.to >= slice.sizeBytes();
+        && range.to < extentOf(view, slice).bytes()
+        && growing.stream().noneMatch(range::beginsLike);
   }
 
   /**
@@ -193,7 +195,8 @@ final class CachedData {
     Extent extent = extentOf(view, slice);
     long end = slice.position() + slice.sizeBytes();
     int target = (int) Math.min(end + aheadBytes(range, slice, maxAheadBytes), extent.bytes());
-    isReadingAhead = true;
+    Range first = range;
+    growing.add(first);
     try (WritableByteChannel sink = NullChannel.open()) {
       while (range.to < target && !mustStop.getAsBoolean()) {
         int to = range.to + Math.min(STEP_BYTES, target - range.to);
@@ -204,7 +207,7 @@ final class CachedData {
     } catch (IOException e) {
       // The reader gets this error when it reaches the failing bytes.
     } finally {
-      isReadingAhead = false;
+      growing.remove(first);
     }
   }
 

@@ -74,6 +74,9 @@ final class ReadAhead {
 
   /** The response releases its slice at any time, so this reads one of its own. */
   private static void load(PartitionRead read, int sizeBytes, int maxBytes, WorkerPool pool) {
+    if (pool.isNeeded()) {
+      return;
+    }
     long offset = read.requested().fetchOffset();
     LogSlice slice = LogSlice.EMPTY;
     try {
