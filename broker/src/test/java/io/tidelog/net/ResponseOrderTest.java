@@ -99,6 +99,7 @@ class ResponseOrderTest {
         MetadataRequest request = TestServer.ask("t" + i);
         frames.write(client.frame(request));
       }
+      server.stopClock();
       client.sendBytes(frames.toByteArray());
       for (int i = 0; i < 60; i++) {
         assertThat(TestServer.echoed(client.receive())).isEqualTo("t" + i);

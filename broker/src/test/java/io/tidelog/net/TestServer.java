@@ -67,6 +67,7 @@ final class TestServer implements Closeable {
 
   private final CountingEvents events = new CountingEvents();
   private final AtomicLong aheadNanos = new AtomicLong();
+  private volatile LongSupplier ticks = System::nanoTime;
   private Server server;
   private Limits budgets;
   private volatile EventLoop anyLoop;
@@ -94,7 +95,7 @@ final class TestServer implements Closeable {
         new RequestDispatcher(
             FACTS, List.of(Map.of(ApiKeys.DESCRIBE_CLUSTER, test::noteLoop), handlers));
     NetSettings settings = change.apply(NetSettings.listeningOn(LOOPBACK).withLoops(1));
-    LongSupplier clock = () -> System.nanoTime() + test.aheadNanos.get();
+    LongSupplier clock = () -> test.ticks.getAsLong() + test.aheadNanos.get();
     test.budgets = TestGates.limits(gate, clock);
     test.server =
         Server.start(settings, dispatcher, test.events, clock, TestGates.of(gate, test.budgets));
@@ -148,6 +149,12 @@ final class TestServer implements Closeable {
 
   CountingEvents events() {
     return events;
+  }
+
+  /** From now on no connection's turn runs out of time, however slow the machine is. */
+  void stopClock() {
+    long nowNanos = System.nanoTime();
+    ticks = () -> nowNanos;
   }
 
   /** Lets the loops' clock jump; a loop notices when it next wakes. */
