@@ -365,10 +365,15 @@ class NodeLifeTest {
     Map<String, String> first = new HashMap<>(combined(1, true).explicit());
     first.put("tidelog.cluster.enable", "true");
     first.put("controller.quorum.voters", "1@" + controller(1));
-    start(Map.of(1, BrokerSettings.of(first)));
     try (ServerSocket relay = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+      // A broker learns this address from the controller's responses, and may reconnect to it.
+      Map<String, String> relayed = new HashMap<>(first);
+      relayed.put(
+          "advertised.listeners",
+          "PLAINTEXT://" + address(1) + ",CONTROLLER://127.0.0.1:" + relay.getLocalPort());
       Queue<Socket> links = new ConcurrentLinkedQueue<>();
       CompletableFuture<Void> relaying = onNewThread(() -> relayToController(relay, links));
+      start(Map.of(1, BrokerSettings.of(relayed)));
       for (int id : List.of(2, 3)) {
         Map<String, String> broker = new HashMap<>(first);
         broker.put("node.id", "" + id);
