@@ -119,6 +119,7 @@ class DirectoryRoundTripIT {
         BrokerProcess.Options.of(data)
             .with(
                 "metadata.log.max.record.bytes.between.snapshots=500",
+                "log.cleaner.enable=false", // It could run after the test has noted the records.
                 "group.initial.rebalance.delay.ms=0"));
   }
 
