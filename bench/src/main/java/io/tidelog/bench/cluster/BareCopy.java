@@ -5,19 +5,17 @@ import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.tidelog.bench.result.Sample;
+import io.tidelog.bench.run.PageCache;
 import io.tidelog.bench.run.Subject;
 import java.io.EOFException;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Random;
 import java.util.concurrent.FutureTask;
 
 /** The floor of {@link ReplicaCopy}: one thread sends a file to a socket, and one stores it. */
@@ -31,13 +29,7 @@ final class BareCopy implements Subject {
   BareCopy(Path directory, long bytes) throws IOException {
     this.source = directory.resolve("source");
     this.bytes = bytes;
-    byte[] piece = new byte[PIECE_BYTES];
-    new Random(1).nextBytes(piece);
-    try (OutputStream out = Files.newOutputStream(source)) {
-      for (long written = 0; written < bytes; written += PIECE_BYTES) {
-        out.write(piece);
-      }
-    }
+    PageCache.fill(source, bytes);
   }
 
   @Override

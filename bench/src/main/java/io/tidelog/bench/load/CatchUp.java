@@ -16,7 +16,6 @@ import io.tidelog.bench.wire.Topic;
 import io.tidelog.bench.wire.WideFetchWork;
 import io.tidelog.bench.wire.Work;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -24,10 +23,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
@@ -37,12 +34,6 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
  */
 public record CatchUp(int partitions) implements Load.OfRequests {
   private static final Duration LONGEST = Duration.ofMinutes(10);
-
-  /**
-   * Between two reads by one broker. Tidelog takes what it has loaded in the last two seconds for
-   * cached, and a consumer that catches up reads nothing that recent.
-   */
-  private static final Duration PAUSE = Duration.ofSeconds(2);
 
   /** About the 1 MiB per partition that a consumer requests by default. */
   private static final int BATCHES_PER_FETCH = 63;
@@ -76,17 +67,11 @@ public record CatchUp(int partitions) implements Load.OfRequests {
   @Override
   public Optional<Subject> floor(Path directory, Plan plan) throws IOException {
     Path path = directory.resolve("read");
-    byte[] piece = new byte[1 << 20];
-    new Random(1).nextBytes(piece);
-    long mebibytes = plan.sizes().mostBytes() / 2 / piece.length;
-    try (OutputStream out = Files.newOutputStream(path)) {
-      for (long i = 0; i < mebibytes; i++) {
-        out.write(piece);
-      }
-    }
+    long mebibytes = (plan.sizes().mostBytes() / 2) >> 20;
+    PageCache.fill(path, mebibytes << 20);
     PageCache pageCache = new PageCache(plan);
     pageCache.used(Files.size(path) / 2);
-    ByteBuffer buffer = ByteBuffer.allocateDirect(piece.length);
+    ByteBuffer buffer = ByteBuffer.allocateDirect(1 << 20);
     return Optional.of(
         () -> {
           PageCache.evict(List.of(path));
@@ -107,7 +92,7 @@ public record CatchUp(int partitions) implements Load.OfRequests {
     private final int fetchBytes;
     private final long fetches;
     private final KafkaConsumer<byte[], byte[]> consumer;
-    private long lastUseNanos;
+    private final Eviction eviction = new Eviction();
 
     Running(Serving serving) throws Exception {
       super(serving);
@@ -121,7 +106,7 @@ public record CatchUp(int partitions) implements Load.OfRequests {
           new Pipeline(serving.connect(1), ProduceWork.toAll(topic, batch), 16)
               .run(LONGEST, fetches * BATCHES_PER_FETCH);
       pageCache.used(written.bytes() / 2);
-      lastUseNanos = System.nanoTime();
+      eviction.used();
     }
 
     @Override
@@ -134,11 +119,7 @@ public record CatchUp(int partitions) implements Load.OfRequests {
       List<RawConnection> connections = serving.connect(2);
       Work work =
           new WideFetchWork(topic, fetchBytes, BATCHES_PER_FETCH * Payload.KIB_16.records());
-      long due = lastUseNanos + PAUSE.toNanos();
-      while (System.nanoTime() - due < 0) {
-        LockSupport.parkNanos(due - System.nanoTime());
-      }
-      PageCache.evict(serving.segments(topic));
+      eviction.evict(serving.segments(topic));
       AtomicBoolean isOver = new AtomicBoolean();
       CompletableFuture<Void> tailing = CompletableFuture.runAsync(() -> follow(isOver));
       pageCache.touch();
@@ -149,7 +130,7 @@ public record CatchUp(int partitions) implements Load.OfRequests {
         return RawFigures.sample(read, serving.cpuSeconds() - before)
             .with(JavaProduce.RATE, read.gibibytes() * 1024 / read.seconds());
       } finally {
-        lastUseNanos = System.nanoTime();
+        eviction.used();
         isOver.set(true);
         tailing.get();
         bystander.stop();

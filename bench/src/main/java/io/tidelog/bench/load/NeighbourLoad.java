@@ -3,7 +3,6 @@ package io.tidelog.bench.load;
 import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.result.Sample;
 import io.tidelog.bench.run.Load;
-import io.tidelog.bench.run.PageCache;
 import io.tidelog.bench.run.Plan;
 import io.tidelog.bench.run.Subject;
 import io.tidelog.bench.server.RunningServer;
@@ -56,6 +55,7 @@ public record NeighbourLoad(Neighbour neighbour) implements Load.OfRequests {
     /** As many as fit in memory; the cold reader's data is half of that. */
     private final long mostRequests;
 
+    private final Eviction eviction = new Eviction();
     private Topic topic;
 
     Running(Serving serving) throws Exception {
@@ -74,6 +74,7 @@ public record NeighbourLoad(Neighbour neighbour) implements Load.OfRequests {
             .run(Duration.ofMinutes(5), batches);
         EndOffsets.requireAdded(topic, 0, batches * Neighbour.RECORDS_PER_BATCH);
       }
+      eviction.used();
       Bystander.warmUp(light, bystanders, serving.span().dividedBy(3));
     }
 
@@ -90,7 +91,7 @@ public record NeighbourLoad(Neighbour neighbour) implements Load.OfRequests {
               : ProduceWork.toAll(topic, batch);
       long endBefore = EndOffsets.sum(topic);
       if (reads) {
-        PageCache.evict(serving.segments(topic));
+        eviction.evict(serving.segments(topic));
       }
       pageCache.touch();
       Bystander bystander = Bystander.start(light, bystanders);
@@ -99,6 +100,7 @@ public record NeighbourLoad(Neighbour neighbour) implements Load.OfRequests {
       try {
         done = new Pipeline(heavy, work, neighbour.depth).run(span, mostRequests);
       } finally {
+        eviction.used();
         latencies = bystander.stop().latenciesNs();
       }
       long batches = reads ? 0 : done.requests() * neighbour.partitions;

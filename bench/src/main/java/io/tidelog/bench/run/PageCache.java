@@ -1,12 +1,14 @@
 package io.tidelog.bench.run;
 
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Random;
 
 /**
  * A virtual machine may give free memory back to its host within seconds. Whoever writes to it next
@@ -25,6 +27,17 @@ public final class PageCache {
   /** A sample has written so much; the next one may write twice that. */
   public void used(long writtenBytes) {
     bytes = Math.max(bytes, Math.min(mostBytes, 2 * writtenBytes));
+  }
+
+  /** Writes a file of random bytes, rounded up to whole mebibytes. */
+  public static void fill(Path file, long bytes) throws IOException {
+    byte[] piece = new byte[1 << 20];
+    new Random(1).nextBytes(piece);
+    try (OutputStream out = Files.newOutputStream(file)) {
+      for (long written = 0; written < bytes; written += piece.length) {
+        out.write(piece);
+      }
+    }
   }
 
   /** Syncs these files and removes them from the page cache. Java has no posix_fadvise. */
