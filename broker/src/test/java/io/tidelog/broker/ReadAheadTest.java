@@ -105,6 +105,22 @@ class ReadAheadTest extends WithHeldWork {
     assertThat(workerCalls).isEmpty();
   }
 
+  @Test
+  void a_response_of_more_than_16_mebibytes_gets_no_read_ahead() throws IOException {
+    for (int i = BATCHES; i < 400; i++) {
+      client.produce(topic, 0, Batches.sized(1, 100_000));
+    }
+    letDataGoCold();
+    fetchUpTo(1);
+    client.limits(17_500_000, 17_500_000);
+    int count = Batches.values(client.fetch(topic, 0, next)).size();
+    awaitIdleDiskWorkers();
+
+    assertThat(count).isGreaterThan(170);
+    assertThat(isCached(next + count - 2)).isTrue();
+    assertThat(isCached(next + count + 10)).isFalse();
+  }
+
   private Hold holdReadAhead() throws Exception {
     fetchUpTo(2);
     awaitIdleDiskWorkers();

@@ -21,12 +21,19 @@ final class ReadAhead {
 
   private static final int MAX_PARTITION_BYTES = 16 << 20;
 
-  /** For all partitions together, unless two more fetches need more; and for each of them. */
+  /** For all partitions together, unless two more fetches need more. */
   private static final int MAX_BYTES = 64 << 20;
+
+  /**
+   * A longer response keeps the disk busy while it is loaded, and the processors while it is sent.
+   * Threads that read ahead would only delay other clients.
+   */
+  private static final int MAX_SENT_BYTES = 16 << 20;
 
   private record Sent(PartitionRead read, LogSlice slice) {}
 
   private List<Sent> sent = List.of();
+  private long sentBytes;
 
   /** Returns whether the slice is long enough. */
   boolean addIfLong(PartitionRead read, LogSlice slice) {
@@ -35,17 +42,21 @@ final class ReadAhead {
     }
     sent = sent.isEmpty() ? new ArrayList<>() : sent;
     sent.add(new Sent(read, slice));
+    sentBytes += slice.sizeBytes();
     return true;
   }
 
   /** Runs on the event loop, and does nothing unless a partition is about to reach cold data. */
   void start(Request request, WorkerPool pool) {
+    if (sentBytes > MAX_SENT_BYTES) {
+      return;
+    }
     List<Runnable> steps = List.of();
     for (Sent next : sent) {
       PartitionRead read = next.read;
       int sizeBytes = next.slice.sizeBytes();
-      long share = Math.min(MAX_PARTITION_BYTES, MAX_BYTES / sent.size());
-      int maxBytes = (int) Math.min(MAX_BYTES, Math.max(share, 2L * sizeBytes));
+      int share = Math.min(MAX_PARTITION_BYTES, MAX_BYTES / sent.size());
+      int maxBytes = Math.max(share, 2 * sizeBytes);
       if (read.partition().needsReadAhead(next.slice, read.requested().fetchOffset(), maxBytes)) {
         steps = steps.isEmpty() ? new ArrayList<>() : steps;
         steps.add(() -> load(read, sizeBytes, maxBytes, pool));
