@@ -92,6 +92,21 @@ class ReadAheadTest extends WithHeldWork {
   }
 
   @Test
+  void records_that_replace_truncated_ones_during_a_read_ahead_are_all_served() throws Exception {
+    Hold hold = holdReadAhead();
+    hold.admitOtherWorkers();
+    broker.log(topic, 0).truncateTo(next);
+    for (long offset = next; offset < BATCHES; offset++) {
+      assertThat(client.produce(topic, 0, Batches.sized(1, 70_000)).baseOffset()).isEqualTo(offset);
+    }
+    hold.release();
+    awaitIdleDiskWorkers();
+    letDataGoCold();
+
+    fetchUpTo(BATCHES);
+  }
+
+  @Test
   void records_in_the_page_cache_and_a_first_fetch_get_no_read_ahead() throws IOException {
     isAllCached = true;
     fetchUpTo(1);
