@@ -411,7 +411,7 @@ final class Connection implements Loop.Selectable {
     try {
       short apiKey = reader.nextApiKey();
       ByteBuffer frame = reader.next();
-      loop.started(depth, responses.size(), frame.remaining(), nowNanos);
+      loop.started(this, depth, responses.size(), frame.remaining(), nowNanos);
       if (login == null) {
         account.loggedIn(peer.principal()); // So silent connections go before those that work.
       }

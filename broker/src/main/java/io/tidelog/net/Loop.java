@@ -32,8 +32,6 @@ final class Loop implements EventLoop, Runnable {
   private static final int TASKS_PER_ROUND = 1024;
   private static final long NANOS_PER_MS = 1_000_000;
   private static final long IDLE_CHECKS_PER_PERIOD = 8;
-  private static final int LATEST_REQUESTS = 32;
-  private static final int MAX_REQUESTS_SINCE_TINY = 1024;
 
   /** What a selection key of a loop stands for. */
   interface Selectable {
@@ -58,10 +56,10 @@ final class Loop implements EventLoop, Runnable {
   private final Deque<Account> closed = new ArrayDeque<>();
   private final StarvedConnections starved;
   private final Coalescing coalescing;
+  private final RecentRequests smallRequests = new RecentRequests(MAX_SMALL_REQUEST_BYTES, 32);
+  private final RecentRequests tinyRequests = new RecentRequests(MAX_TINY_REQUEST_BYTES, 1024);
   private TlsBuffers tlsBuffers;
   private long round;
-  private long largeRequestsInARow;
-  private long requestsSinceTiny;
   private boolean isDraining;
   private volatile boolean isPaused;
   private volatile boolean hasEnded;
@@ -99,20 +97,21 @@ final class Loop implements EventLoop, Runnable {
   }
 
   /** See {@link Coalescing#started}. */
-  void started(Coalescing.Depth depth, int unanswered, int sizeBytes, long nowNanos) {
+  void started(
+      Connection connection, Coalescing.Depth depth, int unanswered, int sizeBytes, long nowNanos) {
     coalescing.started(depth, round, unanswered, sizeBytes, nowNanos);
-    largeRequestsInARow = sizeBytes > MAX_SMALL_REQUEST_BYTES ? largeRequestsInARow + 1 : 0;
-    requestsSinceTiny = sizeBytes > MAX_TINY_REQUEST_BYTES ? requestsSinceTiny + 1 : 0;
+    smallRequests.started(connection, sizeBytes);
+    tinyRequests.started(connection, sizeBytes);
   }
 
   @Override
   public boolean servesSmallRequests() {
-    return largeRequestsInARow <= LATEST_REQUESTS;
+    return smallRequests.exist();
   }
 
   @Override
   public boolean servesTinyRequests() {
-    return requestsSinceTiny <= MAX_REQUESTS_SINCE_TINY;
+    return tinyRequests.exist();
   }
 
   /** Where the connection whose turn it is writes its responses. */
@@ -200,6 +199,8 @@ final class Loop implements EventLoop, Runnable {
   /** The connection has closed. */
   void forget(Connection connection) {
     connections.remove(connection);
+    smallRequests.closed(connection);
+    tinyRequests.closed(connection);
     service.events().connectionClosed();
     closed.add(connection.account());
     endIfDrained();

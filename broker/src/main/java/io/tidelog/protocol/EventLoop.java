@@ -31,12 +31,14 @@ public interface EventLoop extends Executor {
   /** The loop's clock: nanoseconds from an arbitrary origin. */
   long nanoTime();
 
-  /** False if all of its latest requests were large. Only from the loop's thread. */
+  /**
+   * False if no open connection has lately sent it a small request. Only from the loop's thread.
+   */
   default boolean servesSmallRequests() {
     return true;
   }
 
-  /** False if it has long had no tiny request. Only from the loop's thread. */
+  /** The same for tiny requests, which it remembers longer. Only from the loop's thread. */
   default boolean servesTinyRequests() {
     return true;
   }

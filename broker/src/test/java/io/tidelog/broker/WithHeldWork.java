@@ -175,6 +175,13 @@ abstract class WithHeldWork {
     return connected;
   }
 
+  /** Returns when the broker has closed its end too. */
+  void disconnect(DataClient connected) throws IOException {
+    int before = server.openConnections();
+    connected.close();
+    await(() -> server.openConnections() < before);
+  }
+
   /** Everything that was written or read so far counts as cold. */
   void letDataGoCold() {
     nowMs.addAndGet(10_000);
