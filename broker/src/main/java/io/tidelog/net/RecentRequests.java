@@ -1,7 +1,8 @@
 package io.tidelog.net;
 
-import java.util.HashSet;
-import java.util.Set;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.Map;
 
 /**
  * Whether one loop has lately had a request up to some size, from a connection that is still open.
@@ -9,35 +10,39 @@ import java.util.Set;
  */
 final class RecentRequests {
   private final int maxBytes;
-  private final int maxLargerInARow;
+  private final int maxLargerSince;
 
-  /** The open connections that have sent one since the last long run of larger requests. */
-  private final Set<Connection> senders = new HashSet<>();
+  /** The value of {@link #larger} at each connection's last such request, the oldest first. */
+  private final Map<Connection, Long> senders = new LinkedHashMap<>(16, 0.75f, true);
 
-  private int largerInARow;
+  private long larger;
 
-  RecentRequests(int maxBytes, int maxLargerInARow) {
+  /**
+   * @param maxLargerSince a request is forgotten when more larger ones than this have followed
+   */
+  RecentRequests(int maxBytes, int maxLargerSince) {
     this.maxBytes = maxBytes;
-    this.maxLargerInARow = maxLargerInARow;
+    this.maxLargerSince = maxLargerSince;
   }
 
   /** True for a new loop, which knows nothing about its clients yet. */
   boolean exist() {
-    return largerInARow <= maxLargerInARow;
+    return larger <= maxLargerSince || !senders.isEmpty();
   }
 
   void started(Connection connection, int sizeBytes) {
     if (sizeBytes <= maxBytes) {
-      largerInARow = 0;
-      senders.add(connection);
-    } else if (exist() && ++largerInARow > maxLargerInARow) {
-      senders.clear();
+      senders.put(connection, larger);
+      return;
+    }
+    larger++;
+    Iterator<Long> oldest = senders.values().iterator();
+    while (oldest.hasNext() && larger - oldest.next() > maxLargerSince) {
+      oldest.remove();
     }
   }
 
   void closed(Connection connection) {
-    if (senders.remove(connection) && senders.isEmpty()) {
-      largerInARow = maxLargerInARow + 1;
-    }
+    senders.remove(connection);
   }
 }

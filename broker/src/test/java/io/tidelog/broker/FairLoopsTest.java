@@ -108,13 +108,14 @@ class FairLoopsTest extends WithHeldWork {
   @Test
   void a_small_request_counts_only_until_its_connection_closes() throws Exception {
     Topic topic = broker.create("heavy");
-    for (int i = 0; i < 33; i++) {
-      client.produce(topic, 0, Batches.sized(1, 270_000));
-    }
     DataClient first = connect();
     DataClient second = connect();
-    first.produce(topic, 0, Batches.of("small"));
-    second.produce(topic, 0, Batches.of("small"));
+    client.produce(topic, 0, Batches.of("forgotten after 32 large ones"));
+    for (int i = 0; i < 33; i++) {
+      client.produce(topic, 0, Batches.sized(1, 270_000));
+      first.produce(topic, 0, Batches.of("small"));
+      second.produce(topic, 0, Batches.of("small"));
+    }
 
     disconnect(first);
     workerCalls.clear();

@@ -101,8 +101,10 @@ class ReadAheadTest extends WithHeldWork {
     }
     hold.release();
     awaitIdleDiskWorkers();
-    letDataGoCold();
 
+    fetchUpTo(BATCHES);
+    letDataGoCold();
+    next = 0;
     fetchUpTo(BATCHES);
   }
 

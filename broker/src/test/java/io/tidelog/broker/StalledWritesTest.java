@@ -118,6 +118,9 @@ class StalledWritesTest extends WithHeldWork {
     for (int i = 0; i < 1024; i++) {
       client.produce(other, 0, Batches.sized(1, 5000));
     }
+    DataClient gone = connect();
+    gone.produce(broker.create("tiny"), 0, Batches.of("counts only while its connection is open"));
+    disconnect(gone);
     Hold onLoop = hold("write", "other-0/");
     client.wire().send(client.produceRequest(other, 0, Batches.sized(1, 5000)));
     onLoop.awaitThreadOf("tidelog-loop-");
