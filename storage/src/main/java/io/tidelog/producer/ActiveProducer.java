@@ -11,7 +11,7 @@ import java.util.OptionalLong;
  * @param lastTimestampMs the timestamp of its last batch or marker
  * @param coordinatorEpoch the coordinator epoch of its last marker, -1 if there was none
  * @param transactionStart where its open transaction begins
- * @param mayHaveEnded whether offsets are missing since then, which may include its marker
+ * @param mayHaveEnded whether its marker may be in offsets that are missing after its last batch
  */
 public record ActiveProducer(
     long producerId,

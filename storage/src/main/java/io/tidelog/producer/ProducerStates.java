@@ -369,11 +369,12 @@ public final class ProducerStates {
   }
 
   /**
-   * Whether the marker of a transaction that is open may be missing. If so, it has ended when its
-   * producer comes back with a new epoch.
+   * Whether the marker of an open transaction may be missing, which takes a gap after its last
+   * batch. If so, it has ended when its producer comes back with a new epoch.
    */
   public boolean mayHaveEnded(ProducerState producer) {
-    return producer.hasOpenTransaction() && producer.transactionStart().getAsLong() < lastGap;
+    return producer.hasOpenTransaction()
+        && Math.max(producer.transactionStart().getAsLong(), producer.lastOffset()) < lastGap;
   }
 
   /** The producers that have an open transaction, in the order of their last batches. */

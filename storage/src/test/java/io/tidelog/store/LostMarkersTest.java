@@ -319,6 +319,33 @@ class LostMarkersTest {
     }
   }
 
+  /** A hanging transaction: its producer gets a new epoch, and no marker was ever written. */
+  @Test
+  void a_new_epoch_does_not_commit_a_transaction_that_continued_after_the_missing_offsets()
+      throws IOException {
+    try (SimDisk other = new SimDisk(2)) {
+      other.createDirectories(DATA);
+      Writers writers = Writers.withKeys();
+      try (Lab lab = Lab.open(other, DATA, SETTINGS)) {
+        writers.transactional(21, 1, SimClock.START_MS).to(lab.orders(), 0);
+        Lab.append(lab.orders(), SimClock.START_MS, "lost");
+        writers.transactional(21, 1, SimClock.START_MS).to(lab.orders(), 0);
+        Lab.append(lab.orders(), SimClock.START_MS, "plain");
+      }
+      FullScan.Batch lost = FullScan.of(other, FOLDER).batches().get(1);
+      new Damage(other).invert(lost.file(), lost.end() - 1);
+      other.delete(FOLDER.resolve("00000000000000000004.snapshot"));
+      try (Lab lab = Lab.open(other, DATA, SETTINGS).harmed()) {
+        assertThat(lab.orders().view().stable()).isZero();
+        writers.newEpoch(21);
+        writers.transactional(21, 1, SimClock.START_MS).to(lab.orders(), 0);
+        lab.orders().appendMarker(writers.end(21, Outcome.ABORT, TransactionProtocol.V1), 0);
+
+        assertThat(CommittedReader.all(lab.orders())).isEqualTo(Map.of(3L, "plain"));
+      }
+    }
+  }
+
   @Test
   void past_the_recovery_point_the_plan_names_all_that_the_next_start_lacks() throws IOException {
     List<FullScan.Batch> batches = FullScan.of(disk, FOLDER).batches();
