@@ -236,7 +236,11 @@ public final class Lab implements AutoCloseable {
 
   /** The bytes of one read. */
   public static ByteBuffer bytesAt(PartitionLog log, long offset, int maxBytes) throws IOException {
-    LogSlice slice = log.read(offset, maxBytes, ReadUpTo.LOG_END);
+    return take(log.read(offset, maxBytes, ReadUpTo.LOG_END));
+  }
+
+  /** Copies the bytes of a slice and releases it. */
+  static ByteBuffer take(LogSlice slice) throws IOException {
     try {
       ByteBuffer bytes = ByteBuffer.allocate(slice.sizeBytes());
       slice.read(bytes, 0);

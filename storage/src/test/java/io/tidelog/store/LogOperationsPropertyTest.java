@@ -1,9 +1,12 @@
 package io.tidelog.store;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.testkit.Property;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -24,6 +27,22 @@ class LogOperationsPropertyTest {
         .holds(
             operations ->
                 live(operations, LogAndModel.start(durability, CommittedReader.honest())));
+  }
+
+  @Test
+  void a_log_serves_its_models_records_whatever_is_done_during_a_read_ahead() {
+    Set<LogOp.What> overlapped = EnumSet.noneOf(LogOp.What.class);
+    property("a read-ahead changes no record")
+        .holds(
+            operations -> {
+              LogAndModel both = LogAndModel.start("page-cache", CommittedReader.honest());
+              live(operations, both, new LogCatchUp(both, overlapped)::around);
+            });
+
+    if (System.getProperty("tidelog.seed") == null) { // One list need not reach them all.
+      assertThat(overlapped)
+          .contains(LogOp.What.COMPACT, LogOp.What.MOVE, LogOp.What.TRUNCATE, LogOp.What.RETAIN);
+    }
   }
 
   @Test
@@ -74,8 +93,16 @@ class LogOperationsPropertyTest {
   }
 
   private static void live(List<LogOp> operations, LogAndModel both) throws Exception {
+    live(operations, both, operation -> operation.doTo(both));
+  }
+
+  private interface Step {
+    void run(LogOp operation) throws Exception;
+  }
+
+  private static void live(List<LogOp> operations, LogAndModel both, Step step) throws Exception {
     for (LogOp operation : operations) {
-      operation.doTo(both);
+      step.run(operation);
       if (both.isTorn()) {
         both.close();
         return;

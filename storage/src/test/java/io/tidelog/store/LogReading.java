@@ -8,6 +8,7 @@ import io.tidelog.log.OffsetOutOfRangeException;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
@@ -42,14 +43,20 @@ final class LogReading {
           .isInstanceOf(OffsetOutOfRangeException.class);
       return;
     }
+    agrees(offset, Lab.bytesAt(log(), offset, maxBytes));
+  }
+
+  /** Compares what a read up to the log end returned with the model; returns the next offset. */
+  long agrees(long offset, ByteBuffer batches) {
     List<Lab.Entry> found = new ArrayList<>();
-    long next = Lab.addEntries(Lab.bytesAt(log(), offset, maxBytes), offset, found);
+    long next = Lab.addEntries(batches, offset, found);
     movesOn(offset, next, model.end());
     List<Lab.Entry> expected =
         model.entries().stream()
             .filter(entry -> entry.offset() >= offset && entry.offset() < next)
             .toList();
     assertThat(withoutMarkers(found)).isEqualTo(expected);
+    return next;
   }
 
   /** A read moves on, unless compaction left nothing up to where it may go. */
