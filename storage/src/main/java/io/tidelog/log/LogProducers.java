@@ -232,7 +232,7 @@ public final class LogProducers {
     for (ProducerState producer : states.inTransaction()) {
       if (states.mayHaveEnded(producer)) {
         repairs.accept(
-            "%s: the transaction that producer %d began at offset %d is open, and its marker may be among the missing offsets. read_committed consumers stop there until the producer starts a new transaction or you abort this one with `tidelog transactions abort`"
+            "%s: the transaction that producer %d began at offset %d is open, and its marker may be among the missing offsets. read_committed consumers stop there until the producer continues or you abort the transaction with `tidelog transactions abort`"
                 .formatted(
                     partition, producer.producerId(), producer.transactionStart().orElseThrow()));
       }

@@ -47,8 +47,8 @@ import java.util.stream.Collectors;
  *       transaction continued. Aborted records must never become visible ({@link #abortOpen}).
  *   <li>The corrupt bytes still identify an abort marker of the producer: aborted ({@link
  *       DamagedMarker}).
- *   <li>Otherwise it stays open until the producer's next marker, or is committed when the producer
- *       returns with a higher epoch ({@link
+ *   <li>Otherwise it stays open until the producer's next marker. If offsets are missing after its
+ *       last batch, it is committed when the producer returns with a higher epoch ({@link
  *       io.tidelog.producer.ActiveProducer#isCommittedByEpoch}).
  * </ol>
  */

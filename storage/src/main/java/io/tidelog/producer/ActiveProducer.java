@@ -11,7 +11,7 @@ import java.util.OptionalLong;
  * @param lastTimestampMs the timestamp of its last batch or marker
  * @param coordinatorEpoch the coordinator epoch of its last marker, -1 if there was none
  * @param transactionStart where its open transaction begins
- * @param mayHaveEnded whether its marker may be in offsets that are missing after its last batch
+ * @param mayHaveEnded whether offsets are missing since then, which may include its marker
  */
 public record ActiveProducer(
     long producerId,
@@ -24,7 +24,8 @@ public record ActiveProducer(
 
   /**
    * Whether a batch in this epoch commits the open transaction: its marker may be lost, nothing
-   * records an abort, and a producer gets a new epoch only after its transaction has ended.
+   * records an abort, and a producer gets a new epoch only after its transaction has ended. The log
+   * also requires missing offsets after the transaction's last batch.
    */
   public boolean isCommittedByEpoch(short newEpoch) {
     return isCommittedByEpoch(mayHaveEnded, epoch, newEpoch);

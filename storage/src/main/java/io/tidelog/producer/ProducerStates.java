@@ -302,8 +302,9 @@ public final class ProducerStates {
     }
     int known = producers.size();
     ProducerState state = stateToChange(batch.producerId());
-    if (ActiveProducer.isCommittedByEpoch(
-        mayHaveEnded(state), state.epoch(), batch.producerEpoch())) {
+    // A batch after the last gap has no marker yet, so a new epoch must not commit it.
+    boolean mayBeCommitted = mayHaveEnded(state) && state.lastOffset() < lastGap;
+    if (ActiveProducer.isCommittedByEpoch(mayBeCommitted, state.epoch(), batch.producerEpoch())) {
       endWithoutMarker(batch.producerId(), batch.baseOffset());
     }
     state.add(batch);
@@ -369,12 +370,11 @@ public final class ProducerStates {
   }
 
   /**
-   * Whether the marker of an open transaction may be missing, which takes a gap after its last
-   * batch. If so, it has ended when its producer comes back with a new epoch.
+   * Whether offsets are missing after the first batch of an open transaction, and so perhaps a
+   * marker.
    */
   public boolean mayHaveEnded(ProducerState producer) {
-    return producer.hasOpenTransaction()
-        && Math.max(producer.transactionStart().getAsLong(), producer.lastOffset()) < lastGap;
+    return producer.hasOpenTransaction() && producer.transactionStart().getAsLong() < lastGap;
   }
 
   /** The producers that have an open transaction, in the order of their last batches. */

@@ -337,6 +337,9 @@ class LostMarkersTest {
       other.delete(FOLDER.resolve("00000000000000000004.snapshot"));
       try (Lab lab = Lab.open(other, DATA, SETTINGS).harmed()) {
         assertThat(lab.orders().view().stable()).isZero();
+        // The coordinator writes a lost commit marker again only for such a producer.
+        assertThat(lab.orders().activeProducer(21).orElseThrow().mayHaveEnded()).isTrue();
+        assertThat(lab.events).anyMatch(event -> event.contains("its marker may be among"));
         writers.newEpoch(21);
         writers.transactional(21, 1, SimClock.START_MS).to(lab.orders(), 0);
         lab.orders().appendMarker(writers.end(21, Outcome.ABORT, TransactionProtocol.V1), 0);
