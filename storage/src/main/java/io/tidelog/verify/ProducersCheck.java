@@ -71,13 +71,12 @@ final class ProducersCheck {
     long expected = segments.get(0).baseOffset();
     for (SegmentFacts segment : segments) {
       boolean isInOrder = segment.baseOffset() >= expected && segment.hasRightOffsets();
-      areComparable &= segment.baseOffset() <= expected;
+      areComparable &= segment.baseOffset() <= expected && segment.gaps().first().isEmpty();
       expected = segment.nextOffset();
       isComplete &= segment.damage().isEmpty() && segment.isWhole();
       if (hasProducers || hasTxnIndexes) {
         checkTransactions(segment, isInOrder);
       }
-      areComparable &= segment.gaps().first().isEmpty();
     }
     compareUpTo(end);
   }

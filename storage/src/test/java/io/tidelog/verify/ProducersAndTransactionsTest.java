@@ -9,6 +9,7 @@ import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
 import io.tidelog.producer.TransactionProtocol;
 import io.tidelog.store.Damage;
+import io.tidelog.store.FullScan;
 import io.tidelog.store.Lab;
 import io.tidelog.store.Produced;
 import io.tidelog.store.Produced.Producer;
@@ -17,6 +18,7 @@ import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
@@ -129,6 +131,21 @@ class ProducersAndTransactionsTest {
 
     assertThat(findings()).extracting(Finding::kind).containsOnly(FindingKind.SNAPSHOT_WRONG);
     assertThat(findings().get(0).file()).isEqualTo(last);
+  }
+
+  @Test
+  void a_snapshot_may_know_a_batch_that_is_missing_in_the_segment_before_it() throws IOException {
+    List<FullScan.Batch> batches = FullScan.of(disk, FOLDER).batches();
+    FullScan.Batch missing = batches.get(batches.size() - 2);
+    assertThat(missing.header().producerId()).isEqualTo(TWO.id());
+    byte[] bytes = damage.bytes(missing.file());
+    damage.cut(missing.file(), missing.position());
+    damage.append(missing.file(), Arrays.copyOfRange(bytes, missing.end(), bytes.length));
+
+    assertThat(findings())
+        .extracting(Finding::kind)
+        .isNotEmpty()
+        .doesNotContain(FindingKind.SNAPSHOT_WRONG);
   }
 
   @Test
