@@ -49,7 +49,8 @@ final class EpochsCheck {
       for (int i = 0; i < starts.size(); i++) {
         long next = i + 1 < starts.size() ? starts.get(i + 1).endBefore() : segment.nextOffset();
         long from = firstKept(entries);
-        if (next > from || next == from && from == end) { // An emptied log keeps its last epoch.
+        // An emptied log keeps its last epoch, unless a later one begins at its end.
+        if (next > from || next == from && from == end && !hasLater(entries, starts.get(i))) {
           compare(entries, starts.get(i), segment);
         }
       }
@@ -59,6 +60,10 @@ final class EpochsCheck {
         tell(entry.startOffset(), epochText(entry), "no epoch past the log end offset " + end);
       }
     }
+  }
+
+  private static boolean hasLater(List<EpochEntry> entries, EpochStart start) {
+    return entries.stream().anyMatch(entry -> entry.epoch() > start.epoch());
   }
 
   private void compare(List<EpochEntry> entries, EpochStart start, SegmentFacts segment) {
