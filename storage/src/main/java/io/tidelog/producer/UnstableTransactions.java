@@ -18,11 +18,13 @@ final class UnstableTransactions {
     open.add(start);
   }
 
-  /** A transaction has ended with the marker at an offset. */
+  /**
+   * A transaction has ended with the marker at an offset. A replayed marker keeps the start that it
+   * had, because the replay may lack the first batches.
+   */
   void end(long start, long marker) {
     open.remove(start);
-    if (marker >= committedTo) {
-      endedByMarker.put(marker, start);
+    if (marker >= committedTo && endedByMarker.putIfAbsent(marker, start) == null) {
       ended.add(start);
     }
   }
