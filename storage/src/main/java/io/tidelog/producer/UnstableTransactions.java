@@ -19,13 +19,15 @@ final class UnstableTransactions {
   }
 
   /**
-   * A transaction has ended with the marker at an offset. A replayed marker keeps the start that it
-   * had, because the replay may lack the first batches.
+   * A transaction has ended with the marker at an offset. A replay can find another start for the
+   * same marker, if batches were deleted or restored. The lower one holds.
    */
   void end(long start, long marker) {
     open.remove(start);
-    if (marker >= committedTo && endedByMarker.putIfAbsent(marker, start) == null) {
-      ended.add(start);
+    if (marker >= committedTo) {
+      long known = endedByMarker.getOrDefault(marker, start);
+      ended.remove(known);
+      ended.add(endedByMarker.merge(marker, start, Math::min));
     }
   }
 
