@@ -302,7 +302,7 @@ public final class ProducerStates {
     }
     int known = producers.size();
     ProducerState state = stateToChange(batch.producerId());
-    // A batch after the last gap has no marker yet, so a new epoch must not commit it.
+    // Only a gap after the last batch can hold the marker that ends that batch's transaction.
     boolean mayBeCommitted = mayHaveEnded(state) && state.lastOffset() < lastGap;
     if (ActiveProducer.isCommittedByEpoch(mayBeCommitted, state.epoch(), batch.producerEpoch())) {
       endWithoutMarker(batch.producerId(), batch.baseOffset());

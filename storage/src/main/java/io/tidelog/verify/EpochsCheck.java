@@ -49,7 +49,7 @@ final class EpochsCheck {
       for (int i = 0; i < starts.size(); i++) {
         long next = i + 1 < starts.size() ? starts.get(i + 1).endBefore() : segment.nextOffset();
         long from = firstKept(entries);
-        // An emptied log keeps its last epoch, unless a later one begins at its end.
+        // An emptied log keeps its last epoch, unless a later one has begun.
         if (next > from || next == from && from == end && !hasLater(entries, starts.get(i))) {
           compare(entries, starts.get(i), segment);
         }

@@ -20,8 +20,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.CoordinatorNotAvailableException;
 
 /**
- * Commits pending offsets whose transaction marker was lost. The log treats such a transaction as
- * committed once its producer starts another one, but the group coordinator needs a marker.
+ * Commits pending offsets whose transaction marker was lost. The log may treat such a transaction
+ * as committed once its producer starts another one, but the group coordinator needs a marker.
  */
 record LostOffsetMarkers(
     MetadataCache topics, TransactionAdmission admission, MarkerWriter markers) {
