@@ -48,6 +48,9 @@ final class LogCatchUp {
       operation.doTo(both);
       return;
     }
+    if (operation.what() == LogOp.What.TRUNCATE) {
+      both.reopen(); // Otherwise all CRCs are checked already, and the read-ahead checks none.
+    }
     both.background(COLD_AFTER_MS);
     PartitionLog log = both.log();
     int maxBytes = operation.b() % 200;
@@ -76,8 +79,10 @@ final class LogCatchUp {
       overlapped.add(operation.what());
       try {
         operation.doTo(both);
-        // After a truncation, this puts other bytes where the read-ahead expects its batches.
-        new LogOp(LogOp.What.APPEND, operation.a(), operation.b()).doTo(both);
+        // After a truncation, these put other bytes where the read-ahead expects its batches.
+        for (int i = 0; i < (operation.what() == LogOp.What.TRUNCATE ? 10 : 0); i++) {
+          new LogOp(LogOp.What.APPEND, operation.a() + i, operation.b() + i).doTo(both);
+        }
         earlierEvents = both.lab().events.size();
       } catch (Exception e) {
         throw new AssertionError(operation + " failed during a read-ahead", e);
