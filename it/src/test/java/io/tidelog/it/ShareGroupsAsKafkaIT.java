@@ -205,25 +205,34 @@ class ShareGroupsAsKafkaIT {
       try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
         createJobs(admin, bootstrap, 8);
       }
-      assertThat(work(bootstrap, 8, List.of(1L, 4L, 6L))).hasSize(8);
+      assertThat(work(bootstrap, List.of(1L, 4L, 6L))).hasSize(8);
     }
     try (KafkaProcess kafka = KafkaProcess.start(data, kafkaSettings())) {
       assertLag(kafka.bootstrap(), 3);
-      assertThat(work(kafka.bootstrap(), 3, List.of(4L))).containsExactly("1#2", "4#2", "6#2");
+      assertThat(work(kafka.bootstrap(), List.of(4L))).containsExactly("1#2", "4#2", "6#2");
       kafka.stop();
     }
     try (Broker broker = tidelog(data)) {
       String bootstrap = "127.0.0.1:" + broker.port();
       assertLag(bootstrap, 1);
-      assertThat(work(bootstrap, 1, List.of())).containsExactly("4#3");
+      assertThat(work(bootstrap, List.of())).containsExactly("4#3");
       assertLag(bootstrap, 0);
     }
   }
 
-  private static List<String> work(String bootstrap, int count, List<Long> released) {
+  /**
+   * Takes the one batch, and acknowledges it by closing. After a commit the client could fetch a
+   * released record again in the background, which would count as a delivery.
+   */
+  private static List<String> work(String bootstrap, List<Long> released) {
+    List<String> deliveries = new ArrayList<>();
     try (var member = Queues.member(bootstrap, "workers", "jobs", Map.of())) {
-      return Queues.take(member, count, offset -> released.contains(offset) ? RELEASE : ACCEPT);
+      for (var record : member.poll(Duration.ofSeconds(90))) {
+        deliveries.add(record.offset() + "#" + record.deliveryCount().orElseThrow());
+        member.acknowledge(record, released.contains(record.offset()) ? RELEASE : ACCEPT);
+      }
     }
+    return deliveries;
   }
 
   private static void assertLag(String bootstrap, long lag) {
