@@ -2,16 +2,22 @@ package io.tidelog.tiered;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.tidelog.tiered.layout.TidelogRemoteStorageManager;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.clients.admin.ListOffsetsOptions;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -27,6 +33,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** With real threads, which the simulation does not have. */
 class HangingStoreTest {
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
+
   /** Each call of the plugin waits while the test holds the permit. */
   private static final Semaphore GATE = new Semaphore(1);
 
@@ -82,7 +90,7 @@ class HangingStoreTest {
   @Test
   void a_store_that_hangs_holds_up_no_local_record_and_no_shutdown(@TempDir Path directory)
       throws Exception {
-    try (TieredNode node = new TieredNode(directory, Plugin.class)) {
+    try (TieredNode node = new TieredNode(directory, Plugin.class, InstantSource.system())) {
       node.create("old");
       node.create("new");
       node.write("old", 0, 4);
@@ -122,6 +130,59 @@ class HangingStoreTest {
       node.tierAll("new");
       assertThat(node.read("old", 0)).containsExactly(0, 1, 2, 3, 4);
       assertThat(node.read("new", 0)).hasSize(8);
+    }
+  }
+
+  /** Stops one round after it has listed the finished segments, when it reads the time. */
+  private static final class RoundStopper implements InstantSource {
+    final AtomicBoolean isArmed = new AtomicBoolean();
+    final Semaphore resume = new Semaphore(0);
+
+    @Override
+    public Instant instant() {
+      if (isArmed.get()
+          && Arrays.toString(new Throwable().getStackTrace())
+              .matches(".*Services.nowMs[^,]*, [^,]*TieredLog.apply.*")
+          && isArmed.getAndSet(false)) {
+        resume.acquireUninterruptibly();
+      }
+      return Instant.now();
+    }
+  }
+
+  @Test
+  void a_segment_is_not_uploaded_again_if_its_upload_ends_during_a_round(@TempDir Path directory)
+      throws Exception {
+    RoundStopper stopper = new RoundStopper();
+    try (TieredNode node = new TieredNode(directory, Plugin.class, stopper)) {
+      node.create("once", "local.retention.ms", "-2");
+      try {
+        GATE.acquire();
+        try {
+          node.write("once", 0, 4);
+          await().atMost(PATIENCE).until(GATE::hasQueuedThreads);
+          stopper.isArmed.set(true);
+          await()
+              .atMost(PATIENCE)
+              .until(
+                  () -> {
+                    CompletableFuture<Void> unused = node.probe().runNow();
+                    return stopper.resume.hasQueuedThreads();
+                  });
+        } finally {
+          GATE.release();
+        }
+        // The upload's job ends just after the segment is listed.
+        await()
+            .atMost(PATIENCE)
+            .during(Duration.ofMillis(200))
+            .until(() -> node.list("once", OffsetSpec.latestTiered()) == 2);
+      } finally {
+        stopper.resume.release();
+      }
+      node.probe().runNow().get();
+
+      assertThat(node.objects("once", ".log")).hasSize(1);
     }
   }
 }

@@ -3,18 +3,24 @@ package io.tidelog.tiered;
 import static org.awaitility.Awaitility.await;
 
 import io.tidelog.broker.Broker;
+import io.tidelog.broker.BrokerHooks;
 import io.tidelog.broker.BrokerSettings;
+import io.tidelog.disk.NioDisk;
 import io.tidelog.log.LogView;
 import io.tidelog.metrics.RemoteProbe;
 import io.tidelog.replica.Partition;
+import io.tidelog.store.Surroundings;
+import io.tidelog.store.ThreadScheduler;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
@@ -30,6 +36,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.slf4j.LoggerFactory;
 
 /** A single node that tiers to a directory, with Kafka's clients. Its topics have one partition. */
 final class TieredNode implements AutoCloseable {
@@ -41,16 +48,18 @@ final class TieredNode implements AutoCloseable {
   Admin admin;
 
   private final BrokerSettings settings;
+  private final InstantSource clock;
   private Broker broker;
 
   TieredNode(Path directory) throws Exception {
-    this(directory, null);
+    this(directory, null, InstantSource.system());
   }
 
   /**
    * @param plugin gets the location; null for the built-in store
    */
-  TieredNode(Path directory, Class<?> plugin) throws Exception {
+  TieredNode(Path directory, Class<?> plugin, InstantSource clock) throws Exception {
+    this.clock = clock;
     data = directory.resolve("data");
     bucket = Files.createDirectories(directory.resolve("bucket"));
     BrokerSettings embedded = BrokerSettings.embedded(data);
@@ -71,7 +80,15 @@ final class TieredNode implements AutoCloseable {
   }
 
   void start() throws Exception {
-    broker = Broker.start(settings);
+    broker =
+        Broker.start(
+            settings,
+            new Surroundings(
+                new NioDisk(),
+                clock,
+                new SplittableRandom(),
+                ThreadScheduler.start(3, LoggerFactory.getLogger(TieredNode.class)::error),
+                BrokerHooks.loggedEvents()));
     admin = Admin.create(client(Map.of()));
   }
 

@@ -183,6 +183,8 @@ final class TieredLog {
     boolean isTiered = policy.isEnabled() && log.settings().isTiered();
     boolean dropsAll = !policy.isEnabled() && policy.deletesOnDisable();
     LogView before = log.view();
+    // The lineage may lack what a running upload finishes, so only a later round starts the next.
+    boolean wasUploading = !uploads.idle().isDone();
     Lineage lineage = new Lineage(log, segments.finished());
     if (dropsAll) {
       log.tier().dropRemote();
@@ -209,12 +211,12 @@ final class TieredLog {
       Predicate<RemoteSegment> isDoomed = dropsAll ? any -> true : doomed(lineage, policy);
       measure(segments, backlog, isDoomed, services.elapsedMs() - beganMs);
       isWaiting |= isTiered && !policy.isCopyDisabled() && uploadedTo < seenActiveBase;
-      if (backlog.segments() > 0 && isTiered) {
+      if (backlog.segments() == 0 || !isTiered) {
+        uploads.clearError();
+      } else if (!wasUploading) {
         CompletableFuture<?> unused =
             uploads.start(
                 () -> uploader.run(role, uploadedTo, policy, () -> policy.equals(policy())));
-      } else {
-        uploads.clearError();
       }
       // Asked again, because a follower's log may have been truncated during these decisions.
       CompletableFuture<?> unused =
