@@ -111,6 +111,15 @@ final class Cli {
     return lines;
   }
 
+  /** The exit codes and output fields of commands in which {@code DATA} stands for a directory. */
+  static SortedSet<String> output(List<String> commands, Path data) throws IOException {
+    SortedSet<String> lines = new TreeSet<>();
+    for (String command : commands) {
+      addOutput("", command, word -> List.of(word.replace("DATA", data.toString())), lines);
+    }
+    return lines;
+  }
+
   /** The exit codes and output fields of commands that talk to this node, run in this order. */
   static SortedSet<String> output(List<String> commands, Node node) throws IOException {
     SortedSet<String> lines = new TreeSet<>();

@@ -15,6 +15,7 @@ import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
@@ -36,7 +37,9 @@ final class ClientView {
     List<String> lines = new ArrayList<>();
     try (Admin admin = Admin.create(client)) {
       lines.add("cluster " + admin.describeCluster().clusterId().get());
-      for (String name : new TreeSet<>(admin.listTopics().names().get())) {
+      Set<String> names = new TreeSet<>(admin.listTopics().names().get());
+      names.remove("__remote_log_metadata");
+      for (String name : names) {
         TopicDescription topic =
             admin.describeTopics(List.of(name)).allTopicNames().get().get(name);
         lines.add("topic %s %s %s".formatted(name, topic.topicId(), configs(admin, name)));
@@ -48,6 +51,10 @@ final class ClientView {
       }
       Set<String> state = new TreeSet<>();
       for (var group : admin.listGroups().all().get()) {
+        if (group.type().orElse(null) == GroupType.SHARE) {
+          state.add("share group " + group.groupId());
+          continue;
+        }
         admin
             .listConsumerGroupOffsets(group.groupId())
             .partitionsToOffsetAndMetadata()

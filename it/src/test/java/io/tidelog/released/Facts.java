@@ -2,6 +2,7 @@ package io.tidelog.released;
 
 import java.io.IOException;
 import java.util.Collection;
+import java.util.List;
 import java.util.concurrent.Callable;
 
 /** Receives the facts of a running node, to record them or to compare them with a recording. */
@@ -11,12 +12,16 @@ interface Facts {
   /** For facts that may take a while to appear, such as the first sample of the traffic. */
   void soon(String file, Callable<Collection<String>> lines) throws Exception;
 
-  /** Fails if a fact of the release is gone. */
-  static Facts keptSince(Release release) {
+  /** Fails if a fact is gone that this release or a later one has. */
+  static Facts keptSince(Release first) {
+    List<Release> all = Release.all();
+    List<Release> releases = all.subList(all.indexOf(first), all.size());
     return new Facts() {
       @Override
       public void once(String file, Collection<String> lines) throws IOException {
-        release.assertKept(file, lines);
+        for (Release release : releases) {
+          release.assertKept(file, lines);
+        }
       }
 
       @Override

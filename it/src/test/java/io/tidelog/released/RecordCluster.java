@@ -9,19 +9,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.common.DirectoryId;
 import org.apache.kafka.common.utils.Utils;
 
 /** Records two clusters, each stopped in a state that only the release's own healing produces. */
 final class RecordCluster {
   private RecordCluster() {}
 
-  /** Node 3 lacks a segment of {@code healing}, has that on record, and is reported as offline. */
+  /** Node 3 lacks a segment of {@code healing}, and has that on record. */
   static void healing(Release release, Facts facts, Path root) throws Exception {
     try (ThreeNodes nodes = new ThreeNodes(root)) {
       create(nodes, "orders", 1, 2, 3);
       create(nodes, "transactions", 2, 1);
-      create(nodes, "healing", 3, 1, 2);
+      create(nodes, "healing", 3, 1);
       write(nodes, "orders", 4);
       write(nodes, "healing", 12);
       RecordRelease.transact(nodes.client(), "healing", "orders");
@@ -36,12 +35,9 @@ final class RecordCluster {
         assertThat(segments).hasSizeGreaterThan(2);
         Files.delete(segments.get(1));
       }
-      // The leader holds this node's fetches back, so the range is still missing at the shutdown.
-      nodes.start(
-          Map.of("replica.fetch.min.bytes", "1000000", "replica.fetch.wait.max.ms", "25000"), 3);
-      Path metadata = nodes.directory(1).resolve("__cluster_metadata-0/00000000000000000000.log");
-      eventually()
-          .until(() -> Cli.run("dump", metadata.toString()).contains(DirectoryId.LOST.toString()));
+      // The only other replica is down, so the range is still missing at the shutdown.
+      nodes.stop(1);
+      nodes.start(Map.of(), 3);
       nodes.stop(3);
       assertThat(Files.readAllLines(partition.resolve("missing-offsets-checkpoint"))).hasSize(3);
     }

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -19,6 +20,8 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
@@ -29,6 +32,7 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -60,6 +64,7 @@ public final class RecordRelease implements Facts {
         case "secured" -> recorder.recordSecuredNode(data);
         case "healing" -> RecordCluster.healing(recorder.release, recorder, data);
         case "given-up" -> RecordCluster.givenUp(recorder.release, data);
+        case "features" -> RecordFeatures.record(recorder.release, recorder, data);
         default -> throw new IllegalArgumentException("Unknown part: " + part);
       }
     }
@@ -73,16 +78,20 @@ public final class RecordRelease implements Facts {
   /** Records the facts once they have stopped changing. */
   @Override
   public void soon(String file, Callable<Collection<String>> lines) throws IOException {
-    AtomicReference<List<String>> last = new AtomicReference<>();
+    once(file, settled(lines));
+  }
+
+  static <T> List<T> settled(Callable<? extends Collection<T>> lines) {
+    AtomicReference<List<T>> last = new AtomicReference<>();
     Release.eventually()
         .pollInterval(Duration.ofSeconds(1))
         .during(SETTLE)
         .until(
             () -> {
-              List<String> now = List.copyOf(lines.call());
+              List<T> now = List.copyOf(lines.call());
               return now.equals(last.getAndSet(now));
             });
-    once(file, last.get());
+    return last.get();
   }
 
   private void recordSecuredNode(Path data) throws Exception {
@@ -262,13 +271,19 @@ public final class RecordRelease implements Facts {
     return new KafkaProducer<>(configs, new StringSerializer(), new StringSerializer());
   }
 
-  /** Sends one batch to partition 0. */
-  static void send(KafkaProducer<String, String> producer, String topic, int records) {
+  /** Sends one batch to partition 0, and returns its base offset. */
+  static long send(KafkaProducer<String, String> producer, String topic, int records) {
+    List<Future<RecordMetadata>> sent = new ArrayList<>();
     for (int i = 0; i < records; i++) {
       var record = new ProducerRecord<>(topic, 0, "key-" + i, topic + "-" + i);
       record.headers().add("header", Integer.toString(i).getBytes(UTF_8));
-      producer.send(record);
+      sent.add(producer.send(record));
     }
     producer.flush();
+    try {
+      return sent.get(0).get().offset();
+    } catch (InterruptedException | ExecutionException e) {
+      throw new IllegalStateException(e);
+    }
   }
 }

@@ -26,11 +26,19 @@ record Release(String commit) {
   /** The first one with security, a console and clusters. */
   static final Release E6884C6C = new Release("e6884c6c");
 
+  /** The first one with share groups, tiered storage, backups and profiles. */
+  static final Release BF7BE024 = new Release("bf7be024");
+
   /** The stored offsets and transactional ids must not expire as the recording gets older. */
   private static final String FOREVER = Integer.toString(Integer.MAX_VALUE);
 
   static List<Release> all() {
-    return List.of(new Release("10820a4"), E6884C6C);
+    return List.of(new Release("10820a4"), E6884C6C, BF7BE024);
+  }
+
+  /** All but the first, which had no security, console or cluster. */
+  static List<Release> withConsole() {
+    return all().subList(1, all().size());
   }
 
   /** Polls patiently, and treats an exception as "not yet". */

@@ -63,9 +63,10 @@ class ReleasedApiTest {
     }
   }
 
-  @Test
-  void every_setting_and_startup_error_keeps_its_name() throws IOException {
-    Release.E6884C6C.assertKept("names.txt", Names.all());
+  @ParameterizedTest
+  @MethodSource("io.tidelog.released.Release#withConsole")
+  void every_setting_and_startup_error_keeps_its_name(Release release) throws IOException {
+    release.assertKept("names.txt", Names.all());
   }
 
   @Test
@@ -86,8 +87,9 @@ class ReleasedApiTest {
         .isEmpty();
   }
 
-  @Test
-  void nothing_that_is_released_is_annotated_as_internal() throws Exception {
-    Release.E6884C6C.assertKept("api.txt", PublicApi.offered());
+  @ParameterizedTest
+  @MethodSource("io.tidelog.released.Release#withConsole")
+  void nothing_that_is_released_is_annotated_as_internal(Release release) throws Exception {
+    release.assertKept("api.txt", PublicApi.offered());
   }
 }

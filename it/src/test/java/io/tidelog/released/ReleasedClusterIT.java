@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.util.List;
 import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -17,16 +18,26 @@ class ReleasedClusterIT {
 
   @Test
   void a_replica_that_was_healing_ends_whole_and_the_cluster_keeps_its_output() throws Exception {
-    try (ThreeNodes nodes = new ThreeNodes(RELEASE.extract("healing.zip", directory))) {
+    assertHeals(RELEASE);
+  }
+
+  @Test
+  @Tag("long")
+  void so_does_a_replica_of_the_last_release() throws Exception {
+    assertHeals(Release.BF7BE024);
+  }
+
+  private void assertHeals(Release release) throws Exception {
+    try (ThreeNodes nodes = new ThreeNodes(release.extract("healing.zip", directory))) {
       for (String topic : List.of("orders", "transactions", "healing")) {
         nodes.electFirstReplica(topic);
       }
 
-      List<String> expected = RELEASE.lines("healing-served.txt");
+      List<String> expected = release.lines("healing-served.txt");
       eventually()
           .untilAsserted(() -> assertThat(ClientView.data(nodes.client())).isEqualTo(expected));
       assertThat(nodes.describe("healing").leader().id()).isEqualTo(3);
-      nodes.exercise(Facts.keptSince(RELEASE));
+      nodes.exercise(Facts.keptSince(release));
     }
     // A consumer could have been sent to another replica, so look at the files too.
     Path data = directory.resolve("data");

@@ -20,7 +20,9 @@ class ReleasedDirectoryIT {
     "10820a4, clean-shutdown.zip",
     "10820a4, killed.zip",
     "e6884c6c, clean-shutdown.zip",
-    "e6884c6c, killed.zip"
+    "e6884c6c, killed.zip",
+    "bf7be024, clean-shutdown.zip",
+    "bf7be024, killed.zip"
   })
   void clients_see_what_the_release_served_and_can_append(String commit, String recorded)
       throws Exception {

@@ -10,22 +10,24 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** A secured node of the release is served whole, and scripts that talk to it keep working. */
 class ReleasedSecuredNodeIT {
-  private static final Release RELEASE = Release.E6884C6C;
-
   @TempDir Path directory;
 
-  @Test
-  void records_users_acls_quotas_and_the_token_are_kept_and_enforced() throws Exception {
-    try (Node node = SecuredNode.start(RELEASE.extract("secured.zip", directory))) {
-      assertThat(ClientView.data(node.client())).isEqualTo(RELEASE.lines("secured-served.txt"));
+  @ParameterizedTest
+  @MethodSource("io.tidelog.released.Release#withConsole")
+  void records_users_acls_quotas_and_the_token_are_kept_and_enforced(Release release)
+      throws Exception {
+    try (Node node = SecuredNode.start(release.extract("secured.zip", directory))) {
+      assertThat(ClientView.data(node.client())).isEqualTo(release.lines("secured-served.txt"));
       assertThat(ClientView.security(node.client()))
-          .isEqualTo(RELEASE.lines("secured-security.txt"));
+          .isEqualTo(release.lines("secured-security.txt"));
 
       String[] token =
-          RELEASE.lines("secured-security.txt").stream()
+          release.lines("secured-security.txt").stream()
               .filter(line -> line.startsWith("token "))
               .findFirst()
               .orElseThrow()
@@ -41,9 +43,9 @@ class ReleasedSecuredNodeIT {
 
   @Test
   void output_fields_console_routes_and_metrics_stay() throws Exception {
-    Path data = RELEASE.extract("secured.zip", directory);
+    Path data = Release.BF7BE024.extract("secured.zip", directory);
     try (Node node = SecuredNode.start(data)) {
-      SecuredNode.exercise(node, data, Facts.keptSince(RELEASE));
+      SecuredNode.exercise(node, data, Facts.keptSince(Release.E6884C6C));
     }
   }
 

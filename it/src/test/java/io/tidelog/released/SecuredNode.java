@@ -22,7 +22,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
  * are run against it. Each user has the password NAME-secret.
  */
 final class SecuredNode {
-  private static final String CENTURY_MS = Long.toString(Duration.ofDays(36_500).toMillis());
+  static final String CENTURY_MS = Long.toString(Duration.ofDays(36_500).toMillis());
   private static final String PARTITION = "/api/topics/orders/partitions/0";
 
   private static final List<String> READS =
@@ -50,6 +50,10 @@ final class SecuredNode {
           "GET /api/transactions/open",
           "POST /api/playground {\"records\": [{\"key\": \"k\", \"value\": \"v\"}]}",
           "GET " + PARTITION + "/verify",
+          "GET /api/health/cluster",
+          "GET /api/users",
+          "GET /api/acls",
+          "GET /api/quotas",
           "GET /healthz");
 
   private static final List<String> CHANGES =
@@ -102,6 +106,11 @@ final class SecuredNode {
 
   /** Starts the node. Its clients log in as the super user. */
   static Node start(Path data) throws IOException {
+    return start(data, Map.of());
+  }
+
+  /** The same with further settings. */
+  static Node start(Path data, Map<String, String> more) throws IOException {
     Map<String, String> settings = new HashMap<>(Release.settings(data).explicit());
     settings.put("listeners", "SASL_PLAINTEXT://127.0.0.1:0");
     settings.put("sasl.enabled.mechanisms", "SCRAM-SHA-512");
@@ -112,6 +121,10 @@ final class SecuredNode {
     settings.put("delegation.token.max.lifetime.ms", CENTURY_MS);
     settings.put("delegation.token.expiry.time.ms", CENTURY_MS);
     settings.put("group.initial.rebalance.delay.ms", "0");
+    settings.put("group.share.min.heartbeat.interval.ms", "100");
+    settings.put("group.share.heartbeat.interval.ms", "100");
+    settings.put("group.share.assignment.interval.ms", "0");
+    settings.putAll(more);
     return new Node(settings, login("admin", "admin-secret", false));
   }
 

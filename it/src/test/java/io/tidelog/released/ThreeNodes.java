@@ -31,12 +31,15 @@ final class ThreeNodes implements AutoCloseable {
       List.of(
           "GET /api/session",
           "GET /api/cluster",
+          "GET /api/health/cluster",
           "GET /api/topics/orders",
           "GET /api/topics/orders/partitions");
   private static final List<String> COMMANDS =
       List.of(
           "health",
           "cluster describe",
+          "cluster can-stop 3",
+          "cluster elect-leaders",
           "cluster rebalance --replication-factor 3",
           "topics describe orders");
 

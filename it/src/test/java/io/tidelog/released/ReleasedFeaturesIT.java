@@ -1,0 +1,81 @@
+package io.tidelog.released;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.util.List;
+import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Share state, remote segments, a backup and a profile of the release stay in use. */
+class ReleasedFeaturesIT {
+  private static final Release RELEASE = Release.BF7BE024;
+  private static final TopicPartition HISTORY = new TopicPartition("history", 0);
+
+  @TempDir Path directory;
+
+  @Test
+  void the_node_is_served_and_continued_and_its_old_and_new_points_are_restored() throws Exception {
+    FeatureNode files = FeatureNode.extract(RELEASE, directory);
+    List<Long> recorded = files.points();
+    assertThat(files.localStartOffset()).as("offsets that only the store has").isPositive();
+    List<String> history;
+    try (Node node = files.start();
+        var worker = FeatureNode.worker(node)) {
+      assertThat(ClientView.data(node.client())).isEqualTo(RELEASE.lines("features-served.txt"));
+
+      files.upload(node);
+      history = ClientView.records(node.client(), HISTORY, 0, 27);
+      assertThat(history).hasSize(27);
+      assertThat(RELEASE.lines("features-served.txt")).containsSequence(history.subList(0, 18));
+
+      assertThat(FeatureNode.deliveries(worker, RecordFeatures.LAST_JOB))
+          .isEqualTo(RELEASE.lines("features-deliveries.txt"));
+      FeatureNode.exercise(node, Facts.keptSince(RELEASE));
+
+      FeatureNode.replace(
+          files.profile(),
+          FeatureNode.SAVED_ADDRESS.replace(":", "\\:"),
+          node.address().replace(":", "\\:"));
+      assertThat(files.withProfiles(() -> Cli.run("topics", "list", "--profile", "prod")))
+          .contains("history", "jobs");
+
+      // The second of these points was begun after the upload.
+      for (int i = 0; i < 2; i++) {
+        long before = last(files.points());
+        node.run("topics create later-" + i);
+        Release.eventually().until(() -> last(files.points()) > before);
+      }
+    }
+
+    long newest = last(files.points());
+    assertThat(newest).isGreaterThan(last(recorded));
+    try (Node node = files.restore(newest)) {
+      assertThat(ClientView.records(node.client(), HISTORY, 0, 27)).isEqualTo(history);
+    }
+    try (Node node =
+        files.restore(Long.parseLong(RELEASE.lines("features-old-point.txt").get(0)))) {
+      assertThat(ClientView.data(node.client()))
+          .isEqualTo(RELEASE.lines("features-restored-old.txt"));
+    }
+  }
+
+  @Test
+  void the_tools_read_the_files_and_the_last_point_restores_the_share_group() throws Exception {
+    FeatureNode files = FeatureNode.extract(RELEASE, directory);
+    files.exerciseStopped(Facts.keptSince(RELEASE));
+
+    try (Node node = files.restore(last(files.points()));
+        var worker = FeatureNode.worker(node)) {
+      assertThat(ClientView.data(node.client()))
+          .isEqualTo(RELEASE.lines("features-restored-last.txt"));
+      assertThat(FeatureNode.deliveries(worker, RecordFeatures.LAST_JOB))
+          .isEqualTo(RELEASE.lines("features-deliveries.txt"));
+    }
+  }
+
+  private static long last(List<Long> points) {
+    return points.get(points.size() - 1);
+  }
+}
