@@ -2,6 +2,7 @@ package io.tidelog.log;
 
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Internal;
+import io.tidelog.disk.NonBlocking;
 import io.tidelog.producer.CorruptSnapshotException;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.producer.ProducerSnapshots;
@@ -41,6 +42,12 @@ public final class LogProducers {
   private TransactionReplay transactions;
   private long recoveryCutoffMs = Long.MIN_VALUE;
   private volatile boolean isTiered;
+
+  /** The log end offset when the state was last loaded, or batches were restored. */
+  private long reloadedAt;
+
+  /** The producers whose last batches have been looked up since. */
+  private final Set<Long> recalled = new HashSet<>();
 
   /** Starts empty; {@link #restore} loads the state. */
   public LogProducers(TopicPartition partition, ProducerSnapshots snapshots) {
@@ -90,7 +97,33 @@ public final class LogProducers {
     recoveryCutoffMs = Long.MIN_VALUE;
     states.removeExpired(cutoffMs);
     syncedTo = log.end();
+    reloaded(log.end());
     tellDoubts(repairs);
+  }
+
+  private void reloaded(long end) {
+    reloadedAt = end;
+    recalled.clear();
+  }
+
+  /**
+   * Completes the cached batches of a producer that sends an earlier batch again. A snapshot has
+   * only the last one, and a producer whose retry is rejected stores its records again in a new
+   * epoch. The log is searched once for each producer that is older than the loaded state.
+   *
+   * @return whether the batch is an earlier one that the cache lacks even now
+   */
+  boolean recall(RecordBatch batch, LogView view) throws IOException {
+    ProducerState state = states.stateOf(batch.producerId());
+    if (state.hasPassed(batch)
+        && state.oldestCachedOffset() < reloadedAt
+        && !recalled.contains(state.producerId())) {
+      NonBlocking.check();
+      int count = ProducerState.REMEMBERED_BATCHES - 1;
+      state.recall(ProducerSearch.before(view, state.producerId(), state.lastOffset(), count));
+      recalled.add(state.producerId());
+    }
+    return state.hasPassed(batch);
   }
 
   /**
@@ -124,6 +157,7 @@ public final class LogProducers {
       long cutoffMs,
       Consumer<String> repairs)
       throws IOException {
+    reloaded(view.end());
     List<Segment> segments = view.segmentList();
     LogProducers then = before(segments.get(first).baseOffset(), segments.subList(0, first));
     boolean isExact = true;

@@ -544,7 +544,7 @@ public final class PartitionLog implements Appender {
     if (mustWaitForRestore(offer)) {
       throw new FencedLogException(topicPartition() + " is restoring the state of its producers");
     }
-    Optional<WrittenBatch> duplicate = offer.checkAgainst(producers);
+    Optional<WrittenBatch> duplicate = check(offer);
     if (duplicate.isPresent()) {
       if (healing != null && !healing.isSole() && healing.isLost(duplicate.get().lastOffset())) {
         throw new FencedLogException(topicPartition() + " has lost the first copy of this batch");
@@ -556,6 +556,18 @@ public final class PartitionLog implements Appender {
       host.takeRoom(view.directory(), offer.batch().sizeBytes());
     }
     return true;
+  }
+
+  /** Rejects a retry only if its first copy is neither in the log nor in a lost range. */
+  private Optional<WrittenBatch> check(Offer offer) throws IOException {
+    try {
+      return offer.checkAgainst(producers);
+    } catch (ProducerStateException rejected) {
+      if (offer.isFromClient() && producers.recall(offer.batch(), view) && awaitsRestore()) {
+        throw new FencedLogException(topicPartition() + " may have lost a copy of this batch");
+      }
+      return offer.checkAgainst(producers);
+    }
   }
 
   private boolean mustWaitForRestore(Offer offer) {

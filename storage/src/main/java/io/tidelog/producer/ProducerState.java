@@ -1,7 +1,9 @@
 package io.tidelog.producer;
 
+import io.tidelog.disk.Internal;
 import io.tidelog.record.RecordBatch;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -11,7 +13,7 @@ import java.util.OptionalLong;
  */
 public final class ProducerState {
   /** The most batches that a producer may have in flight. */
-  static final int REMEMBERED_BATCHES = 5;
+  @Internal public static final int REMEMBERED_BATCHES = 5;
 
   static final long NO_OFFSET = -1;
 
@@ -111,6 +113,37 @@ public final class ProducerState {
     return pack(lastSequence, lastOffsetDelta) == wanted
         ? written(batch, lastOffset, lastBatchTimestampMs)
         : Optional.empty();
+  }
+
+  /** Whether a batch has sequence numbers that this producer has passed, and is not cached. */
+  @Internal
+  public boolean hasPassed(RecordBatch batch) {
+    int behind = (lastSequence - batch.lastSequence()) & Integer.MAX_VALUE;
+    return size > 0
+        && batch.producerEpoch() == epoch
+        && behind < Integer.MAX_VALUE / 2
+        && find(batch).isEmpty();
+  }
+
+  /** The last offset of its oldest cached batch; only if it has one. */
+  @Internal
+  public long oldestCachedOffset() {
+    return size == 1 ? lastOffset : earlier[(size - 2) * FIELDS + 1];
+  }
+
+  /** Caches the batches before its last one, which are given newest first. */
+  @Internal
+  public void recall(List<RecordBatch> headers) {
+    earlier = new long[(REMEMBERED_BATCHES - 1) * FIELDS];
+    size = 1;
+    for (RecordBatch batch : headers) {
+      if (batch.producerEpoch() == epoch && !batch.isControl()) {
+        int at = (size++ - 1) * FIELDS;
+        earlier[at] = pack(batch.lastSequence(), batch.lastOffsetDelta());
+        earlier[at + 1] = batch.lastOffset();
+        earlier[at + 2] = batch.maxTimestamp();
+      }
+    }
   }
 
   private static Optional<WrittenBatch> written(RecordBatch copy, long last, long timestampMs) {

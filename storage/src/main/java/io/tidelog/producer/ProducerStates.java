@@ -188,7 +188,9 @@ public final class ProducerStates {
     }
   }
 
-  private ProducerState stateOf(long producerId) {
+  /** The state of a producer; one without an epoch if it is unknown. */
+  @Internal
+  public ProducerState stateOf(long producerId) {
     return producers.getOrDefault(producerId, NOBODY);
   }
 
