@@ -85,4 +85,8 @@ final class LostTail {
             + " New indexes were written; the old ones are kept in %s")
         .formatted(log, log.sizeBytes(), endOffset, lastOffset, endOffset, lastOffset, kept);
   }
+
+  long endOffset() {
+    return endOffset;
+  }
 }

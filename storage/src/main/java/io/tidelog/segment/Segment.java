@@ -12,6 +12,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
@@ -29,6 +30,7 @@ public final class Segment implements TimedSegment {
   private final TxnIndex aborted;
   private final CheckedBytes checked;
   private final SegmentBatches batches;
+  private final AtomicLong lostFrom = new AtomicLong(-1);
   private volatile int sizeBytes;
   private volatile SegmentIndexes indexes;
   private volatile boolean isActive;
@@ -469,6 +471,7 @@ public final class Segment implements TimedSegment {
             : LostTail.keep(setting, baseOffset, sizeBytes, batches.endOfSound(sizeBytes));
     if (lost != null) {
       batches.takeExpectedEnd(); // the message below names the gap
+      lostFrom.set(lost.endOffset());
     }
     rebuildIndexes();
     setting
@@ -477,6 +480,14 @@ public final class Segment implements TimedSegment {
             lost != null
                 ? lost.describe(this)
                 : damage.getMessage() + "; the indexes were rebuilt from the segment");
+  }
+
+  /**
+   * Once, the offset from which the indexes have shown this segment to lack records; otherwise -1.
+   */
+  @Internal
+  public long takeLostTail() {
+    return lostFrom.getAndSet(-1);
   }
 
   @Override

@@ -29,6 +29,7 @@ final class DirectoryCheck {
           TieredLogs.CACHE_DIRECTORY,
           "restored-from",
           "backup-checkpoint",
+          "retention-checkpoint",
           ".lock");
 
   /** Written by kafka-storage.sh for the first startup. */

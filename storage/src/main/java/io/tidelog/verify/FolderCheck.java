@@ -29,7 +29,10 @@ final class FolderCheck {
           LostOffsets.FILE_NAME,
           LostOffsets.MISSING_FILE_NAME,
           TieredMarker.FILE_NAME,
-          LossTimes.FILE_NAME);
+          LossTimes.FILE_NAME,
+          "corrupt-offsets-checkpoint",
+          "reused-offsets-checkpoint",
+          "share-epochs");
   private static final List<String> CACHES =
       List.of(SegmentFiles.OFFSET_INDEX, SegmentFiles.TIME_INDEX, SegmentFiles.TXN_INDEX);
   private static final Pattern LEFTOVER =
