@@ -107,9 +107,11 @@ class BackupKillLoopIT {
           }
         }
         int transactions = assertHas(broker.bootstrap(), promised);
-        try (CountingLoad load = new CountingLoad(broker.bootstrap(), root)) {
+        try (CountingLoad load = new CountingLoad(broker.bootstrap(), root);
+            HealthWatch health = watch(broker.bootstrap(), load)) {
           load.produceFrom(transactions);
           runAWhile(broker.bootstrap(), load);
+          health.awaitWell();
           broker.kill();
           promised = promisedBy(load);
         }
@@ -131,7 +133,8 @@ class BackupKillLoopIT {
       try (ProcessCluster cluster = new ProcessCluster(home, 3, replicated)) {
         cluster.start(Program.TIDELOG, 1, 2, 3);
         CountingLoad.createTopics(cluster.admin(), 3);
-        try (CountingLoad load = new CountingLoad(cluster.bootstrap(), root)) {
+        try (CountingLoad load = new CountingLoad(cluster.bootstrap(), root);
+            HealthWatch health = watch(cluster.bootstrap(), load)) {
           load.produceFrom(0);
           runAWhile(cluster.bootstrap(), load);
           int victim = 1 + round % 3; // Node 1 writes the backup.
@@ -141,10 +144,9 @@ class BackupKillLoopIT {
             cluster.start(Program.TIDELOG, victim);
             cluster.admin().electLeaders(ElectionType.PREFERRED, null).partitions().get();
             runAWhile(cluster.bootstrap(), load);
+            health.awaitWell();
           }
-          for (int id : cluster.ids()) {
-            cluster.kill(id);
-          }
+          cluster.killAll();
           promised = promisedBy(load);
         }
       }
@@ -198,6 +200,19 @@ class BackupKillLoopIT {
         soon().until(() -> joined.internals().node().cluster().orElseThrow().voters().size() == 2);
       }
     }
+  }
+
+  /** Watches the load's producer and the backup. */
+  private HealthWatch watch(String bootstrap, CountingLoad load) {
+    HealthWatch health = HealthWatch.start(bootstrap);
+    health.watch("The producer", List.of(CountingLoad.INPUT), () -> true, load.committed::lastKey);
+    health.watchBackup(
+        () -> {
+          try (Archive archive = Archive.of(settings, new NioDisk())) {
+            return archive.head().orElseThrow().point().timeMs();
+          }
+        });
+    return health;
   }
 
   private static ConditionFactory soon() {

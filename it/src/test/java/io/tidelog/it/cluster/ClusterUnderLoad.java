@@ -20,7 +20,10 @@ import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.utils.Utils;
 
-/** Three processes under a {@link CopyLoad}, and what must hold whatever a test does to them. */
+/**
+ * Three processes under a {@link CopyLoad} and a {@link HealthWatch}, and what must hold whatever a
+ * test does to them.
+ */
 final class ClusterUnderLoad implements AutoCloseable {
   static final List<String> LOAD_TOPICS = List.of(CopyLoad.INPUT, CopyLoad.OUTPUT);
 
@@ -40,6 +43,7 @@ final class ClusterUnderLoad implements AutoCloseable {
 
   private final ProcessCluster cluster;
   private CopyLoad load;
+  private HealthWatch health;
 
   /** Starts nothing. */
   ClusterUnderLoad(Path root, Map<String, String> settings) {
@@ -62,6 +66,8 @@ final class ClusterUnderLoad implements AutoCloseable {
     NewTopic output = new NewTopic(CopyLoad.OUTPUT, PARTITIONS, (short) 3);
     cluster.admin().createTopics(List.of(input, output)).all().get();
     load = new CopyLoad(cluster.bootstrap());
+    health = HealthWatch.start(cluster.bootstrap());
+    load.reportTo(health);
     load.awaitProgress();
   }
 
@@ -159,6 +165,7 @@ final class ClusterUnderLoad implements AutoCloseable {
             partitionsOf(LOAD_TOPICS).stream(),
             Stream.of(stateIn(GROUP_METADATA_TOPIC_NAME), stateIn(TRANSACTION_STATE_TOPIC_NAME)))
         .forEach(partition -> partition.awaitEqualBytes(1, 2, 3));
+    health.awaitWell();
     return produced;
   }
 
@@ -188,5 +195,8 @@ final class ClusterUnderLoad implements AutoCloseable {
       load.close();
     }
     cluster.close();
+    if (health != null) {
+      health.close();
+    }
   }
 }

@@ -78,6 +78,13 @@ final class CopyLoad implements AutoCloseable {
     copying = threads.submit(this::copy);
   }
 
+  void reportTo(HealthWatch health) {
+    health.watch(
+        "The producer", List.of(INPUT), () -> isProducing, () -> (long) rounds.steps.get());
+    health.watch(
+        "The copier", List.of(INPUT, OUTPUT), () -> isCopying, () -> (long) commits.steps.get());
+  }
+
   private Void produce() throws Exception {
     try (var producer = producer(Map.of("linger.ms", 20))) {
       for (int next = 0; isProducing; next += RECORDS_PER_ROUND) {

@@ -42,9 +42,17 @@ import org.apache.kafka.streams.state.Stores;
  * these records and counts them, exactly once.
  */
 final class CountingLoad implements AutoCloseable {
+  static final String INPUT = "numbers";
+  static final String OUTPUT = "counts";
+
   private static final int PARTITIONS = 3;
   private static final int KEYS = 4;
   private static final String APPLICATION = "counting";
+  private static final String REPARTITION = APPLICATION + "-counts-repartition";
+
+  /** All that the application uses. */
+  static final List<String> TOPICS =
+      List.of(INPUT, REPARTITION, APPLICATION + "-counts-changelog", OUTPUT);
 
   /** By the time of a commit's response: how many transactions there are. */
   final NavigableMap<Long, Integer> committed = new java.util.concurrent.ConcurrentSkipListMap<>();
@@ -58,7 +66,7 @@ final class CountingLoad implements AutoCloseable {
   static void createTopics(Admin admin, int replicas) throws Exception {
     admin
         .createTopics(
-            Stream.of("numbers", "counts")
+            Stream.of(INPUT, OUTPUT)
                 .map(
                     name ->
                         new org.apache.kafka.clients.admin.NewTopic(
@@ -69,10 +77,14 @@ final class CountingLoad implements AutoCloseable {
   }
 
   CountingLoad(String bootstrap, Path root) throws IOException {
+    this(bootstrap, root, Map.of());
+  }
+
+  /** Starts the application. The given configs go over those that make it fast. */
+  CountingLoad(String bootstrap, Path root, Map<String, Object> overrides) throws IOException {
     StreamsBuilder builder = new StreamsBuilder();
     builder.stream(
-            "numbers",
-            org.apache.kafka.streams.kstream.Consumed.with(Serdes.String(), Serdes.String()))
+            INPUT, org.apache.kafka.streams.kstream.Consumed.with(Serdes.String(), Serdes.String()))
         .groupBy(
             (key, number) -> "key" + Integer.parseInt(number) % KEYS,
             Grouped.with(Serdes.String(), Serdes.String()))
@@ -83,7 +95,7 @@ final class CountingLoad implements AutoCloseable {
                 .withLoggingEnabled(Map.of("segment.ms", "300")))
         .toStream()
         .mapValues(count -> Long.toString(count))
-        .to("counts", Produced.with(Serdes.String(), Serdes.String()));
+        .to(OUTPUT, Produced.with(Serdes.String(), Serdes.String()));
     Properties configs = new Properties();
     configs.putAll(
         Map.of(
@@ -107,6 +119,7 @@ final class CountingLoad implements AutoCloseable {
             10_000,
             "retry.backoff.ms",
             20));
+    configs.putAll(overrides);
     streams =
         new KafkaStreams(
             builder.build(),
@@ -120,7 +133,12 @@ final class CountingLoad implements AutoCloseable {
                 return created;
               }
             });
-    streams.setUncaughtExceptionHandler(failure -> StreamThreadExceptionResponse.REPLACE_THREAD);
+    streams.setUncaughtExceptionHandler(
+        failure -> {
+          System.out.println(
+              "Streams replaces a thread after " + failure + ": " + failure.getCause());
+          return StreamThreadExceptionResponse.REPLACE_THREAD;
+        });
     streams.start();
     producer =
         new KafkaProducer<>(
@@ -162,8 +180,7 @@ final class CountingLoad implements AutoCloseable {
   private void send(int number) {
     producer.beginTransaction();
     for (int partition = 0; partition < PARTITIONS; partition++) {
-      Future<?> unused =
-          producer.send(new ProducerRecord<>("numbers", partition, null, "" + number));
+      Future<?> unused = producer.send(new ProducerRecord<>(INPUT, partition, null, "" + number));
     }
     producer.flush();
   }
@@ -171,7 +188,7 @@ final class CountingLoad implements AutoCloseable {
   /** The sum of the application's committed offsets in its repartition topic. */
   static long progress(Admin admin) throws Exception {
     return offsets(admin).entrySet().stream()
-        .filter(one -> !one.getKey().topic().equals("numbers"))
+        .filter(one -> !one.getKey().topic().equals(INPUT))
         .mapToLong(one -> one.getValue().offset())
         .sum();
   }
@@ -184,7 +201,7 @@ final class CountingLoad implements AutoCloseable {
   static int assertConsistent(String bootstrap) throws Exception {
     try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap));
         var consumer = consumer(bootstrap)) {
-      List<ConsumerRecord<String, String>> numbers = read(consumer, "numbers");
+      List<ConsumerRecord<String, String>> numbers = read(consumer, INPUT);
       int transactions = numbers.size() / PARTITIONS;
       for (int partition : IntStream.range(0, PARTITIONS).toArray()) {
         assertThat(
@@ -201,7 +218,7 @@ final class CountingLoad implements AutoCloseable {
           .forEach(
               (partition, end) ->
                   assertThat(offsets.get(partition).offset()).isLessThanOrEqualTo(end));
-      for (String topic : List.of("numbers", APPLICATION + "-counts-repartition")) {
+      for (String topic : List.of(INPUT, REPARTITION)) {
         pending +=
             read(consumer, topic).stream()
                 .filter(
@@ -234,7 +251,7 @@ final class CountingLoad implements AutoCloseable {
 
   private static int counted(KafkaConsumer<String, String> consumer) {
     Map<String, Integer> last = new HashMap<>();
-    List<ConsumerRecord<String, String>> counts = read(consumer, "counts");
+    List<ConsumerRecord<String, String>> counts = read(consumer, OUTPUT);
     counts.forEach(
         one ->
             assertThat(Integer.parseInt(one.value()))
@@ -271,6 +288,11 @@ final class CountingLoad implements AutoCloseable {
       consumer.poll(Duration.ofMillis(20)).forEach(records::add);
     }
     return records;
+  }
+
+  /** Shuts the application down cleanly, which needs a broker. */
+  void stop() {
+    assertThat(streams.close(Duration.ofMinutes(2))).as("Streams has stopped").isTrue();
   }
 
   @Override

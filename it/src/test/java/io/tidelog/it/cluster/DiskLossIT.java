@@ -56,9 +56,12 @@ class DiskLossIT {
 
   @AfterEach
   void stop() throws Exception {
-    nodes.close();
-    if (disk != null) {
-      disk.remove();
+    try {
+      nodes.close();
+    } finally {
+      if (disk != null) {
+        disk.remove();
+      }
     }
   }
 

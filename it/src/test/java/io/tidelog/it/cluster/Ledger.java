@@ -20,6 +20,13 @@ final class Ledger {
    */
   record Entry(String key, String value) {}
 
+  /** A consumer did not get an acknowledged record. */
+  static final class Skipped extends AssertionError {
+    private Skipped(String message) {
+      super(message);
+    }
+  }
+
   private final boolean isCompacted;
   private final NavigableMap<Long, Entry> acknowledged = new TreeMap<>();
   private final Map<String, Long> latestOffsets = new HashMap<>();
@@ -63,9 +70,9 @@ final class Ledger {
     NavigableMap<Long, Entry> skipped = new TreeMap<>(acknowledged);
     skipped.keySet().removeIf(offset -> got.containsKey(offset) || isRemovable(offset));
     if (!skipped.isEmpty()) {
-      fail(
-          "%s was led past %d acknowledged records, from %s to %s",
-          reader, skipped.size(), skipped.firstEntry(), skipped.lastEntry());
+      throw new Skipped(
+          "%s was led past %d acknowledged records, from %s to %s"
+              .formatted(reader, skipped.size(), skipped.firstEntry(), skipped.lastEntry()));
     }
   }
 

@@ -48,6 +48,7 @@ final class LedgerLoad implements AutoCloseable {
   private record Sent(LoadTopic topic, Entry entry, Future<RecordMetadata> result) {}
 
   private final Map<LoadTopic, Ledger> ledgers = new EnumMap<>(LoadTopic.class);
+  private final HealthWatch health;
   private final SplittableRandom seeds;
   private final KafkaProducer<String, String> idempotent;
   private final KafkaProducer<String, String> transactional;
@@ -61,7 +62,8 @@ final class LedgerLoad implements AutoCloseable {
   private volatile long commits;
 
   /** The topics must exist. */
-  LedgerLoad(String bootstrap, long seed) {
+  LedgerLoad(String bootstrap, long seed, HealthWatch health) {
+    this.health = health;
     seeds = new SplittableRandom(seed);
     for (LoadTopic topic : LoadTopic.values()) {
       if (!topic.isInternal()) {
@@ -75,6 +77,21 @@ final class LedgerLoad implements AutoCloseable {
             Map.of("transactional.id", ID, "transaction.timeout.ms", TRANSACTION_TIMEOUT_MS));
     transactional.initTransactions();
     follower = new LedgerReader(bootstrap, ledgers.keySet());
+    ledgers.forEach(
+        (topic, ledger) -> {
+          // One transaction writes to several topics, and any of them can hold it up.
+          List<String> topics =
+              (LoadTopic.IN_TRANSACTIONS.contains(topic)
+                      ? LoadTopic.IN_TRANSACTIONS
+                      : List.of(topic))
+                  .stream().map(one -> one.topic).toList();
+          health.watch("The producer of " + topic.topic, topics, () -> isFollowing, ledger::end);
+          health.watch(
+              "The consumer of " + topic.topic,
+              topics,
+              () -> isFollowing && follower.end(topic) < ledger.end(),
+              () -> follower.end(topic));
+        });
   }
 
   /** The linger sets the pace, because each writer waits for its batch. */
@@ -211,9 +228,19 @@ final class LedgerLoad implements AutoCloseable {
     isFollowing = false;
     assertThat(await(following, limit)).as("the consumer has stopped").isTrue();
     follower.readToEnd(ledgers, limit);
-    ledgers.forEach(
-        (topic, ledger) ->
-            ledger.assertServed("The consumer of " + topic.topic, follower.records(topic)));
+    ledgers
+        .keySet()
+        .forEach(topic -> assertServed("The consumer of " + topic.topic, topic, follower));
+  }
+
+  /** Checks what a reader got. If it has skipped records, also checks that health says so. */
+  void assertServed(String name, LoadTopic topic, LedgerReader reader) {
+    try {
+      ledgers.get(topic).assertServed(name, reader.records(topic));
+    } catch (Ledger.Skipped skipped) {
+      health.skipped(topic.id());
+      throw skipped;
+    }
   }
 
   @Override

@@ -8,7 +8,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -17,7 +17,7 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 
 /**
  * A read_committed consumer from offset 0, and all that it got. It throws if its position is
- * truncated or deleted. One thread at a time may use it.
+ * truncated or deleted. One thread at a time may use it, and any may ask for its {@link #end}.
  */
 final class LedgerReader implements AutoCloseable {
   private final KafkaConsumer<String, String> consumer;
@@ -39,7 +39,7 @@ final class LedgerReader implements AutoCloseable {
                 200),
             new StringDeserializer(),
             new StringDeserializer());
-    topics.forEach(topic -> records.put(topic.id(), new TreeMap<>()));
+    topics.forEach(topic -> records.put(topic.id(), new ConcurrentSkipListMap<>()));
     consumer.assign(records.keySet());
     records.keySet().forEach(partition -> consumer.seek(partition, 0));
   }
@@ -72,6 +72,11 @@ final class LedgerReader implements AutoCloseable {
 
   NavigableMap<Long, Entry> records(LoadTopic topic) {
     return records.get(topic.id());
+  }
+
+  /** The offset after the last record that it got. */
+  long end(LoadTopic topic) {
+    return records(topic).isEmpty() ? 0 : records(topic).lastKey() + 1;
   }
 
   long position(LoadTopic topic) {

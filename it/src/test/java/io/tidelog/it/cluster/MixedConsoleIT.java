@@ -42,7 +42,7 @@ class MixedConsoleIT {
   private String console;
 
   @ParameterizedTest
-  @EnumSource(names = {"KAFKA", "RELEASED"})
+  @EnumSource(names = {"KAFKA", "E6884C6C"})
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
   void the_console_shows_and_changes_what_another_program_has(
       Program peer, @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path root) throws Exception {
@@ -55,7 +55,7 @@ class MixedConsoleIT {
       settings.put("tidelog.console.writable", "true");
       cluster.launch(Program.TIDELOG, 1, settings, List.of());
       cluster.awaitReady(1);
-      if (peer == Program.RELEASED) {
+      if (peer == Program.E6884C6C) {
         FeatureUpdate off = new FeatureUpdate((short) 0, FeatureUpdate.UpgradeType.SAFE_DOWNGRADE);
         cluster
             .admin()

@@ -112,6 +112,9 @@ final class NetworkFaults {
       watched.assertCommitsNothing(leader, BRIEF_MS);
       heal(watched);
     }
+    try (HealthWatch health = HealthWatch.start(cluster.bootstrap())) {
+      health.awaitWell();
+    }
   }
 
   /** Nobody reaches the leader, and a producer finds the next one by itself. */
@@ -294,7 +297,9 @@ final class NetworkFaults {
       }
     }
     int produced;
-    try (CopyLoad load = new CopyLoad(cluster.bootstrap())) {
+    try (HealthWatch health = HealthWatch.start(cluster.bootstrap());
+        CopyLoad load = new CopyLoad(cluster.bootstrap())) {
+      load.reportTo(health);
       load.awaitProgress();
       for (Step fault : faults) {
         fault.run();
@@ -305,6 +310,7 @@ final class NetworkFaults {
         load.awaitProgress();
       }
       produced = load.finish();
+      health.awaitWell();
     }
     List<String> expected = IntStream.range(0, produced).mapToObj(Integer::toString).toList();
     for (ClusterPartition partition : partitions) {

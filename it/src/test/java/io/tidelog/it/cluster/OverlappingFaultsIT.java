@@ -35,10 +35,11 @@ import org.junit.jupiter.api.io.TempDir;
  * <ol>
  *   <li>the consumer that ran through it has skipped no acknowledged record, and got no other;
  *   <li>every partition takes writes and serves every acknowledged record, within a time limit;
- *   <li>every replica, made leader, serves those records and the same latest values.
+ *   <li>every replica, made leader, serves those records and the same latest values;
+ *   <li>health has explained each long wait of a client, and has no finding left.
  * </ol>
  *
- * The last check reads every replica whole, so the next round begins with three valid copies. A
+ * The third check reads every replica whole, so the next round begins with three valid copies. A
  * seed repeats the choices but not the timing. {@code ./dev cluster faults} sets the properties.
  */
 @Tag("long")
@@ -61,6 +62,7 @@ class OverlappingFaultsIT {
 
   private final List<String> history = new CopyOnWriteArrayList<>();
   private ProcessCluster cluster;
+  private HealthWatch health;
 
   @Test
   @Timeout(value = 7, unit = TimeUnit.DAYS) // Each wait has a limit of its own.
@@ -70,7 +72,9 @@ class OverlappingFaultsIT {
     try (ProcessCluster nodes = new ProcessCluster(root, REPLICAS, SETTINGS)) {
       cluster = nodes;
       startNodes();
-      try (LedgerLoad load = new LedgerLoad(cluster.bootstrap(), SEED)) {
+      try (HealthWatch watch = HealthWatch.start(cluster.bootstrap());
+          LedgerLoad load = new LedgerLoad(cluster.bootstrap(), SEED, watch)) {
+        health = watch;
         runRounds(load);
       }
     } catch (Exception | AssertionError e) {
@@ -151,7 +155,7 @@ class OverlappingFaultsIT {
                 (topic, ledger) -> {
                   String name =
                       "A consumer of " + topic.id() + " on node " + replicas.get(topic).get(0);
-                  ledger.assertServed(name, reader.records(topic));
+                  load.assertServed(name, topic, reader);
                   ledger.assertLatestValues(name, reader.records(topic));
                 });
         replicas.forEach(
@@ -160,6 +164,7 @@ class OverlappingFaultsIT {
                     topic, first -> new Copies(List.copyOf(ids), reader.position(topic))));
       }
     }
+    health.awaitWell();
     return copies;
   }
 

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
@@ -36,13 +37,16 @@ final class ProcessCluster implements AutoCloseable {
   /** The one with which {@link KafkaNode} formats a directory. */
   private static final String CLUSTER_ID = "MkU3OEVBNTcwNTJENDM2Qk";
 
+  private static final Duration SLOW_START = Duration.ofSeconds(40);
   private static final Duration START_LIMIT = Duration.ofSeconds(180);
   private static final int STOP_SECONDS = 90;
 
   enum Program {
     TIDELOG,
-    /** The {@link ReleasedBuild} of Tidelog. */
-    RELEASED,
+    /** The {@link ReleasedBuild} of this commit. */
+    E6884C6C,
+    /** The {@link ReleasedBuild} of this commit. */
+    BF7BE024,
     KAFKA
   }
 
@@ -143,9 +147,9 @@ final class ProcessCluster implements AutoCloseable {
               properties.toString()));
     } else {
       String classPath =
-          program == Program.RELEASED
-              ? ReleasedBuild.jar().toString()
-              : System.getProperty("java.class.path");
+          program == Program.TIDELOG
+              ? System.getProperty("java.class.path")
+              : ReleasedBuild.jar(program.name().toLowerCase(Locale.ROOT)).toString();
       command.addAll(
           ChildJvm.commandOn(
               classPath, "-Xmx256m", "io.tidelog.cli.Tidelog", "serve", properties.toString()));
@@ -173,16 +177,26 @@ final class ProcessCluster implements AutoCloseable {
   /** Waits until a node serves clients and lists itself as a broker. */
   void awaitReady(int id) throws IOException, InterruptedException {
     Process process = running.get(id);
-    try (Admin client = Admin.create(Map.of("bootstrap.servers", address(id)))) {
-      await()
-          .atMost(START_LIMIT)
-          .pollInSameThread()
-          .until(() -> !process.isAlive() || isListed(client, id));
-    } catch (ConditionTimeoutException e) {
-      throw new IOException("Node " + id + " did not become ready:\n" + log(id), e);
+    if (!isReadyOrGone(id, SLOW_START)) {
+      System.out.printf("Node %d starts slowly. Its threads are in %s%n", id, logFile(id));
+      signal(id, "QUIT");
+      if (!isReadyOrGone(id, START_LIMIT)) {
+        throw new IOException("Node " + id + " did not become ready:\n" + log(id));
+      }
     }
     if (!process.isAlive()) {
       throw new IOException("Node " + id + " did not start:\n" + log(id));
+    }
+  }
+
+  private boolean isReadyOrGone(int id, Duration limit) {
+    Map<String, Object> configs =
+        Map.of("bootstrap.servers", address(id), "reconnect.backoff.max.ms", 100);
+    try (Admin client = Admin.create(configs)) {
+      await().atMost(limit).pollInSameThread().until(() -> !isAlive(id) || isListed(client, id));
+      return true;
+    } catch (ConditionTimeoutException notYet) {
+      return false;
     }
   }
 
@@ -212,6 +226,13 @@ final class ProcessCluster implements AutoCloseable {
   /** SIGKILL. */
   void kill(int id) throws InterruptedException {
     running.remove(id).destroyForcibly().waitFor();
+  }
+
+  /** SIGKILL for all nodes, before any of them can notice that another is gone. */
+  void killAll() {
+    running.values().forEach(Process::destroyForcibly);
+    running.values().forEach(process -> process.onExit().join());
+    running.clear();
   }
 
   /** Sends a signal such as STOP or CONT. */
@@ -281,6 +302,11 @@ final class ProcessCluster implements AutoCloseable {
     return ids().stream().map(this::address).collect(Collectors.joining(","));
   }
 
+  /** The addresses of these nodes, which need not run yet. */
+  String addresses(int... ids) {
+    return IntStream.of(ids).mapToObj(this::address).collect(Collectors.joining(","));
+  }
+
   /** A shared client, which is closed with the cluster. */
   Admin admin() {
     if (admin == null) {
@@ -294,8 +320,6 @@ final class ProcessCluster implements AutoCloseable {
     if (admin != null) {
       admin.close(Duration.ZERO);
     }
-    running.values().forEach(Process::destroyForcibly);
-    running.values().forEach(process -> process.onExit().join());
-    running.clear();
+    killAll();
   }
 }

@@ -1,33 +1,58 @@
 package io.tidelog.it.cluster;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /**
- * The program of the last release. It is built once from the git history, in {@code it/target}.
- * {@code -Dtidelog.released=DIR} names a checkout of it that is built already.
+ * The program of a release. It is built once from the git history, in {@code it/target}. {@code
+ * -Dtidelog.released=DIR,DIR} names checkouts that are built already, each at a released commit or
+ * with a name that ends in one.
  */
 public final class ReleasedBuild {
-  private static final String COMMIT = "e6884c6c";
   private static final String JAR = "cli/target/tidelog.jar";
 
   private ReleasedBuild() {}
 
-  /** The jar, whose manifest names its libraries. */
+  /** The jar of the first release that had clusters. */
   public static Path jar() throws IOException {
-    String given = System.getProperty("tidelog.released");
-    Path jar = (given == null ? build() : Path.of(given)).resolve(JAR);
+    return jar("e6884c6c");
+  }
+
+  /** The jar of a released commit, whose manifest names its libraries. */
+  public static Path jar(String commit) throws IOException {
+    Path checkout = given(commit).orElse(null);
+    Path jar = (checkout == null ? build(commit) : checkout).resolve(JAR);
     if (!Files.isRegularFile(jar)) {
       throw new IOException(jar + " does not exist. Run ./dev build in that checkout.");
     }
     return jar;
   }
 
-  private static Path build() throws IOException {
-    Path checkout = Path.of("target", "released-" + COMMIT).toAbsolutePath();
+  private static Optional<Path> given(String commit) throws IOException {
+    for (String directory : System.getProperty("tidelog.released", "").split(",", -1)) {
+      if (!directory.isEmpty()
+          && (directory.endsWith(commit) || headOf(directory).startsWith(commit))) {
+        return Optional.of(Path.of(directory));
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static String headOf(String directory) throws IOException {
+    Process git = new ProcessBuilder("git", "-C", directory, "rev-parse", "HEAD").start();
+    try (InputStream output = git.getInputStream()) {
+      return new String(output.readAllBytes(), UTF_8);
+    }
+  }
+
+  private static Path build(String commit) throws IOException {
+    Path checkout = Path.of("target", "released-" + commit).toAbsolutePath();
     Path done = checkout.resolve("built");
     if (Files.exists(done)) {
       return checkout;
@@ -35,8 +60,8 @@ public final class ReleasedBuild {
     Files.createDirectories(checkout);
     String archive = checkout.resolve("sources.tar").toString();
     assumeTrue(
-        succeeds(Path.of(".."), checkout, "git", "archive", "--output", archive, COMMIT),
-        "needs git and a clone whose history has commit " + COMMIT);
+        succeeds(Path.of(".."), checkout, "git", "archive", "--output", archive, commit),
+        "needs git and a clone whose history has commit " + commit);
     if (!succeeds(checkout, checkout, "tar", "-xf", archive)
         || !succeeds(
             checkout,
@@ -49,7 +74,7 @@ public final class ReleasedBuild {
             "-am",
             "package",
             "-Dmaven.test.skip")) {
-      throw new IOException("Could not build " + COMMIT + ":\n" + Files.readString(log(checkout)));
+      throw new IOException("Could not build " + commit + ":\n" + Files.readString(log(checkout)));
     }
     Files.createFile(done);
     return checkout;

@@ -79,7 +79,8 @@ class ShareKillLoopIT {
     settings.put("offsets.topic.num.partitions", "1");
     settings.put("min.insync.replicas", "2");
     ExecutorService threads = Executors.newCachedThreadPool();
-    try (ProcessCluster cluster = new ProcessCluster(root, 3, settings)) {
+    try (ProcessCluster cluster = new ProcessCluster(root, 3, settings);
+        HealthWatch health = HealthWatch.start(cluster.addresses(1, 2, 3))) {
       cluster.start(Program.TIDELOG, 1, 2, 3);
       String bootstrap = cluster.bootstrap();
       cluster
@@ -95,6 +96,19 @@ class ShareKillLoopIT {
           "share.record.lock.duration.ms=5000");
       Future<?> producer = threads.submit(() -> produce(bootstrap));
       Future<?> member = threads.submit(() -> consume(bootstrap), null);
+      health.watch(
+          "The producer",
+          List.of("jobs"),
+          () -> isProducing && backlog.availablePermits() > 0,
+          () -> (long) produced.size());
+      for (int index = 0; index < PARTITIONS; index++) {
+        int partition = index;
+        health.watch(
+            "The share consumer of jobs-" + partition,
+            List.of("jobs", "dlq.jobs"),
+            () -> isProducing,
+            () -> confirmedIn(partition));
+      }
 
       List<String> victims =
           List.of("jobs", SHARE_GROUP_STATE_TOPIC_NAME, GROUP_METADATA_TOPIC_NAME, "dlq.jobs");
@@ -135,6 +149,7 @@ class ShareKillLoopIT {
       }
       assertThat(unfinished).as("neither accepted nor dead-lettered").isEmpty();
       assertThat(deliveredAfterConfirmation).isEmpty();
+      health.awaitWell();
       System.out.printf(
           "%d kills, %d records, %d confirmed.%n", ROUNDS, produced.size(), confirmed.size());
     } finally {

@@ -14,19 +14,38 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Three nodes of the last release are replaced by this build, one at a time, while one client
- * produces idempotently and a group copies the records in transactions. The first one also lacks a
- * segment, which only nodes of the release can supply.
- */
+/** Three nodes of a release are replaced by this build, one at a time and under load. */
 @Tag("long")
+@Timeout(value = 20, unit = TimeUnit.MINUTES)
 class UpgradeIT {
+  /** The crash at the end makes this build recover from files that the release wrote. */
   @Test
-  @Timeout(value = 20, unit = TimeUnit.MINUTES)
-  void a_released_cluster_is_upgraded_node_by_node_under_load_and_loses_nothing(
+  void bf7be024_is_upgraded_under_all_exactly_once_clients_and_then_survives_a_crash(
+      @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path root) throws Exception {
+    try (CrashLoop nodes = new CrashLoop(root, 3, 1)) {
+      nodes.start(Program.BF7BE024);
+      for (int id = 1; id <= 3; id++) {
+        assertThat(nodes.cluster().stop(id)).as("the exit code of node %d", id).isZero();
+        nodes.load().awaitProgress();
+        nodes.cluster().start(Program.TIDELOG, id);
+        nodes.awaitPreferredLeaders();
+        nodes.load().awaitProgress();
+      }
+      nodes.crash(Program.TIDELOG);
+
+      nodes.finish();
+    }
+  }
+
+  /**
+   * One client produces idempotently, and a group copies the records in transactions. The first
+   * node also lacks a segment, which only nodes of the release can supply.
+   */
+  @Test
+  void e6884c6c_is_upgraded_under_load_and_supplies_a_lost_segment(
       @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path root) throws Exception {
     try (ClusterUnderLoad nodes = new ClusterUnderLoad(root, Map.of())) {
-      nodes.start(Program.RELEASED);
+      nodes.start(Program.E6884C6C);
       eventually().until(() -> nodes.input(0).segmentsOn(1).size() > 3);
       for (int id = 1; id <= 3; id++) {
         assertThat(nodes.cluster().stop(id)).as("the exit code of node %d", id).isZero();

@@ -1,0 +1,48 @@
+package io.tidelog.it.cluster;
+
+import static io.tidelog.it.cluster.ClusterPartition.eventually;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tidelog.it.cluster.ProcessCluster.Program;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A {@link HealthWatch} with the real command and a single node. */
+@Tag("long")
+class HealthWatchIT {
+  private ProcessCluster node;
+  private ClusterPartition partition;
+
+  @BeforeEach
+  void start(@TempDir Path root) throws Exception {
+    node = new ProcessCluster(root, 1, Map.of("tidelog.cluster.enable", "false"));
+    node.start(Program.TIDELOG, 1);
+    partition = ClusterPartition.create(node, "t", Map.of("internal.segment.bytes", "1024"), 1);
+  }
+
+  @AfterEach
+  void stop() {
+    node.close();
+  }
+
+  @Test
+  void a_wait_and_a_loss_that_a_healthy_node_does_not_explain_fail_the_test() {
+    HealthWatch health = HealthWatch.start(node.bootstrap(), Duration.ofSeconds(1));
+    health.awaitWell();
+
+    health.watch("The canary", List.of("t"), () -> true, () -> 0L);
+    eventually().until(() -> !health.disagreements().isEmpty());
+    health.skipped(partition.id());
+
+    assertThatThrownBy(health::close)
+        .hasMessageContaining("The canary made no progress")
+        .hasMessageContaining("skipped records of t-0");
+  }
+}

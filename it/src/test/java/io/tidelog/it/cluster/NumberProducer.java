@@ -1,0 +1,216 @@
+package io.tidelog.it.cluster;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.serialization.StringSerializer;
+
+/**
+ * A producer with its default configs, which writes 0, 1, 2 and so on to each partition of its own
+ * topic. It does not wait for one batch before it sends the next. A transactional one writes {@link
+ * #ABORTED} in every fifth transaction and aborts it. It repeats a transaction that it had to
+ * abort.
+ */
+abstract class NumberProducer implements AutoCloseable {
+  static final int PARTITIONS = 3;
+  static final long ABORTED = -1;
+
+  final String topic;
+  volatile long acknowledged;
+  volatile boolean isStopping;
+
+  private NumberProducer(String topic) {
+    this.topic = topic;
+  }
+
+  /** Returns after {@link #stop}, when all that was sent is acknowledged. Throws a fatal error. */
+  abstract void run() throws Exception;
+
+  void stop() throws IOException {
+    isStopping = true;
+  }
+
+  @Override
+  public abstract void close();
+
+  /** Kafka's Java client. */
+  static final class Java extends NumberProducer {
+    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
+    private static final int MAX_UNACKNOWLEDGED = 1000;
+    private static final int NUMBERS_PER_TRANSACTION = 10;
+    private static final int ABORT_INTERVAL = 5;
+
+    private final boolean isTransactional;
+    private final KafkaProducer<String, String> producer;
+
+    Java(String bootstrap, String topic, boolean isTransactional) {
+      super(topic);
+      this.isTransactional = isTransactional;
+      Map<String, Object> configs = new HashMap<>(Map.of("bootstrap.servers", bootstrap));
+      if (isTransactional) {
+        configs.put("transactional.id", topic);
+      }
+      producer = new KafkaProducer<>(configs, new StringSerializer(), new StringSerializer());
+    }
+
+    /** To all brokers together. */
+    int requestsInFlight() {
+      return producer.metrics().values().stream()
+          .filter(metric -> metric.metricName().name().equals("requests-in-flight"))
+          .mapToInt(metric -> ((Number) metric.metricValue()).intValue())
+          .sum();
+    }
+
+    @Override
+    void run() throws Exception {
+      if (isTransactional) {
+        writeTransactions();
+      } else {
+        writeIdempotently();
+      }
+    }
+
+    private void writeIdempotently() throws Exception {
+      Queue<Future<?>> pending = new ArrayDeque<>();
+      long sent = 0;
+      long records = 0;
+      while (!isStopping || !pending.isEmpty()) {
+        if (!isStopping) {
+          pending.addAll(send(sent++));
+        }
+        while (!pending.isEmpty()
+            && (isStopping
+                || pending.element().isDone()
+                || pending.size() >= MAX_UNACKNOWLEDGED * PARTITIONS)) {
+          pending.remove().get();
+          acknowledged = ++records / PARTITIONS;
+        }
+      }
+    }
+
+    private void writeTransactions() {
+      retry(producer::initTransactions);
+      long committed = 0;
+      for (int count = 1; !isStopping; count++) {
+        boolean commits = count % ABORT_INTERVAL != 0;
+        long beginNanos = System.nanoTime();
+        producer.beginTransaction();
+        try {
+          for (int i = 0; i < NUMBERS_PER_TRANSACTION; i++) {
+            List<Future<?>> unused = send(commits ? committed + i : ABORTED);
+          }
+          if (commits) {
+            retry(producer::commitTransaction);
+            committed += NUMBERS_PER_TRANSACTION;
+            acknowledged = committed;
+            continue;
+          }
+          producer.flush();
+        } catch (KafkaException e) {
+          System.out.printf(
+              "The producer of %s aborts a transaction after %d ms: %s%n",
+              topic, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beginNanos), e);
+        }
+        // This throws the error again if it was fatal.
+        retry(producer::abortTransaction);
+      }
+    }
+
+    private static void retry(Runnable call) {
+      while (true) {
+        try {
+          call.run();
+          return;
+        } catch (TimeoutException unknown) {
+          // The client allows only the same call now.
+        }
+      }
+    }
+
+    private List<Future<?>> send(long number) {
+      List<Future<?>> results = new ArrayList<>();
+      for (int partition = 0; partition < PARTITIONS; partition++) {
+        results.add(producer.send(new ProducerRecord<>(topic, partition, null, "" + number)));
+      }
+      LockSupport.parkNanos(PAUSE_NANOS);
+      return results;
+    }
+
+    @Override
+    public void close() {
+      isStopping = true;
+      producer.close(Duration.ZERO);
+    }
+  }
+
+  /** librdkafka, in a Python process whose log is in the given directory. */
+  static final class Librdkafka extends NumberProducer {
+    private static final int SHOWN_LINES = 15;
+
+    private final Path log;
+    private final Process process;
+
+    Librdkafka(String bootstrap, String topic, boolean isTransactional, Path directory)
+        throws IOException {
+      super(topic);
+      log = directory.resolve(topic + ".log");
+      process =
+          new ProcessBuilder(
+                  "/usr/bin/python3",
+                  "-B",
+                  "src/test/python/number_producer.py",
+                  bootstrap,
+                  topic,
+                  Integer.toString(PARTITIONS),
+                  isTransactional ? "transactional" : "idempotent")
+              .redirectError(log.toFile())
+              .start();
+    }
+
+    @Override
+    void run() throws Exception {
+      try (BufferedReader output = process.inputReader(UTF_8)) {
+        output.lines().forEach(line -> acknowledged = Long.parseLong(line));
+      }
+      if (process.waitFor() != 0) {
+        List<String> lines = Files.readAllLines(log);
+        throw new IOException(
+            "librdkafka exited with %d:%n%s"
+                .formatted(
+                    process.exitValue(),
+                    String.join(
+                        "\n",
+                        lines.subList(Math.max(0, lines.size() - SHOWN_LINES), lines.size()))));
+      }
+    }
+
+    @Override
+    void stop() throws IOException {
+      super.stop();
+      process.getOutputStream().write('\n');
+      process.getOutputStream().flush();
+    }
+
+    @Override
+    public void close() {
+      process.destroyForcibly();
+    }
+  }
+}
