@@ -25,6 +25,9 @@ public interface ClusterControl extends ControlPlane {
   /** Whether the controller had fenced this broker at its last heartbeat. */
   boolean isFenced();
 
+  /** Whether a heartbeat is overdue, so that the controller may soon fence this broker. */
+  boolean missesHeartbeats();
+
   /** The leader of the quorum, as far as this node knows. */
   OptionalInt activeController();
 

@@ -31,6 +31,7 @@ final class BrokerLifecycle {
   /** The time between heartbeats while the broker waits to be unfenced or to shut down. */
   private static final long HURRIED_MS = 50;
 
+  private static final long OVERDUE_MS = 1000;
   private static final long ATTEMPT_MS = 2000;
   private static final long WARNING_INTERVAL_MS = 30_000;
 
@@ -130,6 +131,10 @@ final class BrokerLifecycle {
     return nowMs() - lastResponseMs;
   }
 
+  boolean missesHeartbeats() {
+    return silenceMs() > intervalMs + OVERDUE_MS;
+  }
+
   Optional<String> whyNotReady() {
     if (wantsShutdown) {
       return Optional.of("The broker is shutting down.");
@@ -224,7 +229,7 @@ final class BrokerLifecycle {
       context
           .host()
           .fail(
-              "Broker %d is no longer registered: it was unregistered, or another node has taken its node.id."
+              "Broker %d is no longer registered: it was unregistered, another node has taken its node.id, or a controller that lost its disk has started a second quorum (see docs/operate/controllers.md#a-second-quorum)."
                   .formatted(context.nodeId()),
               null);
       return;

@@ -262,6 +262,11 @@ public final class KraftControl implements ClusterControl {
   }
 
   @Override
+  public boolean missesHeartbeats() {
+    return lifecycle.missesHeartbeats();
+  }
+
+  @Override
   public Optional<String> whyNotReady() {
     return lifecycle.whyNotReady();
   }

@@ -17,6 +17,7 @@ import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.BeginQuorumEpochRequestData;
 import org.apache.kafka.common.message.EndQuorumEpochRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchSnapshotRequestData;
 import org.apache.kafka.common.message.UpdateRaftVoterRequestData;
 import org.apache.kafka.common.message.VoteRequestData;
@@ -34,17 +35,29 @@ import org.apache.kafka.common.requests.FetchSnapshotRequest;
 import org.apache.kafka.common.requests.UpdateRaftVoterRequest;
 import org.apache.kafka.common.requests.VoteRequest;
 import org.apache.kafka.raft.NetworkChannel;
+import org.apache.kafka.raft.RaftLog;
 import org.apache.kafka.raft.RaftRequest;
 import org.apache.kafka.raft.RaftResponse;
 import org.apache.kafka.raft.RaftUtil;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Carries the Raft client's requests to the other voters. */
+/**
+ * Carries the Raft client's requests to the other voters. It sends a fetch only to a leader that
+ * has passed an {@link OriginCheck} and has responded ever since.
+ */
 final class RaftChannel implements NetworkChannel {
   private static final Logger LOG = LoggerFactory.getLogger(RaftChannel.class);
 
+  /** After a longer pause between two fetches, another process may have the leader's address. */
+  private static final long MAX_PAUSE_MS = 500;
+
+  private static final long ELECTION_MS = 5000;
+
+  private record Leader(Node node, int epoch) {}
+
   private final NodeContext context;
+  private final RaftLog log;
   private final int requestTimeoutMs;
   private final VoteGuard votes;
   private final RequestSender sender;
@@ -52,10 +65,17 @@ final class RaftChannel implements NetworkChannel {
   private volatile BiConsumer<Node, Throwable> observer = (node, failure) -> {};
   private final PeerFaults warnings;
 
+  /** Null unless the last fetch has succeeded. */
+  private volatile Leader followed;
+
+  private volatile long fetchedMs;
+
   /** By address. */
   private final Map<String, String> problems = new ConcurrentSkipListMap<>();
 
-  RaftChannel(NodeContext context, int requestTimeoutMs, VoteGuard votes) {
+  RaftChannel(NodeContext context, int requestTimeoutMs, VoteGuard votes, RaftLog log) {
+    this.log = log;
+    this.fetchedMs = context.time().hiResClockMs();
     this.votes = votes;
     this.context = context;
     this.warnings = new PeerFaults(LOG::warn, context.time()::nanoseconds);
@@ -89,14 +109,87 @@ final class RaftChannel implements NetworkChannel {
   @Override
   public CompletionStage<RaftResponse.Inbound> send(RaftRequest.Outbound request) {
     votes.sending(request.data());
-    CompletableFuture<AbstractResponse> sent =
-        request.destination() == null
-            ? CompletableFuture.failedFuture(Errors.BROKER_NOT_AVAILABLE.exception())
-            : sender.send(request.destination(), builder(request.data()), requestTimeoutMs);
+    Node node = request.destination();
+    CompletableFuture<AbstractResponse> sent;
+    if (node == null) {
+      sent = CompletableFuture.failedFuture(Errors.BROKER_NOT_AVAILABLE.exception());
+    } else {
+      sent = request.data() instanceof FetchRequestData own ? fetch(node, own) : send(node, request.data());
+    }
     return sent.handle(
         (response, failure) ->
             new RaftResponse.Inbound(
-                request.correlationId(), data(request, response, failure), request.destination()));
+                request.correlationId(), data(request, response, Errors.maybeUnwrapException(failure)), node));
+  }
+
+  private CompletableFuture<AbstractResponse> send(Node node, ApiMessage data) {
+    return sender.send(node, builder(data), requestTimeoutMs);
+  }
+
+  private CompletableFuture<AbstractResponse> fetch(Node node, FetchRequestData request) {
+    Leader leader = new Leader(node, OriginCheck.partitionOf(request).currentLeaderEpoch());
+    OriginCheck check =
+        leader.equals(followed) && sinceFetchMs() < MAX_PAUSE_MS ? null : OriginCheck.of(log);
+    followed = null;
+    return (check == null ? send(node, request) : checkAndFetch(node, request, check))
+        .thenApply(
+            response -> {
+              if (errorOf(response) == Errors.NONE) {
+                fetchedMs = context.time().hiResClockMs();
+                followed = leader;
+              }
+              return response;
+            });
+  }
+
+  /** An error of the check is one that the fetch would get too, so the Raft client handles it. */
+  private CompletableFuture<AbstractResponse> checkAndFetch(
+      Node node, FetchRequestData request, OriginCheck check) {
+    return send(node, check.request(request))
+        .thenCompose(
+            response -> {
+              if (errorOf(response) != Errors.NONE) {
+                return CompletableFuture.completedFuture(response);
+              }
+              if (!check.isRefutedBy(partitionOf(response))) {
+                return send(node, request);
+              }
+              String rejection =
+                  "The controller at %s has a metadata log of another origin than this node's, which keeps its data. Controllers that lost their disks have started a second quorum. %s"
+                      .formatted(RequestSender.addressOf(node), OriginCheck.STEPS);
+              context.host().fail(rejection, null);
+              throw Errors.REQUEST_TIMED_OUT.exception(rejection);
+            });
+  }
+
+  /** The Raft client silently ignores such a leader. During an election that is normal. */
+  private void explainEarlierLeader(String address, AbstractResponse response) {
+    if (response.data() instanceof FetchResponseData
+        && errorOf(response) == Errors.UNKNOWN_LEADER_EPOCH
+        && partitionOf(response).currentLeader().leaderId() >= 0
+        && sinceFetchMs() > ELECTION_MS) {
+      String problem =
+          "The quorum at %s is in an earlier epoch than this node has seen. If that lasts, controllers that lost their disks have started a second quorum. %s"
+              .formatted(address, OriginCheck.STEPS);
+      problems.put(address, problem);
+      if (warnings.admit(address, "rejections") >= 0) {
+        LOG.warn("{}", problem);
+      }
+    }
+  }
+
+  private long sinceFetchMs() {
+    return context.time().hiResClockMs() - fetchedMs;
+  }
+
+  private static Errors errorOf(AbstractResponse fetched) {
+    return ((FetchResponseData) fetched.data()).responses().isEmpty()
+        ? Errors.UNKNOWN_SERVER_ERROR
+        : Errors.forCode(partitionOf(fetched).errorCode());
+  }
+
+  private static FetchResponseData.PartitionData partitionOf(AbstractResponse fetched) {
+    return ((FetchResponseData) fetched.data()).responses().get(0).partitions().get(0);
   }
 
   /**
@@ -119,6 +212,7 @@ final class RaftChannel implements NetworkChannel {
     Optional<String> problem = reply.problem();
     if (problem.isEmpty()) {
       problems.remove(address);
+      explainEarlierLeader(address, response);
       votes.received(request.data(), response.data());
       return response.data();
     }

@@ -97,8 +97,9 @@ public final class RaftNode implements MetadataSource, Closeable {
     this.listener = new ListenerName(context.cluster().toControllers().listener());
     try {
       quorumConfig = new QuorumConfig(config(QuorumConfig.CONFIG_DEF));
-      channel = new RaftChannel(context, quorumConfig.requestTimeoutMs(), votes);
-      client = openClient(context.identity().directoryIds().get(directory));
+      KafkaRaftLog log = openLog();
+      channel = new RaftChannel(context, quorumConfig.requestTimeoutMs(), votes, log);
+      client = openClient(log, context.identity().directoryIds().get(directory));
       loader = openLoader();
     } catch (IOException | RuntimeException e) {
       Utils.closeQuietly(parts, "the metadata log");
@@ -128,8 +129,7 @@ public final class RaftNode implements MetadataSource, Closeable {
     return new AbstractConfig(definition, values, false);
   }
 
-  private KafkaRaftClient<ApiMessageAndVersion> openClient(Uuid directoryId) throws IOException {
-    ClusterSettings cluster = context.cluster();
+  private KafkaRaftLog openLog() throws IOException {
     PartitionFolder.create(context.around().disk(), logDirectory);
     context.around().disk().syncDirectory(logDirectory.getParent());
     KafkaScheduler scheduler = new KafkaScheduler(1, true, context.threadPrefix() + "raft-log-");
@@ -145,6 +145,11 @@ public final class RaftNode implements MetadataSource, Closeable {
             new MetadataLogConfig(config(MetadataLogConfig.CONFIG_DEF)),
             context.nodeId());
     closeLater(log);
+    return log;
+  }
+
+  private KafkaRaftClient<ApiMessageAndVersion> openClient(KafkaRaftLog log, Uuid directoryId) {
+    ClusterSettings cluster = context.cluster();
     closeLater(channel);
     KafkaRaftClient<ApiMessageAndVersion> opened =
         new KafkaRaftClient<>(
