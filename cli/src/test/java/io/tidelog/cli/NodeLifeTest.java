@@ -7,11 +7,13 @@ import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.testkit.Ports;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,6 +36,8 @@ import org.apache.kafka.clients.admin.QuorumInfo;
 import org.apache.kafka.clients.admin.RaftVoterEndpoint;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.utils.Utils;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterEach;
@@ -46,6 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
 class NodeLifeTest {
   @TempDir Path directory;
   private int port;
+  private volatile int unheardBroker = -1;
   private final Map<Integer, Broker> running = new ConcurrentSkipListMap<>();
 
   @BeforeEach
@@ -362,17 +367,53 @@ class NodeLifeTest {
   @Tag("long")
   void nothing_is_safe_by_the_metadata_of_a_broker_that_is_cut_off_from_the_quorum()
       throws Exception {
+    try (ServerSocket relay = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+      Queue<Socket> links = new ConcurrentLinkedQueue<>();
+      CompletableFuture<Void> relaying = onNewThread(() -> relayToController(relay, links));
+      startBehind(relay);
+
+      Utils.closeQuietly(relay, "the relay");
+      relaying.exceptionally(closed -> null).join();
+      links.forEach(link -> Utils.closeQuietly(link, "a link"));
+
+      assertThat(CommandRun.of("cluster", "can-stop", "2", "--bootstrap", address(3)).out())
+          .contains("cannot reach the quorum", "cannot be stopped");
+      assertThat(CommandRun.of("cluster", "can-stop", "2", "--bootstrap", address(1)).out())
+          .contains("cannot be stopped");
+    }
+  }
+
+  @Test
+  @Tag("long")
+  @SuppressWarnings("FutureReturnValueIgnored") // The relay ends when its socket is closed.
+  void a_broker_whose_heartbeats_fail_counts_as_down_before_it_is_fenced() throws Exception {
+    try (ServerSocket relay = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+      onNewThread(() -> relayToController(relay, new ConcurrentLinkedQueue<>()));
+      startBehind(relay);
+
+      unheardBroker = 3;
+
+      eventually(() -> assertThat(refused("cluster can-stop 2")).contains("reason=last-in-sync"));
+      assertThat(run("cluster can-stop 2").err()).contains("Node 3 is already down, or cut off");
+      assertThat(ok("topics describe orders")).contains("isr=[2,3]");
+      ok("cluster can-stop 3 --wait 60");
+
+      unheardBroker = -1;
+      ok("cluster can-stop 2 --wait 60");
+    }
+  }
+
+  /** Starts controller 1 and the brokers 2 and 3, of which 3 reaches it only through the relay. */
+  private void startBehind(ServerSocket relay) throws Exception {
     Map<String, String> first = new HashMap<>(combined(1, true).explicit());
     first.put("tidelog.cluster.enable", "true");
     first.put("controller.quorum.voters", "1@" + controller(1));
-    try (ServerSocket relay = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
       // A broker learns this address from the controller's responses, and may reconnect to it.
       Map<String, String> relayed = new HashMap<>(first);
+      relayed.put("broker.session.timeout.ms", "600000");
       relayed.put(
           "advertised.listeners",
           "PLAINTEXT://" + address(1) + ",CONTROLLER://127.0.0.1:" + relay.getLocalPort());
-      Queue<Socket> links = new ConcurrentLinkedQueue<>();
-      CompletableFuture<Void> relaying = onNewThread(() -> relayToController(relay, links));
       start(Map.of(1, BrokerSettings.of(relayed)));
       for (int id : List.of(2, 3)) {
         Map<String, String> broker = new HashMap<>(first);
@@ -388,14 +429,18 @@ class NodeLifeTest {
       create("orders", List.of(2, 3));
       ok("cluster can-stop 2 --wait 60");
 
-      Utils.closeQuietly(relay, "the relay");
-      relaying.exceptionally(closed -> null).join();
-      links.forEach(link -> Utils.closeQuietly(link, "a link"));
+  }
 
-      assertThat(CommandRun.of("cluster", "can-stop", "2", "--bootstrap", address(3)).out())
-          .contains("cannot reach the quorum", "cannot be stopped");
-      assertThat(CommandRun.of("cluster", "can-stop", "2", "--bootstrap", address(1)).out())
-          .contains("cannot be stopped");
+  private void copyRequests(Socket near, Socket far) throws IOException {
+    DataInputStream in = new DataInputStream(near.getInputStream());
+    while (true) {
+      int size = in.readInt();
+      ByteBuffer frame = ByteBuffer.allocate(4 + size).putInt(size);
+      in.readFully(frame.array(), 4, size);
+      boolean isHeartbeat = RequestHeader.parse(frame).apiKey() == ApiKeys.BROKER_HEARTBEAT;
+      if (!isHeartbeat || frame.getInt() != unheardBroker) {
+        far.getOutputStream().write(frame.array());
+      }
     }
   }
 
@@ -406,7 +451,7 @@ class NodeLifeTest {
       Socket near = relay.accept();
       Socket far = new Socket("127.0.0.1", port + 1);
       links.addAll(List.of(near, far));
-      onNewThread(() -> near.getInputStream().transferTo(far.getOutputStream()));
+      onNewThread(() -> copyRequests(near, far));
       onNewThread(() -> far.getInputStream().transferTo(near.getOutputStream()));
     }
   }

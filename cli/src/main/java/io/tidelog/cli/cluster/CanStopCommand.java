@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -56,7 +57,7 @@ final class CanStopCommand implements Callable<Integer> {
 
   private List<Risk> risks = List.of();
 
-  /** Those of the nodes that were down at the last look. */
+  /** The brokers, and those of the nodes, that were down at the last look. */
   private List<Integer> down = List.of();
 
   CanStopCommand(Streams streams) {
@@ -123,9 +124,10 @@ final class CanStopCommand implements Callable<Integer> {
       // Without a quorum, nothing is known about who is up.
       if (!safety.voters().isEmpty()) {
         down =
-            ids().stream()
-                .filter(cluster::isMember)
-                .filter(id -> !safety.upBrokers().contains(id) && !safety.upVoters().contains(id))
+            Stream.concat(nodes.stream().filter(cluster::isMember), cluster.brokers().stream())
+                .filter(id -> !(cluster.brokers().contains(id) ? safety.upBrokers() : safety.upVoters()).contains(id))
+                .distinct()
+                .sorted()
                 .toList();
       }
       return safety.ofStopping(nodes);

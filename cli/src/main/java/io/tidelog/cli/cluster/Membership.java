@@ -94,11 +94,15 @@ record Membership(Set<Integer> brokers, Set<Integer> observers, Safety safety) {
     }
     Set<TopicPartition> healing = new HashSet<>();
     Set<Integer> unverified = new TreeSet<>();
+    Set<Integer> up = upBrokers(facts);
     for (Facts.Broker each : facts.brokers()) {
       NodeReport report = each.report();
       report.damage().forEach(one -> healing.add(new TopicPartition(one.topic(), one.partition())));
       if (report.coverage() == NodeReport.Coverage.DIRECTORIES) {
         unverified.add(each.id());
+      }
+      if (report.isComplete() && report.controller() == null) {
+        up.remove(each.id()); // Its heartbeats fail, so it is about to be fenced.
       }
       if (each.isUp() && UNREPORTED.contains(report.coverage())) {
         unknown.add(
@@ -106,7 +110,6 @@ record Membership(Set<Integer> brokers, Set<Integer> observers, Safety safety) {
                 .formatted(each.id()));
       }
     }
-    Set<Integer> up = upBrokers(facts);
     Set<Integer> upVoters = upVoters(facts);
     up.retainAll(following);
     upVoters.retainAll(following);

@@ -23,7 +23,7 @@ import org.apache.kafka.common.TopicPartition;
  *
  * @param voters empty if there is no active controller, or it is unknown
  * @param upVoters the voters that follow the leader now
- * @param upBrokers the brokers that are unfenced and respond now
+ * @param upBrokers the brokers that are unfenced, respond now and miss no heartbeats
  * @param healing the partitions of which a replica lacks committed records
  * @param unverified the brokers that cannot report that: Kafka and earlier releases
  * @param unknown sentences about what could not be determined
