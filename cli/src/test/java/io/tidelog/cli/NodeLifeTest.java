@@ -408,27 +408,26 @@ class NodeLifeTest {
     Map<String, String> first = new HashMap<>(combined(1, true).explicit());
     first.put("tidelog.cluster.enable", "true");
     first.put("controller.quorum.voters", "1@" + controller(1));
-      // A broker learns this address from the controller's responses, and may reconnect to it.
-      Map<String, String> relayed = new HashMap<>(first);
-      relayed.put("broker.session.timeout.ms", "600000");
-      relayed.put(
-          "advertised.listeners",
-          "PLAINTEXT://" + address(1) + ",CONTROLLER://127.0.0.1:" + relay.getLocalPort());
-      start(Map.of(1, BrokerSettings.of(relayed)));
-      for (int id : List.of(2, 3)) {
-        Map<String, String> broker = new HashMap<>(first);
-        broker.put("node.id", "" + id);
-        broker.put("process.roles", "broker");
-        broker.put("listeners", "PLAINTEXT://" + address(id));
-        broker.put("log.dirs", directory.resolve("data-" + id).toString());
-        if (id == 3) {
-          broker.put("controller.quorum.voters", "1@127.0.0.1:" + relay.getLocalPort());
-        }
-        start(Map.of(id, BrokerSettings.of(broker)));
+    // A broker learns this address from the controller's responses, and may reconnect to it.
+    Map<String, String> relayed = new HashMap<>(first);
+    relayed.put("broker.session.timeout.ms", "600000");
+    relayed.put(
+        "advertised.listeners",
+        "PLAINTEXT://" + address(1) + ",CONTROLLER://127.0.0.1:" + relay.getLocalPort());
+    start(Map.of(1, BrokerSettings.of(relayed)));
+    for (int id : List.of(2, 3)) {
+      Map<String, String> broker = new HashMap<>(first);
+      broker.put("node.id", "" + id);
+      broker.put("process.roles", "broker");
+      broker.put("listeners", "PLAINTEXT://" + address(id));
+      broker.put("log.dirs", directory.resolve("data-" + id).toString());
+      if (id == 3) {
+        broker.put("controller.quorum.voters", "1@127.0.0.1:" + relay.getLocalPort());
       }
-      create("orders", List.of(2, 3));
-      ok("cluster can-stop 2 --wait 60");
-
+      start(Map.of(id, BrokerSettings.of(broker)));
+    }
+    create("orders", List.of(2, 3));
+    ok("cluster can-stop 2 --wait 60");
   }
 
   private void copyRequests(Socket near, Socket far) throws IOException {

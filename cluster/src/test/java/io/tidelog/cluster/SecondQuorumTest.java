@@ -174,13 +174,15 @@ class SecondQuorumTest {
 
     replaceDiskOfController();
 
-    assertThat(Startups.waitingReason(cluster.settingsOf(2), "earlier epoch")).contains("Move " + METADATA);
+    assertThat(Startups.waitingReason(cluster.settingsOf(2), "earlier epoch"))
+        .contains("Move " + METADATA);
   }
 
   @Test
   @Tag("long")
   void a_broker_with_a_snapshot_accepts_its_quorum_and_rejects_another() throws Exception {
-    cluster = TestCluster.start(root, 1, Map.of("metadata.log.max.record.bytes.between.snapshots", "1"));
+    cluster =
+        TestCluster.start(root, 1, Map.of("metadata.log.max.record.bytes.between.snapshots", "1"));
     cluster.start(2);
     create(2);
     File log = cluster.directory(2).resolve(METADATA).toFile();
@@ -191,7 +193,8 @@ class SecondQuorumTest {
 
     replaceDiskOfController();
 
-    assertThat(Startups.rejection(cluster.settingsOf(2), StartupError.JOIN_FAILED)).contains(FOREIGN);
+    assertThat(Startups.rejection(cluster.settingsOf(2), StartupError.JOIN_FAILED))
+        .contains(FOREIGN);
   }
 
   private void replaceDiskOfController() throws IOException {

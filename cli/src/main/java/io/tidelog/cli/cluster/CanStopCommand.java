@@ -125,7 +125,10 @@ final class CanStopCommand implements Callable<Integer> {
       if (!safety.voters().isEmpty()) {
         down =
             Stream.concat(nodes.stream().filter(cluster::isMember), cluster.brokers().stream())
-                .filter(id -> !(cluster.brokers().contains(id) ? safety.upBrokers() : safety.upVoters()).contains(id))
+                .filter(
+                    id ->
+                        !(cluster.brokers().contains(id) ? safety.upBrokers() : safety.upVoters())
+                            .contains(id))
                 .distinct()
                 .sorted()
                 .toList();

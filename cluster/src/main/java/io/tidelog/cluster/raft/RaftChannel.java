@@ -114,12 +114,17 @@ final class RaftChannel implements NetworkChannel {
     if (node == null) {
       sent = CompletableFuture.failedFuture(Errors.BROKER_NOT_AVAILABLE.exception());
     } else {
-      sent = request.data() instanceof FetchRequestData own ? fetch(node, own) : send(node, request.data());
+      sent =
+          request.data() instanceof FetchRequestData own
+              ? fetch(node, own)
+              : send(node, request.data());
     }
     return sent.handle(
         (response, failure) ->
             new RaftResponse.Inbound(
-                request.correlationId(), data(request, response, Errors.maybeUnwrapException(failure)), node));
+                request.correlationId(),
+                data(request, response, Errors.maybeUnwrapException(failure)),
+                node));
   }
 
   private CompletableFuture<AbstractResponse> send(Node node, ApiMessage data) {
