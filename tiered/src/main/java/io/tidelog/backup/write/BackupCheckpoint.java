@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidelog.checkpoint.StateFile;
 import io.tidelog.disk.Disk;
+import io.tidelog.disk.DiskFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -44,17 +45,29 @@ record BackupCheckpoint(long stored, long begun) {
     return found.stream().max(Comparator.comparingLong(BackupCheckpoint::begun)).orElse(UNKNOWN);
   }
 
-  /** A full or failed disk needs its backup most, so it goes without a checkpoint. */
+  /** A full or failed disk needs its backup most, so a failure does not stop the backup. */
   void write(Disk disk, Collection<Path> directories, String location) {
+    String line = stored + " " + begun + " " + location + "\n";
     for (Path directory : directories) {
       try {
-        fileIn(disk, directory).replace(UTF_8.encode(stored + " " + begun + " " + location + "\n"));
+        fileIn(disk, directory).replace(UTF_8.encode(line));
       } catch (IOException full) {
-        try {
-          fileIn(disk, directory).remove();
-        } catch (IOException failed) {
-          // The directory goes offline.
-        }
+        overwrite(disk, fileIn(disk, directory), line);
+      }
+    }
+  }
+
+  /** Needs no new block. A torn line counts as no checkpoint, and an outdated one as a copy's. */
+  private static void overwrite(Disk disk, StateFile file, String line) {
+    try (DiskFile old = disk.open(file.path())) {
+      old.write(UTF_8.encode(line), 0);
+      old.truncate(line.getBytes(UTF_8).length);
+      old.sync();
+    } catch (IOException e) {
+      try {
+        file.remove();
+      } catch (IOException failed) {
+        // The directory goes offline.
       }
     }
   }
