@@ -3,6 +3,7 @@ package io.tidelog.coordinator;
 import io.tidelog.limit.Limit;
 import io.tidelog.log.FencedLogException;
 import io.tidelog.log.LogClosedException;
+import io.tidelog.producer.ActiveProducer;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.ProducerStateException;
 import io.tidelog.replica.MetadataCache;
@@ -14,12 +15,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.KafkaStorageException;
 import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.protocol.Errors;
 
 /**
  * Writes transaction markers. Markers for {@code __consumer_offsets} go through the group
@@ -44,16 +47,25 @@ public final class MarkerWriter {
    * are those of {@link #write}; cancel them to stop waiting.
    *
    * @param others null on a single node
+   * @param examined completes when a transaction that is in doubt here may have been resolved
    */
   public Map<TopicPartition, CompletableFuture<Void>> writeAll(
-      Collection<TopicPartition> partitions, EndTransactionMarker marker, OtherBrokers others) {
+      Collection<TopicPartition> partitions,
+      EndTransactionMarker marker,
+      OtherBrokers others,
+      Function<TopicPartition, CompletableFuture<Void>> examined) {
     Map<TopicPartition, CompletableFuture<Void>> writes = new HashMap<>();
     if (others != null) {
       writes.putAll(others.write(partitions.stream().filter(others::lead).toList(), marker));
     }
     for (TopicPartition partition : partitions) {
       if (!writes.containsKey(partition)) {
-        writes.put(partition, write(partition, marker));
+        CompletableFuture<Void> doubt = examined.apply(partition);
+        writes.put(
+            partition,
+            doubt.isDone() // Only the future of a write can cancel its wait for the commit.
+                ? write(partition, marker, false)
+                : doubt.thenCompose(done -> write(partition, marker, false)));
       }
     }
     return writes;
@@ -65,10 +77,14 @@ public final class MarkerWriter {
    * <p>Fails with UnknownTopicOrPartitionException if the partition does not exist, and with
    * InvalidProducerEpochException or TransactionCoordinatorFencedException if it has seen a newer
    * epoch. Any other failure may be retried.
+   *
+   * @param resolves whether the marker may end a transaction that is in doubt. A coordinator's
+   *     marker may not, because it may be that of a later transaction.
    */
-  public CompletableFuture<Void> write(TopicPartition name, EndTransactionMarker marker) {
+  public CompletableFuture<Void> write(
+      TopicPartition name, EndTransactionMarker marker, boolean resolves) {
     try {
-      return dispatch(name, marker);
+      return dispatch(name, marker, resolves);
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -79,7 +95,8 @@ public final class MarkerWriter {
    * of producer states. Far beyond that limit, a marker that would create a state has to be
    * retried. Its producer has no records here, so no consumer waits for it.
    */
-  public CompletableFuture<Void> writeForOther(TopicPartition name, EndTransactionMarker marker) {
+  public CompletableFuture<Void> writeForOther(
+      TopicPartition name, EndTransactionMarker marker, boolean resolves) {
     Limit states = topics.limits().producerStates();
     boolean mustWait =
         states.used() - states.max() > states.max() / 2
@@ -91,20 +108,26 @@ public final class MarkerWriter {
       String what = "a marker of producer " + marker.producerId() + " for " + name;
       return CompletableFuture.failedFuture(new TimeoutException(states.reject(what)));
     }
-    return write(name, marker);
+    return write(name, marker, resolves);
   }
 
   private Optional<Partition> find(TopicPartition name) {
     return topics.find(name.topic()).flatMap(topic -> topic.partition(name.partition()));
   }
 
-  private CompletableFuture<Void> dispatch(TopicPartition name, EndTransactionMarker marker) {
+  private CompletableFuture<Void> dispatch(
+      TopicPartition name, EndTransactionMarker marker, boolean resolves) {
     Optional<Partition> partition = find(name);
     if (partition.isEmpty()) {
       return CompletableFuture.failedFuture(
           new UnknownTopicOrPartitionException("Partition " + name + " does not exist."));
     }
     partition.get().requireMinIsr();
+    Optional<ActiveProducer> producer = partition.get().activeProducer(marker.producerId());
+    if (!resolves && producer.filter(ActiveProducer::mayHaveEnded).isPresent()) {
+      throw Errors.NOT_ENOUGH_REPLICAS.exception(
+          "The producer's open transaction in " + name + " is in doubt.");
+    }
     return name.topic().equals(Topic.GROUP_METADATA_TOPIC_NAME)
         ? offsets.apply(name, marker)
         : append(partition.get(), marker);

@@ -10,8 +10,8 @@ import org.apache.kafka.common.requests.TransactionResult;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorPlayback;
 
 /**
- * Ends the transactions whose markers may have been in a gap of a coordinator's log. They get the
- * outcome that a read_committed consumer sees, not that of the producer's next transaction.
+ * Gives a coordinator the outcomes that read_committed consumers see, where its log has a gap in
+ * place of a marker. It decides nothing: a transaction that is open in the log stays open.
  */
 final class MissingMarkers {
   private final Partition partition;
@@ -30,9 +30,6 @@ final class MissingMarkers {
 
   /** Call before each batch is replayed. */
   void before(RecordBatch batch) throws IOException {
-    if (!partition.repairsTransactions()) {
-      return;
-    }
     if (batch.baseOffset() > next) {
       gapEnd = batch.baseOffset();
     }

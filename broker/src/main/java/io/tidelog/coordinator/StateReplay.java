@@ -8,6 +8,8 @@ import io.tidelog.segment.LostOffsetsException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.function.BooleanSupplier;
+import java.util.function.ObjLongConsumer;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
@@ -30,9 +32,10 @@ import org.slf4j.LoggerFactory;
  *
  * @param <U> the coordinator's record type
  */
-final class StateReplay<U> {
+public final class StateReplay<U> {
   private static final Logger LOG = LoggerFactory.getLogger(StateReplay.class);
   private static final long COMMIT_INTERVAL = 16_384;
+  private static final int READ_BYTES = 1 << 20;
 
   private final Partition partition;
   private final CoordinatorPlayback<U> playback;
@@ -64,7 +67,38 @@ final class StateReplay<U> {
    * @throws IllegalStateException if a record is unreadable; the message names its log and offset
    */
   boolean run(BooleanSupplier wanted) throws IOException {
-    long offset = partition.offsets().start();
+    return run(partition.offsets().start(), wanted);
+  }
+
+  /** Passes the records of a log from an offset on to a reader, each with its offset. */
+  public static <U> void read(
+      Partition partition, long from, Deserializer<U> records, ObjLongConsumer<U> reader)
+      throws IOException {
+    CoordinatorPlayback<U> playback =
+        new CoordinatorPlayback<>() {
+          @Override
+          public void replay(long offset, long producerId, short producerEpoch, U record) {
+            reader.accept(record, offset);
+          }
+
+          @Override
+          public void replayEndTransactionMarker(long id, short epoch, TransactionResult result) {}
+
+          @Override
+          public void updateLastWrittenOffset(long offset) {}
+
+          @Override
+          public void updateLastCommittedOffset(long offset) {}
+        };
+    if (!new StateReplay<>(partition, playback, records, READ_BYTES)
+            .run(from, () -> !partition.isFenced())
+        || partition.isFenced()) {
+      throw Errors.NOT_COORDINATOR.exception();
+    }
+  }
+
+  private boolean run(long from, BooleanSupplier wanted) throws IOException {
+    long offset = from;
     for (long end = partition.offsets().end(); offset < end; end = partition.offsets().end()) {
       if (!wanted.getAsBoolean()) {
         return false;

@@ -49,6 +49,7 @@ public final class TransactionErrors {
       case INVALID_PRODUCER_EPOCH -> Errors.INVALID_PRODUCER_EPOCH;
       case INVALID_TXN_STATE -> Errors.INVALID_TXN_STATE;
       case TRANSACTION_COORDINATOR_FENCED -> Errors.TRANSACTION_COORDINATOR_FENCED;
+      case TRANSACTION_IN_DOUBT -> Errors.NOT_ENOUGH_REPLICAS; // Every client retries this one.
       case TOO_MANY_PRODUCERS -> Errors.POLICY_VIOLATION;
     };
   }

@@ -378,8 +378,12 @@ public final class Diagnosis {
                     "a transaction of producer %d hangs in %s-%d at offset %d"
                         .formatted(
                             one.producerId(), one.topic(), one.partition(), one.startOffset()),
-                    "Consumers with read_committed stop there. Run `tidelog transactions abort --topic %s --partition %d --start-offset %d`."
-                        .formatted(one.topic(), one.partition(), one.startOffset()),
+                    (one.isUndecided()
+                            ? "Its marker may be lost, and no coordinator knows the outcome. Its producer and consumers with read_committed wait. If the application had committed it, run `tidelog transactions commit %1$s`. Otherwise run `tidelog transactions abort %1$s`."
+                            : "Consumers with read_committed stop there. Run `tidelog transactions abort %s`.")
+                        .formatted(
+                            "--topic %s --partition %d --start-offset %d"
+                                .formatted(one.topic(), one.partition(), one.startOffset())),
                     List.of(),
                     List.of(one.topic())))
         .forEach(found::add);

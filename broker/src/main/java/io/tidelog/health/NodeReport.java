@@ -68,8 +68,17 @@ public record NodeReport(
     }
   }
 
-  /** A transaction that is open in a partition. */
-  public record OpenTransaction(String topic, int partition, long producerId, long startOffset) {
+  /**
+   * A transaction that is open in a partition.
+   *
+   * @param isUndecided whether it may have lost its marker, and no coordinator knows its outcome
+   */
+  public record OpenTransaction(
+      String topic, int partition, long producerId, long startOffset, boolean isUndecided) {
+    public OpenTransaction(String topic, int partition, long producerId, long startOffset) {
+      this(topic, partition, producerId, startOffset, false);
+    }
+
     /** As in DescribeProducers, the producer and the offset need Read on the topic. */
     static List<OpenTransaction> seenBy(
         List<OpenTransaction> all, Predicate<String> mayDescribe, Predicate<String> mayRead) {

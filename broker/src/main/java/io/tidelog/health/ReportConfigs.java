@@ -28,7 +28,7 @@ import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfi
  * tidelog.health.node         time, active controller, voters
  * tidelog.health.directory    path, total bytes, free bytes, is full, failure
  * tidelog.health.damage       topic, partition, state, offsets, silent replicas
- * tidelog.health.open         topic, partition, producer id, start offset
+ * tidelog.health.open         topic, partition, producer id, start offset, is undecided
  * tidelog.health.certificate  listener, subject, not before, not after
  * tidelog.health.factor       setting, replication factor
  * tidelog.health.uses         check
@@ -91,7 +91,9 @@ public final class ReportConfigs {
       all.add(config("damage", d.topic(), d.partition(), d.state(), d.what(), ids(d.silent())));
     }
     for (OpenTransaction t : report.open()) {
-      all.add(config("open", t.topic(), t.partition(), t.producerId(), t.startOffset()));
+      all.add(
+          config(
+              "open", t.topic(), t.partition(), t.producerId(), t.startOffset(), t.isUndecided()));
     }
     for (Certificate c : report.certificates()) {
       all.add(config("certificate", c.listener(), c.subject(), c.notBeforeMs(), c.notAfterMs()));
@@ -195,7 +197,11 @@ public final class ReportConfigs {
 
   private static OpenTransaction open(String[] f) {
     return new OpenTransaction(
-        f[0], Integer.parseInt(f[1]), Long.parseLong(f[2]), Long.parseLong(f[3]));
+        f[0],
+        Integer.parseInt(f[1]),
+        Long.parseLong(f[2]),
+        Long.parseLong(f[3]),
+        f.length > 4 && Boolean.parseBoolean(f[4]));
   }
 
   private static Certificate certificate(String[] f) {

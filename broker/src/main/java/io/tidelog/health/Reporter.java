@@ -170,19 +170,24 @@ public final class Reporter {
             leader ->
                 leader.activeProducers().stream()
                     .filter(producer -> producer.transactionStart().isPresent())
-                    // Producers choose their timestamps, so one may also lie in the future.
-                    .filter(one -> Math.abs(nowMs - one.lastTimestampMs()) >= IDLE_TRANSACTION_MS)
+                    .filter(one -> isIdle(one, nowMs) || transactions.isUndecided(leader, one))
                     .map(producer -> open(leader, producer)))
         .limit(MAX_ENTRIES)
         .toList();
   }
 
-  private static OpenTransaction open(Partition leader, ActiveProducer producer) {
+  /** Producers choose their timestamps, so one may also lie in the future. */
+  private static boolean isIdle(ActiveProducer producer, long nowMs) {
+    return Math.abs(nowMs - producer.lastTimestampMs()) >= IDLE_TRANSACTION_MS;
+  }
+
+  private OpenTransaction open(Partition leader, ActiveProducer producer) {
     return new OpenTransaction(
         leader.topicPartition().topic(),
         leader.index(),
         producer.producerId(),
-        producer.transactionStart().getAsLong());
+        producer.transactionStart().getAsLong(),
+        transactions.isUndecided(leader, producer));
   }
 
   /** Fails unless every transactional id has a coordinator that has loaded it. */

@@ -17,6 +17,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
@@ -234,12 +235,24 @@ public final class Survey {
         .orElseGet(() -> Quorum.reported(brokers, false));
   }
 
+  /** The leader of an undecided transaction has asked the coordinators itself. */
+  private List<OpenTransaction> hanging(List<Facts.Broker> brokers) {
+    List<OpenTransaction> undecided =
+        openOn(brokers).stream().filter(OpenTransaction::isUndecided).toList();
+    List<OpenTransaction> untracked = untracked(brokers);
+    if (untracked == null) {
+      return undecided.isEmpty() ? null : undecided;
+    }
+    return Stream.concat(undecided.stream(), untracked.stream()).toList();
+  }
+
   /**
    * A transaction hangs if it is open before and after the coordinators were asked, and none tracks
    * it. One that has ended meanwhile is untracked too.
    */
-  private List<OpenTransaction> hanging(List<Facts.Broker> brokers) {
+  private List<OpenTransaction> untracked(List<Facts.Broker> brokers) {
     List<OpenTransaction> suspects = new ArrayList<>(openOn(brokers));
+    suspects.removeIf(OpenTransaction::isUndecided);
     if (suspects.stream().allMatch(OpenTransaction::isHidden)) {
       return Facts.withoutHidden(suspects);
     }

@@ -181,14 +181,6 @@ public sealed interface Partition
     return log().activeProducer(producerId);
   }
 
-  /**
-   * Whether the coordinators repair transactions whose markers are lost. A replica in a cluster
-   * must not differ from the others, so only markers end its transactions.
-   */
-  default boolean repairsTransactions() {
-    return false;
-  }
-
   default Optional<EndTransactionMarker.Outcome> transactionOutcome(long producerId, long offset)
       throws IOException {
     return log().transactionOutcome(producerId, offset);

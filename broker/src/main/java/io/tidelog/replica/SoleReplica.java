@@ -61,11 +61,6 @@ public record SoleReplica(
     return CompletableFuture.completedFuture(null);
   }
 
-  @Override
-  public boolean repairsTransactions() {
-    return true;
-  }
-
   /** Unlike a leader's log, this one learns of an epoch only with the first append in it. */
   @Override
   public EpochEnd divergence(int lastFetchedEpoch, long fetchOffset) {

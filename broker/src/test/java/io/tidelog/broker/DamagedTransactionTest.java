@@ -4,6 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.broker.SweepCase.How;
 import io.tidelog.broker.SweepCase.Stop;
+import io.tidelog.coordinator.txn.Transactions;
+import io.tidelog.producer.ActiveProducer;
+import io.tidelog.producer.EndTransactionMarker;
+import io.tidelog.producer.EndTransactionMarker.Outcome;
+import io.tidelog.producer.TransactionProtocol;
+import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
@@ -24,8 +30,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(60)
 class DamagedTransactionTest {
   private static final String STATES = "__transaction_state-0";
+  private static final String SEGMENT = "00000000000000000000.log";
+  private static final int MARKER_BYTES = 78;
+  private static final Map<String, String> APPEND_TIME =
+      Map.of("message.timestamp.type", "LogAppendTime");
 
   private final SimDisk disk = new SimDisk(1);
+  private final SimClock clock = new SimClock();
 
   @FunctionalInterface
   private interface Ending {
@@ -60,6 +71,7 @@ class DamagedTransactionTest {
   void the_record_that_added_the_partition(Stop stop, int version) throws IOException {
     transact("old", version, producer -> Errors.NONE);
     damageEndOf(STATES, stop);
+    decide(Outcome.ABORT);
     assertThat(transact("new", version, producer -> completed(producer.commit(), producer)))
         .containsExactly("new");
   }
@@ -103,8 +115,154 @@ class DamagedTransactionTest {
     int kept = (int) disk.sizeBytes(log);
     transact("old", version, producer -> Errors.NONE);
     new SweepCase(How.CUT, log, kept, Stop.REPAIRED).doTo(disk);
+    decide(Outcome.ABORT);
+    try (TestBroker broker = start();
+        TransactionClient producer = new TransactionClient(broker.connect(), "id", version)) {
+      // It gets the lost epoch again, and its batch must not pass for a copy of the old one.
+      assertThat(producer.start()).isEqualTo(Errors.NONE);
+      assertThat(producer.add(new TopicPartition("orders", 0))).isEqualTo(Errors.NONE);
+      Topic topic = broker.topics().find("orders").orElseThrow();
+      assertThat(producer.write(topic, 0, 0, "same epoch").errorCode())
+          .isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER.code());
+      assertThat(completed(producer.abort(), producer)).isEqualTo(Errors.NONE);
+    }
     assertThat(transact("new", version, producer -> completed(producer.commit(), producer)))
         .containsExactly("first", "new");
+  }
+
+  static Stream<Arguments> outcomes() {
+    return Stream.of(Outcome.values())
+        .flatMap(outcome -> Stream.of(Arguments.of(outcome, 3), Arguments.of(outcome, 13)));
+  }
+
+  /** The producer's other transactions of the same epoch all have the other outcome. */
+  @ParameterizedTest
+  @MethodSource("outcomes")
+  void a_marker_that_a_power_cut_took_comes_from_the_coordinator(Outcome outcome, int version)
+      throws IOException {
+    boolean commits = outcome == Outcome.COMMIT;
+    long producerId;
+    short epoch;
+    try (TestBroker broker = start();
+        TransactionClient producer = new TransactionClient(broker.connect(), "id", version)) {
+      assertThat(producer.start()).isEqualTo(Errors.NONE);
+      Topic other = broker.create("other", 1, APPEND_TIME);
+      Topic topic = broker.topics().find("orders").orElseThrow();
+      CoordinatedState.of(broker, topic);
+      write(producer, topic, 0, "first");
+      end(broker, producer, !commits);
+      write(producer, topic, version == 3 ? 1 : 0, "lost");
+      assertThat(producer.addOffsets("group-0")).isEqualTo(Errors.NONE);
+      assertThat(producer.commitOffset("group-0", topic, 7)).isEqualTo(Errors.NONE);
+      end(broker, producer, commits);
+      write(producer, other, 0, "elsewhere");
+      end(broker, producer, !commits);
+      // The next transaction has begun, and has the partition.
+      assertThat(producer.add(new TopicPartition("orders", 0))).isEqualTo(Errors.NONE);
+      producerId = producer.producerId();
+      epoch = producer.epoch();
+    }
+    cutMarkerOf("orders-0");
+    cutMarkerOf("__consumer_offsets-0");
+
+    try (TestBroker broker = start();
+        TransactionClient producer = new TransactionClient(broker.connect(), "id", version)) {
+      Topic topic = broker.topics().find("orders").orElseThrow();
+      producer.goOnAs(producerId, epoch);
+      write(producer, topic, version == 3 ? 2 : 0, "next");
+      end(broker, producer, !commits);
+
+      assertThat(committed(broker, topic))
+          .isEqualTo(commits ? List.of("lost") : List.of("first", "next"));
+      assertThat(CoordinatedState.of(broker, topic))
+          .containsEntry("group-0", commits ? "7" : CoordinatedState.NOTHING);
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("outcomes")
+  void an_unknown_outcome_waits_for_an_operator_through_restarts(Outcome outcome, int version)
+      throws IOException {
+    transact("first", version, producer -> completed(producer.commit(), producer));
+    Path states = SimBroker.DIRECTORY.resolve(STATES).resolve(SEGMENT);
+    int kept = (int) disk.sizeBytes(states);
+    transact("lost", version, producer -> completed(producer.commit(), producer));
+    cutMarkerOf("orders-0");
+    new SweepCase(How.CUT, states, kept, Stop.UNSYNCED).doTo(disk);
+
+    for (int run = 0; run < 2; run++) {
+      try (TestBroker broker = start();
+          TransactionClient producer = new TransactionClient(broker.connect(), "id", version);
+          TransactionClient other = new TransactionClient(broker.connect(), "other", version)) {
+        Topic topic = broker.topics().find("orders").orElseThrow();
+        for (int epochs = 0; epochs < 4 && run == 0; epochs++) {
+          assertThat(producer.start()).isEqualTo(Errors.NONE);
+        }
+        if (run == 0) {
+          assertThat(producer.add(new TopicPartition("orders", 0))).isEqualTo(Errors.NONE);
+          assertThat(producer.write(topic, 0, 0, "held").errorCode())
+              .isEqualTo(Errors.NOT_ENOUGH_REPLICAS.code());
+          assertThat(producer.abort()).isEqualTo(Errors.NONE); // Its marker has to wait.
+        }
+        assertThat(other.start()).isEqualTo(Errors.NONE);
+        write(other, topic, 0, "other");
+        assertThat(completed(other.abort(), other)).isEqualTo(Errors.NONE);
+        assertThat(broker.log(topic, 0).view().stable()).isEqualTo(2);
+      }
+    }
+    decide(outcome);
+
+    assertThat(transact("new", version, producer -> completed(producer.commit(), producer)))
+        .isEqualTo(
+            outcome == Outcome.COMMIT ? List.of("first", "lost", "new") : List.of("first", "new"));
+  }
+
+  private void write(TransactionClient producer, Topic topic, int sequence, String value)
+      throws IOException {
+    clock.advanceMs(1);
+    assertThat(producer.add(new TopicPartition(topic.name(), 0))).isEqualTo(Errors.NONE);
+    assertThat(producer.write(topic, 0, sequence, value).errorCode()).isZero();
+  }
+
+  private void end(TestBroker broker, TransactionClient producer, boolean commits)
+      throws IOException {
+    clock.advanceMs(1);
+    assertThat(commits ? producer.commit() : producer.abort()).isEqualTo(Errors.NONE);
+    Transactions transactions = broker.broker().internals().transactions();
+    while (!TestBroker.await(transactions.describe("id")).transactionState().contains("Complete")) {
+      Thread.onSpinWait();
+    }
+  }
+
+  private void cutMarkerOf(String folder) throws IOException {
+    Path log = SimBroker.DIRECTORY.resolve(folder).resolve(SEGMENT);
+    new SweepCase(How.CUT, log, (int) disk.sizeBytes(log) - MARKER_BYTES, Stop.UNSYNCED).doTo(disk);
+    for (String name : disk.list(log.getParent())) {
+      if (name.endsWith(".snapshot") || name.endsWith(".txnindex")) {
+        disk.delete(log.resolveSibling(name));
+      }
+    }
+  }
+
+  /** One run of the broker, in which an operator ends the transaction that nobody knows. */
+  private void decide(Outcome outcome) throws IOException {
+    try (TestBroker broker = start()) {
+      Partition partition = broker.topics().find("orders").orElseThrow().partitions().get(0);
+      Transactions transactions = broker.broker().internals().transactions();
+      ActiveProducer open =
+          partition.activeProducers().stream()
+              .filter(producer -> transactions.isUndecided(partition, producer))
+              .findFirst()
+              .orElseThrow();
+      EndTransactionMarker marker =
+          new EndTransactionMarker(
+              open.producerId(),
+              open.epoch(),
+              Math.max(0, open.coordinatorEpoch()),
+              outcome,
+              TransactionProtocol.V1);
+      TestBroker.await(transactions.writeMarker(new TopicPartition("orders", 0), marker, true));
+    }
   }
 
   /** One run of the broker; what the coordinators say once the transaction is complete. */
@@ -131,9 +289,17 @@ class DamagedTransactionTest {
             .with("offsets.topic.num.partitions", "1")
             .with("transaction.state.log.num.partitions", "1");
     TestBroker broker =
-        TestBroker.start(settings, SimBroker.around(disk, new SimClock(), SimBroker.background()));
+        TestBroker.start(settings, SimBroker.around(disk, clock, SimBroker.background()));
     if (broker.topics().all().isEmpty()) {
-      broker.create("orders", 1, Map.of("message.timestamp.type", "LogAppendTime"));
+      broker.create("orders", 1, APPEND_TIME);
+    }
+    Transactions transactions = broker.broker().internals().transactions();
+    for (Topic topic : broker.topics().all()) {
+      Partition partition = topic.partitions().get(0);
+      while (partition.activeProducers().stream()
+          .anyMatch(open -> open.mayHaveEnded() && !transactions.isUndecided(partition, open))) {
+        Thread.onSpinWait();
+      }
     }
     return broker.harmed();
   }
@@ -164,9 +330,13 @@ class DamagedTransactionTest {
       assertThat(producer.add(new TopicPartition("orders", 0))).isEqualTo(Errors.NONE);
       assertThat(producer.write(topic, 0, 0, value).errorCode()).isZero();
       assertThat(ending.of(producer)).isEqualTo(Errors.NONE);
-      return ServedRecords.of(broker, topic).committed().values().stream()
-          .map(line -> line.substring(line.lastIndexOf(' ') + 1))
-          .toList();
+      return committed(broker, topic);
     }
+  }
+
+  private static List<String> committed(TestBroker broker, Topic topic) throws IOException {
+    return ServedRecords.of(broker, topic).committed().values().stream()
+        .map(line -> line.substring(line.lastIndexOf(' ') + 1))
+        .toList();
   }
 }

@@ -14,6 +14,7 @@ import io.tidelog.handler.common.AdvertisedAddress;
 import io.tidelog.handler.group.GroupApis;
 import io.tidelog.handler.txn.TransactionApis;
 import io.tidelog.metadata.IdentityFiles;
+import io.tidelog.producer.ActiveProducer;
 import io.tidelog.protocol.BadRequestException;
 import io.tidelog.protocol.Dispatcher;
 import io.tidelog.protocol.Frames;
@@ -162,6 +163,18 @@ final class GroupServer implements AutoCloseable {
 
   void deleteTopic(String name) {
     join(node.controller().deleteTopics(List.of(topics.find(name).orElseThrow().id())));
+  }
+
+  /** Waits until no transaction of an earlier run is in doubt. */
+  void resolveTransactions() {
+    transactions.resume();
+    await(
+        () -> {
+          time.advanceMs(0);
+          return store.partitions().stream()
+              .flatMap(log -> log.activeProducers().stream())
+              .noneMatch(ActiveProducer::mayHaveEnded);
+        });
   }
 
   /** Asks and waits for the answer. */

@@ -162,14 +162,17 @@ class TransactionCoordinationTest {
     restart();
     assertThat(producer.state()).isEqualTo("Ongoing");
     assertThat(view(0).stable()).isZero();
+    server.resolveTransactions();
     assertThat(producer.write(topic, 0, "b")).isEqualTo(Errors.NONE);
     assertThat(producer.end(TransactionResult.COMMIT)).isEqualTo(Errors.NONE);
     restart();
+    server.resolveTransactions();
     awaitState("CompleteCommit");
     assertThat(view(0).stable()).isEqualTo(3);
     producer.write(topic, 0, "c");
     producer.end(TransactionResult.ABORT);
     restart();
+    server.resolveTransactions();
     awaitState("CompleteAbort");
   }
 
@@ -179,7 +182,7 @@ class TransactionCoordinationTest {
     producer.start();
     producer.write(topic, 0, "a");
     restart();
-    server.transactions.resume();
+    server.resolveTransactions();
     server.join(server.transactions.ready());
     server.time.advanceMs(TransactionalProducer.TIMEOUT_MS + CHECK_MS);
     server.await(() -> view(0).stable() == 2);

@@ -122,7 +122,7 @@ class TransactionTroubleTest {
     decide(TransactionState.PREPARE_COMMIT, version);
     restart();
     assertThat(view(0).stable()).isZero();
-    server.transactions.resume();
+    server.resolveTransactions();
     server.await(() -> view(0).stable() == 2 && view(1).stable() == 2);
     server.await(() -> producer.state().equals("CompleteCommit"));
     assertThat(CommittedView.committed(topic.partition(0).orElseThrow().log(), 0, 1 << 20))
@@ -135,7 +135,7 @@ class TransactionTroubleTest {
     producer.write(topic, 1, "b");
     decide(TransactionState.PREPARE_ABORT, TransactionVersion.TV_2);
     restart();
-    server.transactions.resume();
+    server.resolveTransactions();
     server.await(() -> producer.state().equals("CompleteAbort"));
     assertThat(view(0).stable()).isEqualTo(2);
     assertThat(CommittedView.committed(topic.partition(0).orElseThrow().log(), 0, 1 << 20))
@@ -165,7 +165,7 @@ class TransactionTroubleTest {
     topic.partition(0).orElseThrow().log().close();
     EndTransactionMarker marker =
         new EndTransactionMarker(7, (short) 0, 0, Outcome.COMMIT, TransactionProtocol.V2);
-    assertThat(server.transactions.writeMarker(new TopicPartition("topic", 0), marker))
+    assertThat(server.transactions.writeMarker(new TopicPartition("topic", 0), marker, false))
         .failsWithin(Duration.ZERO)
         .withThrowableThat()
         .withCauseInstanceOf(KafkaStorageException.class);
@@ -188,6 +188,7 @@ class TransactionTroubleTest {
     commitOffsetInTransaction(5);
     assertThat(offsetError()).isEqualTo(Errors.UNSTABLE_OFFSET_COMMIT);
     restart();
+    server.resolveTransactions();
     assertThat(offsetError()).isEqualTo(Errors.UNSTABLE_OFFSET_COMMIT);
     assertThat(producer.end(TransactionResult.COMMIT)).isEqualTo(Errors.NONE);
     server.await(() -> producer.state().equals("CompleteCommit"));

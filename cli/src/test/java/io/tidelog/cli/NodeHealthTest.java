@@ -2,6 +2,7 @@ package io.tidelog.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerHooks;
@@ -23,6 +24,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
@@ -33,8 +35,10 @@ import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
@@ -45,6 +49,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -181,6 +186,14 @@ class NodeHealthTest {
       producer.send(new ProducerRecord<>("orders", 0, LONG_AGO_MS, "k", "v")).get();
       assertThat(views.show(ExitCode.OK)).contains("none is hanging");
 
+      assertThat(
+              views
+                  .run(
+                      "transactions commit --topic orders --partition 0 --start-offset 0"
+                          .split(" ", -1))
+                  .err())
+          .contains("only its producer can commit it");
+
       hangTransactionIn("orders");
 
       String advice = "transactions abort --topic orders --partition 0 --start-offset 1";
@@ -191,6 +204,32 @@ class NodeHealthTest {
       views.show(ExitCode.OK);
       producer.commitTransaction();
     }
+  }
+
+  @Test
+  void a_transaction_that_no_coordinator_knows_after_a_restart_can_be_committed() throws Exception {
+    create(start(Map.of()), "orders");
+    hangTransactionIn("orders");
+    stop();
+    HealthViews views = start(Map.of());
+    String advice = "transactions commit --topic orders --partition 0 --start-offset 0";
+    await().until(() -> views.run("health").out().contains(advice));
+    views.show(ExitCode.FAILED, "hanging-transaction");
+
+    assertThat(views.run(advice.split(" ", -1)).out()).contains("planned");
+    assertThat(views.run("transactions", "list").out()).contains("startOffset=0");
+    assertThat(views.run((advice + " --execute").split(" ", -1)).exitCode()).isZero();
+
+    views.show(ExitCode.OK);
+    Map<String, Object> configs =
+        Map.of("bootstrap.servers", address, "isolation.level", "read_committed");
+    try (var consumer =
+        new KafkaConsumer<>(configs, new StringDeserializer(), new StringDeserializer())) {
+      consumer.assign(List.of(new TopicPartition("orders", 0)));
+      consumer.seekToBeginning(consumer.assignment());
+      assertThat(consumer.poll(Duration.ofSeconds(30))).hasSize(1);
+    }
+    assertThat(views.run(advice.split(" ", -1)).err()).contains("no open transaction starts");
   }
 
   @Test

@@ -5,6 +5,7 @@ import io.tidelog.segment.FileCache;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /** What a log needs from its store. */
 public interface LogHost {
@@ -53,6 +54,12 @@ public interface LogHost {
   /** Empty unless the logs are replicas. */
   @Internal
   default Optional<ReplicaHost> replicaHost() {
+    return Optional.empty();
+  }
+
+  /** Resolves a transaction that is in doubt. It runs under the log's lock, and must not wait. */
+  @Internal
+  default Optional<Consumer<DoubtedTransaction>> resolver() {
     return Optional.empty();
   }
 

@@ -98,7 +98,15 @@ public final class LogProducers {
     states.removeExpired(cutoffMs);
     syncedTo = log.end();
     reloaded(log.end());
-    tellDoubts(repairs);
+    states.noteGap(transactions.gapEnd());
+    for (ProducerState producer : states.inTransaction()) {
+      if (states.mayHaveEnded(producer)) {
+        repairs.accept(
+            "%s: the transaction that producer %d began at offset %d is open, and its marker may be among the missing offsets. The producer and read_committed consumers wait until its outcome is known"
+                .formatted(
+                    partition, producer.producerId(), producer.transactionStart().orElseThrow()));
+      }
+    }
   }
 
   private void reloaded(long end) {
@@ -260,17 +268,6 @@ public final class LogProducers {
       }
     }
     return others.values().stream().allMatch(other -> other.transactionStart().isEmpty());
-  }
-
-  private void tellDoubts(Consumer<String> repairs) {
-    for (ProducerState producer : states.inTransaction()) {
-      if (states.mayHaveEnded(producer)) {
-        repairs.accept(
-            "%s: the transaction that producer %d began at offset %d is open, and its marker may be among the missing offsets. read_committed consumers stop there until the producer continues or you abort the transaction with `tidelog transactions abort`"
-                .formatted(
-                    partition, producer.producerId(), producer.transactionStart().orElseThrow()));
-      }
-    }
   }
 
   private static void tell(List<CorruptSnapshotException> removed, Consumer<String> repairs) {

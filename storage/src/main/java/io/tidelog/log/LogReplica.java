@@ -63,6 +63,7 @@ public final class LogReplica {
           if (!log.isClosed()) {
             log.epochs().note(leaderEpoch, start[0]);
             log.healing().beginLeading();
+            log.doubtTransactions();
           }
         });
     log.syncSoon();

@@ -4,10 +4,7 @@ import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.disk.DiskFullException;
 import io.tidelog.disk.Internal;
 import io.tidelog.log.ReplicaRole.Kind;
-import io.tidelog.producer.ActiveProducer;
-import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.OffsetRange;
-import io.tidelog.producer.TransactionProtocol;
 import io.tidelog.segment.AbortedTransaction;
 import io.tidelog.segment.DamagedStretch;
 import io.tidelog.segment.LostOffsetsException;
@@ -195,7 +192,7 @@ public final class LogTier {
 
   /**
    * Makes a leader that serves no client yet continue after the remote log, and deletes its local
-   * records. Transactions that are open there and whose markers no replica can supply are aborted.
+   * records. The transactions that are open there are in doubt.
    *
    * @param end where the log continues, at or after the remote log's end
    * @param keepsEpochs whether this log's epochs for the offsets in between are right
@@ -222,18 +219,6 @@ public final class LogTier {
           }
           log.epochs().note(leaderEpoch, end);
         });
-    for (ActiveProducer producer : log.activeProducers()) {
-      if (!restores && producer.transactionStart().isPresent()) {
-        log.appendMarker(
-            new EndTransactionMarker(
-                producer.producerId(),
-                producer.epoch(),
-                Math.max(0, producer.coordinatorEpoch()),
-                EndTransactionMarker.Outcome.ABORT,
-                TransactionProtocol.V1),
-            leaderEpoch);
-      }
-    }
     log.flush();
   }
 }

@@ -36,6 +36,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -878,6 +879,33 @@ public final class PartitionLog implements Appender {
     return withProducers(states -> states.active(producerId));
   }
 
+  /**
+   * Puts all open transactions in doubt, if the log has a host that resolves them. Call it whenever
+   * the log may have come to lack a marker, before its producers can write.
+   */
+  @Internal
+  public void doubtTransactions() {
+    Consumer<DoubtedTransaction> resolver = host.resolver().orElse(null);
+    withProducers(
+        states -> {
+          if (resolver != null
+              && states.firstOpenTransaction().isPresent()
+              && (replica == null || replica.ledEpoch() >= 0)) {
+            states.noteGap(Long.MAX_VALUE);
+            for (ProducerState open : states.inTransaction()) {
+              resolver.accept(
+                  new DoubtedTransaction(this, states.active(open.producerId()).orElseThrow()));
+            }
+          }
+          return null;
+        });
+  }
+
+  /** See {@link ProducerStates#confirmOpen}. */
+  void confirmOpen(long producerId, long start) {
+    betweenAppends(true, () -> producers.states().confirmOpen(producerId, start));
+  }
+
   /** Counts this log's producers against a shared limit until the log is closed; null ends that. */
   @Internal
   public void limitProducers(Limit limit) {
@@ -1106,7 +1134,11 @@ public final class PartitionLog implements Appender {
    */
   public void truncateTo(long offset) throws IOException {
     try {
-      exclusively(() -> truncate(offset));
+      exclusively(
+          () -> {
+            truncate(offset);
+            doubtTransactions();
+          });
     } finally {
       notifyListeners();
     }
@@ -1364,6 +1396,7 @@ public final class PartitionLog implements Appender {
       empty.syncLog();
       around.disk().syncDirectory(before.directory());
       flusher.restarted(view);
+      doubtTransactions();
       if (replicaHost != null) {
         replicaHost.saveHighWatermark(this);
       }
@@ -1622,6 +1655,7 @@ public final class PartitionLog implements Appender {
         view, view.floor(replaced.start()), restoredTo, left, producerCutoffMs(), host::repaired);
     advanceHighWatermark(view.highWatermark()); // The last stable offset may have changed.
     healing.restored();
+    doubtTransactions();
     for (OffsetRange range : outcome.restored()) {
       lost.remove(range.start(), range.end());
     }

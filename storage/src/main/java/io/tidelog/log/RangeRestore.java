@@ -232,8 +232,7 @@ public final class RangeRestore implements Closeable {
       if (start.isPresent()
           && free < range.end()
           && !log.hasMissed(producer, range)
-          && log.transactionOutcome(producer.producerId(), start.getAsLong())
-              .equals(Optional.of(EndTransactionMarker.Outcome.COMMIT))) {
+          && isCommitted(log, producer.producerId(), start.getAsLong())) {
         markers.put(
             free,
             marker(
@@ -245,6 +244,15 @@ public final class RangeRestore implements Closeable {
       }
     }
     return markers;
+  }
+
+  private static boolean isCommitted(PartitionLog log, long producerId, long start)
+      throws IOException {
+    Optional<EndTransactionMarker.Outcome> outcome = log.transactionOutcome(producerId, start);
+    if (outcome.isEmpty()) { // It is still open, and the corrupt bytes are about to be removed.
+      outcome = DoubtedTransaction.read(log, producerId, start, false).corruptMarker();
+    }
+    return outcome.equals(Optional.of(EndTransactionMarker.Outcome.COMMIT));
   }
 
   private static RecordBatch marker(

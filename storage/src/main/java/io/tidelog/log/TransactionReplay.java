@@ -32,24 +32,26 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
 
 /**
  * Replays the batches of a log in order and determines which transactions were aborted. Not
  * thread-safe.
  *
- * <p>This class decides the outcome of a transaction whose marker may be lost in missing or corrupt
- * offsets. Recovery, reads, verify and repair all use it. The first case that applies wins:
+ * <p>Only a marker ends a transaction. If it may be in missing or corrupt offsets, the replay uses
+ * what the log recorded when that marker was written. Recovery, reads, verify and repair share
+ * these rules, and the first that applies wins:
  *
  * <ol>
- *   <li>The {@code .txnindex} has an abort in the missing offsets: aborted ({@link #passTo}).
- *   <li>The index may be incomplete there: aborted, unless a producer snapshot shows that the
- *       transaction continued. Aborted records must never become visible ({@link #abortOpen}).
- *   <li>The corrupt bytes still identify an abort marker of the producer: aborted ({@link
- *       DamagedMarker}).
- *   <li>Otherwise it stays open until the producer's next marker. If offsets are missing after its
- *       last batch, it is committed when the producer returns with a higher epoch ({@link
- *       io.tidelog.producer.ActiveProducer#isCommittedByEpoch}).
+ *   <li>The {@code .txnindex} has an abort in those offsets, or the corrupt bytes still identify an
+ *       abort marker: aborted.
+ *   <li>The producer has no later batch: the transaction stays open and is in doubt, so that the
+ *       producer waits until a real marker is appended ({@link DoubtedTransaction}).
+ *   <li>The producer has gone on, and the index is incomplete there: hidden as if aborted, because
+ *       no marker can be put before the later batches ({@link #abortOpen}).
+ *   <li>The bytes identify a commit marker, or the producer's epoch shows that the transaction has
+ *       ended and the complete index lacks it: committed.
  * </ol>
  */
 public final class TransactionReplay {
@@ -61,6 +63,10 @@ public final class TransactionReplay {
   private final List<OffsetRange> gaps = new ArrayList<>(0);
   private NavigableMap<Long, AbortedTransaction> indexed = new TreeMap<>();
   private Consumer<AbortedTransaction> sink = aborted -> {};
+
+  /** The producers whose open transaction has a corrupt commit marker. */
+  private final Set<Long> committed = new HashSet<>();
+
   private long next;
   private boolean distrustsIndex;
 
@@ -114,6 +120,9 @@ public final class TransactionReplay {
     passTo(batch.baseOffset());
     next = batch.nextOffset();
     if (batch.hasProducerId()) {
+      if (followsLostCommit(batch)) {
+        states.endWithoutMarker(batch.producerId(), batch.baseOffset());
+      }
       Optional<AbortedTransaction> told = apply(states, batch);
       if (batch.isControl()) {
         tell(batch.baseOffset(), told, true);
@@ -121,6 +130,22 @@ public final class TransactionReplay {
         withoutBatches.remove(batch.producerId());
       }
     }
+  }
+
+  /** A transaction has one epoch, and its marker has that epoch or the next. */
+  private boolean followsLostCommit(RecordBatch batch) {
+    if (gaps.isEmpty()) {
+      return false;
+    }
+    ProducerState state = states.stateOf(batch.producerId());
+    return committed.remove(batch.producerId())
+        || (batch.producerEpoch() > state.epoch() + (batch.isControl() ? 1 : 0)
+            && state.lastOffset() < gapEnd());
+  }
+
+  /** The end of the last missing range, or 0. */
+  long gapEnd() {
+    return gaps.isEmpty() ? 0 : gaps.get(gaps.size() - 1).end();
   }
 
   /**
@@ -133,7 +158,6 @@ public final class TransactionReplay {
       return false;
     }
     note(new OffsetRange(next, offset));
-    states.noteGap(next);
     for (long marker : indexed.subMap(next, offset).keySet()) {
       long producerId = indexed.get(marker).producerId();
       tell(marker, states.endWithoutMarker(producerId, marker).map(TransactionReplay::aborted));
@@ -147,7 +171,8 @@ public final class TransactionReplay {
    *
    * @param indexedTo the index lists every abort whose marker is below this offset
    * @param isRebuild whether the sink's entries become the new index. Only then does a corrupt
-   *     marker count, since ending its transaction without an entry would expose aborted records.
+   *     abort marker count, since ending its transaction without an entry would expose aborted
+   *     records.
    */
   void replay(
       Segment segment,
@@ -170,10 +195,9 @@ public final class TransactionReplay {
     do {
       hasBatch = walk.next();
       for (DamagedStretch range : corrupt) {
-        if (isRebuild && range.part().endOffset() <= completeTo) {
-          takeCorruptMarker(segment, range.part());
-        }
-        skipGap(range.part().endOffset(), completeTo, snapshots);
+        takeCorruptMarker(
+            segment, range.part(), isRebuild && range.part().endOffset() <= completeTo);
+        skipGap(segment, range.part().endOffset(), completeTo, snapshots);
       }
       corrupt.clear();
       if (hasBatch) {
@@ -181,7 +205,7 @@ public final class TransactionReplay {
         take(isMarker ? walk.soundBatch() : walk.batch());
       }
     } while (hasBatch);
-    skipGap(endOffset, validTo, snapshots);
+    skipGap(segment, endOffset, validTo, snapshots);
   }
 
   /** The entries of an index; empty if it is corrupt. */
@@ -194,18 +218,35 @@ public final class TransactionReplay {
     }
   }
 
-  private void skipGap(long offset, long completeTo, ProducerSnapshots snapshots)
+  private void skipGap(Segment segment, long offset, long completeTo, ProducerSnapshots snapshots)
       throws IOException {
-    if (offset != LogPart.OPEN && passTo(offset) && offset > completeTo) {
-      abortOpen(offset, snapshots, sink);
+    if (offset == LogPart.OPEN || !passTo(offset) || offset <= completeTo) {
+      return;
     }
+    if (!segment.isActive() || !snapshots.offsetsAfter(offset - 1).isEmpty()) {
+      abortOpen(offset, snapshots, sink);
+      return;
+    }
+    Set<Long> goneOn = new HashSet<>();
+    SoundWalk rest =
+        segment.batches().walkFrom(offset, new Extent(segment.sizeBytes(), LogPart.OPEN));
+    while (rest.next()) {
+      goneOn.add(rest.batch().producerId());
+    }
+    goneOn.removeAll(committed);
+    abortOpen(offset, snapshots, goneOn::contains, sink);
   }
 
-  private void takeCorruptMarker(Segment segment, LogPart range) throws IOException {
+  private void takeCorruptMarker(Segment segment, LogPart range, boolean takesAbort)
+      throws IOException {
     List<Long> open = states.inTransaction().stream().map(ProducerState::producerId).toList();
+    DamagedMarker.ended(segment, range, open, ControlType.COMMIT)
+        .filter(producer -> states.stateOf(producer).lastOffset() >= gapEnd())
+        .ifPresent(committed::add);
     Optional<Long> producerId = DamagedMarker.aborted(segment, range, open);
     long marker = range.firstOffset();
-    if (producerId.isPresent()
+    if (takesAbort
+        && producerId.isPresent()
         && marker >= next
         && indexed.subMap(next, range.endOffset()).isEmpty()) {
       tell(
@@ -221,6 +262,15 @@ public final class TransactionReplay {
    */
   void abortOpen(long endOffset, ProducerSnapshots snapshots, Consumer<AbortedTransaction> aborts)
       throws IOException {
+    abortOpen(endOffset, snapshots, producerId -> !committed.contains(producerId), aborts);
+  }
+
+  private void abortOpen(
+      long endOffset,
+      ProducerSnapshots snapshots,
+      LongPredicate mayBeAborted,
+      Consumer<AbortedTransaction> aborts)
+      throws IOException {
     Set<OptionalLong> continued =
         snapshots.at(endOffset).stream()
             .flatMap(List::stream)
@@ -229,6 +279,7 @@ public final class TransactionReplay {
     List<ProducerState> open =
         states.inTransaction().stream()
             .filter(producer -> !continued.contains(producer.transactionStart()))
+            .filter(producer -> mayBeAborted.test(producer.producerId()))
             .toList();
     long marker = endOffset - open.size();
     for (ProducerState producer : open) {

@@ -11,7 +11,7 @@ import java.util.OptionalLong;
  * @param lastTimestampMs the timestamp of its last batch or marker
  * @param coordinatorEpoch the coordinator epoch of its last marker, -1 if there was none
  * @param transactionStart where its open transaction begins
- * @param mayHaveEnded whether offsets are missing since then, which may include its marker
+ * @param mayHaveEnded whether that transaction is in doubt, because its marker may be lost
  */
 public record ActiveProducer(
     long producerId,
@@ -23,15 +23,12 @@ public record ActiveProducer(
     boolean mayHaveEnded) {
 
   /**
-   * Whether a batch in this epoch commits the open transaction: its marker may be lost, nothing
-   * records an abort, and a producer gets a new epoch only after its transaction has ended. The log
-   * also requires missing offsets after the transaction's last batch.
+   * Whether the open transaction is in doubt, and the given epoch is a later one.
+   *
+   * @deprecated a later epoch does not show the outcome; only a marker ends a transaction
    */
+  @Deprecated
   public boolean isCommittedByEpoch(short newEpoch) {
-    return isCommittedByEpoch(mayHaveEnded, epoch, newEpoch);
-  }
-
-  static boolean isCommittedByEpoch(boolean mayHaveEnded, short epoch, short newEpoch) {
     return mayHaveEnded && newEpoch > epoch;
   }
 

@@ -30,6 +30,17 @@ final class AppendRules {
         "fenced by a newer producer with epoch " + state.epoch());
   }
 
+  void requireNoDoubt(ProducerState state, short epoch) {
+    if (state.isInDoubt) {
+      throw refused(
+          Reason.TRANSACTION_IN_DOUBT,
+          state.producerId(),
+          epoch,
+          "the marker of its transaction at offset %d may be lost, and the outcome is not known yet"
+              .formatted(state.transactionStart().getAsLong()));
+    }
+  }
+
   /** Only a batch with a valid guard may open a transaction. */
   void requireVerified(
       RecordBatch batch, ProducerState state, PendingTransaction pending, TransactionGuard guard) {

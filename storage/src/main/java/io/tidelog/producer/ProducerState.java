@@ -39,6 +39,9 @@ public final class ProducerState {
 
   private byte size;
 
+  /** Whether its open transaction may have lost its marker. No file stores it. */
+  boolean isInDoubt;
+
   /** The client that this state is charged to; null if it is not known. No file stores it. */
   String holder;
 
@@ -169,12 +172,12 @@ public final class ProducerState {
     enter(marker.producerEpoch());
     lastTimestampMs = marker.maxTimestamp();
     coordinatorEpoch = epochOfCoordinator;
-    transactionStart = NO_OFFSET;
+    forgetTransaction();
   }
 
-  /** Ends its transaction with an unknown outcome. */
   void forgetTransaction() {
     transactionStart = NO_OFFSET;
+    isInDoubt = false;
   }
 
   /** A new epoch begins without batches. */

@@ -1,5 +1,7 @@
 package io.tidelog.producer;
 
+import io.tidelog.disk.Internal;
+
 /** A batch or marker conflicts with its producer's state. Nothing was changed. */
 public final class ProducerStateException extends RuntimeException {
   private static final long serialVersionUID = 1L;
@@ -18,7 +20,10 @@ public final class ProducerStateException extends RuntimeException {
     /** A newer transaction coordinator has written here. */
     TRANSACTION_COORDINATOR_FENCED,
     /** The producer is new to the partition, and the limit of producer states is reached. */
-    TOO_MANY_PRODUCERS
+    TOO_MANY_PRODUCERS,
+    /** The producer's open transaction may have lost its marker. The batch can be sent again. */
+    @Internal
+    TRANSACTION_IN_DOUBT
   }
 
   private final Reason reason;

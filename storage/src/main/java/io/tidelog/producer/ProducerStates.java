@@ -25,11 +25,14 @@ import java.util.OptionalLong;
  *
  * <ul>
  *   <li>A copy of one of its last five batches (same epoch, same first and last sequence number) is
- *       a duplicate.
+ *       a duplicate, unless it begins a transaction: a coordinator that has lost its last records
+ *       grants an epoch twice.
  *   <li>A lower epoch than the last is rejected.
  *   <li>In the same epoch its first sequence number is the one after the last; 0 follows 2^31-1. In
  *       a higher epoch it is 0.
  *   <li>While its transaction is open, each of its batches must be transactional.
+ *   <li>While that transaction {@linkplain #noteGap may have lost its marker}, no batch is
+ *       accepted, because the next marker would end both.
  * </ul>
  *
  * <p>An unknown or expired producer may begin at any sequence number. A batch that opens a
@@ -51,7 +54,6 @@ public final class ProducerStates {
   private final Map<Long, ProducerState> producers = new HashMap<>();
   private final Map<Long, PendingTransaction> pending = new Pending();
   private final UnstableTransactions unstable = new UnstableTransactions();
-  private long lastGap;
 
   /** Null if there is none. */
   private Limit limit;
@@ -210,6 +212,7 @@ public final class ProducerStates {
   public Optional<TransactionGuard> guard(FirstBatch batch, String client, long nowMs) {
     ProducerState state = stateOf(batch.producerId());
     rules.requireEpoch(state, batch.producerId(), batch.epoch());
+    rules.requireNoDoubt(state, batch.epoch());
     if (state.isInTransaction(batch.epoch())) {
       return Optional.empty();
     }
@@ -249,13 +252,16 @@ public final class ProducerStates {
     if (transaction != null && transaction.isClaim()) {
       transaction = null;
     }
-    if (origin == Origin.CLIENT) {
+    boolean beginsTransaction =
+        transaction != null && transaction.guard() == guard && !state.hasOpenTransaction();
+    if (origin == Origin.CLIENT && !beginsTransaction) {
       Optional<WrittenBatch> written = state.find(batch);
       if (written.isPresent()) {
         return written;
       }
     }
     rules.requireEpoch(state, batch.producerId(), batch.producerEpoch());
+    rules.requireNoDoubt(state, batch.producerEpoch());
     rules.requireVerified(batch, state, transaction, guard);
     if (origin == Origin.CLIENT) {
       rules.requireSequence(batch, state, transaction);
@@ -304,11 +310,6 @@ public final class ProducerStates {
     }
     int known = producers.size();
     ProducerState state = stateToChange(batch.producerId());
-    // Only a gap after the last batch can hold the marker that ends that batch's transaction.
-    boolean mayBeCommitted = mayHaveEnded(state) && state.lastOffset() < lastGap;
-    if (ActiveProducer.isCommittedByEpoch(mayBeCommitted, state.epoch(), batch.producerEpoch())) {
-      endWithoutMarker(batch.producerId(), batch.baseOffset());
-    }
     state.add(batch);
     if (batch.isTransactional()) {
       state.transactionStart().ifPresent(unstable::begin);
@@ -366,17 +367,30 @@ public final class ProducerStates {
             producerId, start.getAsLong(), offset, unstable.firstOpen().orElse(offset + 1)));
   }
 
-  /** Notes that offsets are missing from this one on, which may include markers. */
+  /**
+   * Notes that markers may be missing from this offset on. The transactions that are open before it
+   * are then in doubt: their producers' batches are rejected until a marker is applied.
+   */
   public void noteGap(long offset) {
-    lastGap = offset;
+    if (unstable.firstOpen().orElse(offset) < offset) {
+      for (ProducerState state : inTransaction()) {
+        state.isInDoubt |= state.transactionStart().getAsLong() < offset;
+      }
+    }
   }
 
-  /**
-   * Whether offsets are missing after the first batch of an open transaction, and so perhaps a
-   * marker.
-   */
+  /** Whether the open transaction of a producer is in doubt; see {@link #noteGap}. */
   public boolean mayHaveEnded(ProducerState producer) {
-    return producer.hasOpenTransaction() && producer.transactionStart().getAsLong() < lastGap;
+    return producer.isInDoubt;
+  }
+
+  /** Ends the doubt about a transaction that is known to be still open. */
+  @Internal
+  public void confirmOpen(long producerId, long start) {
+    ProducerState state = stateOf(producerId);
+    if (state.transactionStart().equals(OptionalLong.of(start))) {
+      state.isInDoubt = false;
+    }
   }
 
   /** The producers that have an open transaction, in the order of their last batches. */
@@ -430,7 +444,6 @@ public final class ProducerStates {
   void clear(long end) {
     producers.values().forEach(state -> release(state.holder));
     producers.clear();
-    lastGap = 0;
     unstable.startAgain(end);
     recount();
   }

@@ -1,5 +1,6 @@
 package io.tidelog.segment;
 
+import io.tidelog.disk.Internal;
 import io.tidelog.record.ControlType;
 import io.tidelog.record.RecordBatch;
 import java.io.IOException;
@@ -8,9 +9,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Recovers an abort from the bytes of a corrupt marker, the last evidence if its {@code .txnindex}
- * entry is gone. If the producer id or the type is corrupt, the CRC identifies the original value.
- * If another field is corrupt, both can be read directly.
+ * Recovers an outcome from the bytes of a corrupt marker. If the producer id or the type is
+ * corrupt, the CRC identifies the original value. If another field is corrupt, both can be read
+ * directly.
  */
 public final class DamagedMarker {
   private static final int SIZE_BYTES = 78;
@@ -37,6 +38,13 @@ public final class DamagedMarker {
    */
   public static Optional<Long> aborted(Segment segment, LogPart part, List<Long> open)
       throws IOException {
+    return ended(segment, part, open, ControlType.ABORT);
+  }
+
+  /** Like {@link #aborted}, for a marker of either type. */
+  @Internal
+  public static Optional<Long> ended(
+      Segment segment, LogPart part, List<Long> open, ControlType type) throws IOException {
     if (!fits(part)) {
       return Optional.empty();
     }
@@ -44,16 +52,17 @@ public final class DamagedMarker {
     segment.file().read(marker.bytes.duplicate(), part.from());
     marker.bytes.putInt(RecordBatch.BATCH_LENGTH_AT, SIZE_BYTES - RecordBatch.LOG_OVERHEAD_BYTES);
     return open.stream()
-        .filter(producer -> marker.matchesCrc(producer, ControlType.ABORT))
+        .filter(producer -> marker.matchesCrc(producer, type))
         .findFirst()
-        .or(() -> open.stream().filter(marker::readsAsAbort).findFirst());
+        .or(() -> open.stream().filter(producer -> marker.readsAs(producer, type)).findFirst());
   }
 
-  private boolean readsAsAbort(long producerId) {
+  private boolean readsAs(long producerId, ControlType type) {
     RecordBatch found = RecordBatch.at(bytes, 0);
+    ControlType other = type == ControlType.ABORT ? ControlType.COMMIT : ControlType.ABORT;
     return (found.isControl() || found.baseSequence() == RecordBatch.NO_SEQUENCE)
-        && bytes.equals(with(producerId, ControlType.ABORT))
-        && !matchesCrc(producerId, ControlType.COMMIT);
+        && bytes.equals(with(producerId, type))
+        && !matchesCrc(producerId, other);
   }
 
   private boolean matchesCrc(long producerId, ControlType type) {

@@ -331,6 +331,12 @@ public final class Segment implements TimedSegment {
     return indexes().areAsFound() && aborted.isAsFound() && file().sizeBytes() == sizeBytes;
   }
 
+  /** Whether it is the last segment of its log. */
+  @Internal
+  public boolean isActive() {
+    return isActive;
+  }
+
   /** Seals the segment and completes its indexes, in memory if they cannot be written. */
   public void seal() throws IOException {
     cutFailedWrite();

@@ -6,6 +6,7 @@ import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFullException;
 import io.tidelog.disk.Internal;
 import io.tidelog.disk.NioDisk;
+import io.tidelog.log.DoubtedTransaction;
 import io.tidelog.log.FinalFlush;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.LogSurroundings;
@@ -30,6 +31,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
 
 /**
  * The logs of many partitions in one or more data directories, which are locked while the store is
@@ -374,6 +376,16 @@ public final class LogStore implements Closeable {
   /** All partitions' logs, in no order. */
   public Collection<PartitionLog> partitions() {
     return List.copyOf(logs.values());
+  }
+
+  /**
+   * Puts every open transaction in doubt, now and whenever a log may have lost a marker, and passes
+   * it to a resolver; see {@link PartitionLog#doubtTransactions}.
+   */
+  @Internal
+  public void resolveTransactionsWith(Consumer<DoubtedTransaction> resolver) {
+    ((StoreHost) logSurroundings.host()).setResolver(resolver);
+    partitions().forEach(PartitionLog::doubtTransactions);
   }
 
   /** Starts checking sealed segments in the background at this rate; 0 disables it. */

@@ -2,6 +2,7 @@ package io.tidelog.store;
 
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.log.Commitment;
+import io.tidelog.log.DoubtedTransaction;
 import io.tidelog.log.Durability;
 import io.tidelog.log.GroupSync;
 import io.tidelog.log.LogHost;
@@ -14,6 +15,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 
 /** The services that a store provides to its logs. */
 final class StoreHost implements LogHost {
@@ -26,6 +28,7 @@ final class StoreHost implements LogHost {
   private final FileCache fileCache;
   private final Optional<ReplicaHost> replicaHost;
   private final AtomicLong repairs = new AtomicLong();
+  private volatile Consumer<DoubtedTransaction> resolver;
 
   /**
    * @param served the logs in service, which the store keeps up to date
@@ -114,6 +117,15 @@ final class StoreHost implements LogHost {
   @Override
   public Optional<ReplicaHost> replicaHost() {
     return replicaHost;
+  }
+
+  @Override
+  public Optional<Consumer<DoubtedTransaction>> resolver() {
+    return Optional.ofNullable(resolver);
+  }
+
+  void setResolver(Consumer<DoubtedTransaction> next) {
+    resolver = next;
   }
 
   private final class Replicas implements ReplicaHost {

@@ -194,7 +194,14 @@ class ProducerStatesAgreeWithKafkaPropertyTest {
         Sent sent, BiFunction<Sent, Long, MemoryRecords> form, TransactionGuard with) {
       MemoryRecords records = form.apply(sent, end);
       String verdict = ourVerdict(records, with);
-      assertThat(verdict).as("%s", sent).isEqualTo(theirs.append(records, with == guard));
+      String kafkas = theirs.append(records, with == guard);
+      if (kafkas.startsWith("at ")
+          && with == guard
+          && ours.stateOf(sent.producerId()).transactionStart().isEmpty()) {
+        // Kafka takes the first batch of a transaction for a copy of one whose transaction is over.
+        kafkas = "OUT_OF_ORDER_SEQUENCE";
+      }
+      assertThat(verdict).as("%s", sent).isEqualTo(kafkas);
       verdicts.add(verdict.replaceAll(" .*", ""));
       if (verdict.equals("written")) {
         ours.apply(Batches.ours(records));

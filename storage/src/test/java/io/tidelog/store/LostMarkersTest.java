@@ -1,8 +1,11 @@
 package io.tidelog.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.log.PartitionLog;
+import io.tidelog.producer.ActiveProducer;
+import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.producer.TransactionProtocol;
@@ -128,7 +131,7 @@ class LostMarkersTest {
 
   /**
    * Starts twice, and producers go on. After a crash nothing may tell whether the last transaction
-   * was committed; then that is said, and readers wait there until its producer goes on.
+   * was committed; then that is said, and readers wait there until it gets a marker.
    */
   private void isServed(String what, SimDisk harmed) throws IOException {
     Map<Long, String> expected = held(harmed);
@@ -142,11 +145,25 @@ class LostMarkersTest {
           assertThat(lab.events)
               .as(what)
               .anyMatch(event -> event.contains("its marker may be among"));
+          for (ActiveProducer open : log.activeProducers()) {
+            if (open.mayHaveEnded()) {
+              log.appendMarker(markerOf(open, Outcome.COMMIT), 0);
+            }
+          }
         }
         expected.putAll(TransactionalLife.afterRestart(start).live(lab, 3).committed());
         assertThat(CommittedReader.all(log)).as(what).isEqualTo(expected);
       }
     }
+  }
+
+  private static EndTransactionMarker markerOf(ActiveProducer open, Outcome outcome) {
+    return new EndTransactionMarker(
+        open.producerId(),
+        open.epoch(),
+        Math.max(0, open.coordinatorEpoch()),
+        outcome,
+        TransactionProtocol.V1);
   }
 
   @ParameterizedTest
@@ -321,8 +338,7 @@ class LostMarkersTest {
 
   /** A hanging transaction: its producer gets a new epoch, and no marker was ever written. */
   @Test
-  void a_new_epoch_does_not_commit_a_transaction_that_continued_after_the_missing_offsets()
-      throws IOException {
+  void the_producer_of_a_transaction_with_missing_offsets_waits_for_a_marker() throws IOException {
     try (SimDisk other = new SimDisk(2)) {
       other.createDirectories(DATA);
       Writers writers = Writers.withKeys();
@@ -337,12 +353,14 @@ class LostMarkersTest {
       other.delete(FOLDER.resolve("00000000000000000004.snapshot"));
       try (Lab lab = Lab.open(other, DATA, SETTINGS).harmed()) {
         assertThat(lab.orders().view().stable()).isZero();
-        // The coordinator writes a lost commit marker again only for such a producer.
-        assertThat(lab.orders().activeProducer(21).orElseThrow().mayHaveEnded()).isTrue();
+        ActiveProducer open = lab.orders().activeProducer(21).orElseThrow();
+        assertThat(open.mayHaveEnded()).isTrue();
         assertThat(lab.events).anyMatch(event -> event.contains("its marker may be among"));
         writers.newEpoch(21);
-        writers.transactional(21, 1, SimClock.START_MS).to(lab.orders(), 0);
-        lab.orders().appendMarker(writers.end(21, Outcome.ABORT, TransactionProtocol.V1), 0);
+        assertThatThrownBy(
+                () -> writers.transactional(21, 1, SimClock.START_MS).to(lab.orders(), 0))
+            .hasMessageContaining("the outcome is not known yet");
+        lab.orders().appendMarker(markerOf(open, Outcome.ABORT), 0);
 
         assertThat(CommittedReader.all(lab.orders())).isEqualTo(Map.of(3L, "plain"));
       }

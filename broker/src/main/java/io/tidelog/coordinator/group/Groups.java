@@ -1,10 +1,7 @@
 package io.tidelog.coordinator.group;
 
 import io.tidelog.coordinator.LazyCoordinator;
-import io.tidelog.coordinator.MarkerWriter;
 import io.tidelog.coordinator.MetadataFeed;
-import io.tidelog.coordinator.PartitionVerificationMode;
-import io.tidelog.coordinator.ProducerClaim;
 import io.tidelog.coordinator.TransactionAdmission;
 import io.tidelog.coordinator.TransactionErrors;
 import io.tidelog.coordinator.share.ShareCoordination;
@@ -87,7 +84,6 @@ public final class Groups implements TopicsListener, Closeable {
 
   private final MetadataCache topics;
   private final LazyCoordinator<RunningGroups> host;
-  private final LostOffsetMarkers unended;
   private final ShareCoordination shares;
 
   private Groups(
@@ -97,9 +93,6 @@ public final class Groups implements TopicsListener, Closeable {
       Surroundings around) {
     this.topics = node.cache();
     this.shares = ShareCoordination.over(node, settings::shares, around);
-    this.unended =
-        new LostOffsetMarkers(
-            topics, admission, new MarkerWriter(topics, this::completeTransaction));
     this.host =
         new LazyCoordinator<>(
             node,
@@ -310,19 +303,11 @@ public final class Groups implements TopicsListener, Closeable {
    */
   public CompletableFuture<TxnOffsetCommitResponseData> commitTransactionalOffsets(
       AuthorizableRequestContext from, TxnOffsetCommitRequestData request) {
-    ProducerClaim producer =
-        new ProducerClaim(request.transactionalId(), request.producerId(), request.producerEpoch());
-    PartitionVerificationMode rule =
-        PartitionVerificationMode.ofOffsetCommit(from.requestVersion());
-    CompletableFuture<Void> earlierEnded = unended.endBefore(producer, request.groupId(), rule);
-    return earlierEnded.thenCompose(
-        ended ->
-            limited(
-                (groups, limits) -> {
-                  limits.check(request, ClientName.of(from));
-                  return groups.commitTransactionalOffsets(
-                      from, request, BufferSupplier.NO_CACHING);
-                }));
+    return limited(
+        (groups, limits) -> {
+          limits.check(request, ClientName.of(from));
+          return groups.commitTransactionalOffsets(from, request, BufferSupplier.NO_CACHING);
+        });
   }
 
   /** The partition of {@code __consumer_offsets} that holds a group's offsets. */

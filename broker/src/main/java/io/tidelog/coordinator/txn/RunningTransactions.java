@@ -9,6 +9,7 @@ import io.tidelog.coordinator.NoRuntimeMetrics;
 import io.tidelog.coordinator.StateLoader;
 import io.tidelog.coordinator.StateWriter;
 import io.tidelog.coordinator.TransactionErrors;
+import io.tidelog.coordinator.txn.Inquiry.Verdict;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
@@ -54,6 +55,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
   private final CoordinatorRuntime<TransactionShard, TransactionRecord> runtime;
   private final TransactionCompleter.Markers markers;
   private final MarkerGate gate;
+  private final Executor executor;
 
   private RunningTransactions(
       Topic topic,
@@ -67,11 +69,12 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
     this.topic = topic;
     this.markers = markers;
     this.gate = gate;
+    this.executor = executor;
     this.topics = topics;
     expiry = new TransactionExpiry(this::transactionVersion, ids::take, settings.idExpirationMs());
     time = new ClockTime(around.clock(), around.platform());
     timer = new ClockTimer(time, around.scheduler());
-    runtime = runtime(executor, settings.loadBufferBytes());
+    runtime = runtime(settings.loadBufferBytes());
   }
 
   private TransactionCompleter completerOf(TopicPartition partition) {
@@ -79,8 +82,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
         markers, gate, timer, led.require(partition).leaderEpoch(), this::complete);
   }
 
-  private CoordinatorRuntime<TransactionShard, TransactionRecord> runtime(
-      Executor executor, int loadBufferBytes) {
+  private CoordinatorRuntime<TransactionShard, TransactionRecord> runtime(int loadBufferBytes) {
     TransactionRecordFormat format = new TransactionRecordFormat(this::transactionVersion);
     NoRuntimeMetrics runtimeMetrics = new NoRuntimeMetrics();
     LogContext context = new LogContext("[transactions] ");
@@ -225,6 +227,41 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
     return runtime.scheduleReadAllOperation(what, operation);
   }
 
+  /** Tells a leader what has become of a transaction, if one of the shards knows its producer. */
+  CompletableFuture<Inquiry.Result> inquire(Inquiry inquiry) {
+    List<CompletableFuture<List<TransactionMetadata>>> shards =
+        readAll("inquire", (shard, committed) -> shard.select(inquiry::isAbout, committed));
+    return CompletableFuture.allOf(shards.toArray(CompletableFuture<?>[]::new))
+        .handle(
+            (done, anyFailure) ->
+                shards.stream()
+                    .filter(shard -> !shard.isCompletedExceptionally())
+                    .map(CompletableFuture::join)
+                    .toList())
+        .thenCompose(
+            served ->
+                served.stream()
+                    .flatMap(List::stream)
+                    .findFirst()
+                    .map(state -> verdictOn(inquiry, state))
+                    .orElse(CompletableFuture.completedFuture(Verdict.NOT_HERE))
+                    .thenApply(verdict -> new Inquiry.Result(verdict, served.size())));
+  }
+
+  private CompletableFuture<Verdict> verdictOn(Inquiry inquiry, TransactionMetadata state) {
+    DecisionSearch search = new DecisionSearch(inquiry, nowMs());
+    if (search.isPlainlyOpen(state)) {
+      return CompletableFuture.completedFuture(Verdict.OPEN);
+    }
+    return CompletableFuture.supplyAsync(
+        () ->
+            search.in(
+                led.require(partitionOf(state.transactionalId())),
+                new TransactionRecordFormat(this::transactionVersion),
+                state),
+        executor);
+  }
+
   /**
    * Moves a transaction whose markers are all written to its COMPLETE state. A retry after a
    * timeout may find the producer's next transaction, which must not be completed.
@@ -245,11 +282,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
   }
 
   /** Completes the transactions that were in a PREPARE state when the partition was loaded. */
-  private void resume(TopicPartition loaded, TransactionShard shard) {
-    Partition source = led.require(loaded);
-    if (source.repairsTransactions()) {
-      shard.reconcile(new TransactionRecovery(topics), source.offsets().end());
-    }
+  private void resume(TopicPartition loaded) {
     CompletableFuture<?> unused = runtime.scheduleWriteOperation("resume", loaded, this::decided);
   }
 

@@ -4,12 +4,9 @@ import io.tidelog.config.Limits;
 import io.tidelog.limit.Holding;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -43,7 +40,7 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
   private static final String UNKNOWN_CLIENT = "an unknown client";
 
   private final TimelineHashMap<String, TransactionMetadata> states;
-  private final Consumer<TransactionShard> whenLoaded;
+  private final Runnable whenLoaded;
   private final TransactionCompleter completer;
   private final Limits limits;
   private final LongSupplier elapsedMs;
@@ -51,10 +48,7 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
   /** The monotonic start times of the open transactions that began since the shard was loaded. */
   private final Map<String, Long> beganMs = new HashMap<>();
 
-  /** While loading: the ids whose last record is followed by no offset gap. Null afterwards. */
-  private Set<String> sure = new HashSet<>();
-
-  private long nextOffset;
+  private boolean isLoaded;
 
   private final Map<String, Use> uses = new HashMap<>();
 
@@ -83,7 +77,7 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
       Limits limits,
       LongSupplier elapsedMs,
       TransactionCompleter completer,
-      Consumer<TransactionShard> whenLoaded) {
+      Runnable whenLoaded) {
     this.completer = completer;
     this.limits = limits;
     this.changes = new TimelineLong(snapshots);
@@ -94,10 +88,6 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
 
   @Override
   public void replay(long offset, long producerId, short producerEpoch, TransactionRecord record) {
-    if (sure != null) {
-      passTo(offset);
-      sure.add(record.transactionalId());
-    }
     replace(record.transactionalId(), record.state());
   }
 
@@ -114,7 +104,7 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
     changes.set(++countedChanges);
     if (!isOpen(state)) {
       beganMs.remove(id);
-    } else if (sure == null && !isOpen(before)) {
+    } else if (isLoaded && !isOpen(before)) {
       beganMs.put(id, elapsedMs.getAsLong());
     }
   }
@@ -149,7 +139,7 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
     use.partitions.resize(
         limits.transactionPartitions(),
         partitionCount(state),
-        sure == null ? partitionWriterOf(id, use) : null);
+        isLoaded ? partitionWriterOf(id, use) : null);
     if (state == null) {
       uses.remove(id);
     }
@@ -181,26 +171,8 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
 
   @Override
   public void onLoaded(CoordinatorMetadataImage image) {
-    whenLoaded.accept(this);
-    sure = null;
-  }
-
-  private void passTo(long offset) {
-    if (offset != nextOffset) {
-      sure = new HashSet<>();
-    }
-    nextOffset = offset + 1;
-  }
-
-  /** The last step of loading: reconciles the states with the partitions after corruption. */
-  void reconcile(TransactionRecovery recovery, long endOffset) {
-    passTo(endOffset);
-    recovery
-        .commitAgain(select(state -> sure.contains(state.transactionalId())))
-        .forEach(state -> replace(state.transactionalId(), state));
-    recovery
-        .addTo(select(state -> !sure.contains(state.transactionalId())))
-        .forEach(state -> replace(state.transactionalId(), state));
+    isLoaded = true;
+    whenLoaded.run();
   }
 
   /** The newest state, committed or not. */
@@ -258,7 +230,7 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
   /** Builds shards, which need only the snapshot registry and the partition of Kafka's runtime. */
   static final class Builder
       implements CoordinatorShardBuilder<TransactionShard, TransactionRecord> {
-    private final BiConsumer<TopicPartition, TransactionShard> whenLoaded;
+    private final Consumer<TopicPartition> whenLoaded;
     private final Function<TopicPartition, TransactionCompleter> completers;
     private final Limits limits;
     private final LongSupplier elapsedMs;
@@ -273,7 +245,7 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
         Limits limits,
         LongSupplier elapsedMs,
         Function<TopicPartition, TransactionCompleter> completers,
-        BiConsumer<TopicPartition, TransactionShard> whenLoaded) {
+        Consumer<TopicPartition> whenLoaded) {
       this.completers = completers;
       this.limits = limits;
       this.elapsedMs = elapsedMs;
@@ -321,11 +293,7 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
     public TransactionShard build() {
       TopicPartition loaded = partition;
       return new TransactionShard(
-          snapshots,
-          limits,
-          elapsedMs,
-          completers.apply(loaded),
-          shard -> whenLoaded.accept(loaded, shard));
+          snapshots, limits, elapsedMs, completers.apply(loaded), () -> whenLoaded.accept(loaded));
     }
   }
 }

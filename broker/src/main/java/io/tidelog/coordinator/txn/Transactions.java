@@ -7,9 +7,11 @@ import io.tidelog.coordinator.PartitionVerificationMode;
 import io.tidelog.coordinator.ProducerClaim;
 import io.tidelog.coordinator.TransactionAdmission;
 import io.tidelog.coordinator.TransactionErrors;
+import io.tidelog.producer.ActiveProducer;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
+import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
 import io.tidelog.replica.TopicsListener;
 import io.tidelog.store.Surroundings;
@@ -62,6 +64,7 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
           BiFunction<TopicPartition, EndTransactionMarker, CompletableFuture<Void>>>
       offsetMarkers = new AtomicReference<>();
   private final LazyCoordinator<RunningTransactions> host;
+  private final TransactionResolver resolver;
 
   /** Null on a single node. */
   private final OtherBrokers others;
@@ -85,11 +88,13 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
             (topic, executor) ->
                 RunningTransactions.start(
                     topic, topics, settings, ids, this::writeMarkers, gate, around, executor));
+    this.resolver = new TransactionResolver(node, markers, this::inquire, around);
   }
 
   private Map<TopicPartition, CompletableFuture<Void>> writeMarkers(
       Collection<TopicPartition> partitions, EndTransactionMarker marker) {
-    return markers.writeAll(partitions, marker, others);
+    return markers.writeAll(
+        partitions, marker, others, one -> resolver.examined(one, marker.producerId()));
   }
 
   /**
@@ -101,6 +106,7 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
       CombinedNode node, TransactionSettings settings, Surroundings surroundings) {
     Transactions transactions = new Transactions(node, settings, surroundings);
     node.cache().addListener(transactions);
+    node.store().resolveTransactionsWith(transactions.resolver::add);
     return transactions;
   }
 
@@ -110,6 +116,7 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
    */
   public void resume() {
     host.followLeadership();
+    resolver.start();
     boolean holdsAny =
         topics.find(TRANSACTIONS_TOPIC).stream()
             .flatMap(topic -> topic.ledPartitions().stream())
@@ -307,10 +314,28 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
   /**
    * WriteTxnMarkers: writes a marker, even for a transaction that this coordinator does not know.
    * Unlike the other futures, this one fails if the log rejects the write.
+   *
+   * @param isFromOperator whether it may end a transaction that is in doubt
    */
   public CompletableFuture<Void> writeMarker(
-      TopicPartition partition, EndTransactionMarker marker) {
-    return markers.writeForOther(partition, marker);
+      TopicPartition partition, EndTransactionMarker marker, boolean isFromOperator) {
+    if (!isFromOperator) {
+      return markers.writeForOther(partition, marker, false);
+    }
+    synchronized (resolver) {
+      return markers.writeForOther(partition, marker, true);
+    }
+  }
+
+  /** Tells a leader what has become of a transaction. Fails while the coordinator cannot start. */
+  public CompletableFuture<Inquiry.Result> inquire(Inquiry inquiry) {
+    return existing(running -> running.inquire(inquiry));
+  }
+
+  /** Whether only an operator can end the open transaction of a producer in a led partition. */
+  public boolean isUndecided(Partition partition, ActiveProducer producer) {
+    TopicPartition name = new TopicPartition(partition.topicPartition().topic(), partition.index());
+    return resolver.isUndecided(name, producer.producerId());
   }
 
   /** Describes the transaction of one transactional id. */
@@ -453,6 +478,7 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
    */
   @Override
   public void close() {
+    resolver.close();
     host.close();
   }
 }

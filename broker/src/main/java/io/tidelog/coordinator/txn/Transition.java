@@ -1,10 +1,7 @@
 package io.tidelog.coordinator.txn;
 
-import java.util.Set;
 import java.util.function.Function;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.coordinator.transaction.TransactionMetadata;
-import org.apache.kafka.coordinator.transaction.TransactionState;
 import org.apache.kafka.coordinator.transaction.TxnTransitMetadata;
 
 /**
@@ -21,33 +18,22 @@ final class Transition {
    */
   static TransactionMetadata after(
       TransactionMetadata before, Function<TransactionMetadata, TxnTransitMetadata> step) {
-    TransactionMetadata next = copyOf(before, before.state(), before.topicPartitions());
+    TransactionMetadata next = copyOf(before);
     next.completeTransitionTo(step.apply(next));
     return next;
   }
 
-  /** A copy with another state and partitions, without Kafka's validation. */
-  static TransactionMetadata copyOf(
-      TransactionMetadata state, TransactionState phase, Set<TopicPartition> partitions) {
-    return copyOf(state, state.producerEpoch(), phase, partitions);
-  }
-
-  /** A copy that also has another producer epoch. */
-  static TransactionMetadata copyOf(
-      TransactionMetadata state,
-      short epoch,
-      TransactionState phase,
-      Set<TopicPartition> partitions) {
+  private static TransactionMetadata copyOf(TransactionMetadata state) {
     return new TransactionMetadata(
         state.transactionalId(),
         state.producerId(),
         state.prevProducerId(),
         state.prepareNoTransit().nextProducerId(),
-        epoch,
+        state.producerEpoch(),
         state.lastProducerEpoch(),
         state.txnTimeoutMs(),
-        phase,
-        partitions,
+        state.state(),
+        state.topicPartitions(),
         state.txnStartTimestamp(),
         state.txnLastUpdateTimestamp(),
         state.clientTransactionVersion());

@@ -1,14 +1,15 @@
 /**
  * Job: the transaction coordinator. It runs on Kafka's coordinator runtime and keeps its state in
- * {@code __transaction_state}, in Kafka's format.
+ * {@code __transaction_state}, in Kafka's format. {@code TransactionResolver} is the leaders' side
+ * of it: it ends the transactions that have lost their markers.
  *
  * <p>This package is internal and may change in any release.
  *
  * <p>Start reading at: {@link io.tidelog.coordinator.txn.Transactions}, then {@code
  * RunningTransactions}.
  *
- * <p>Uses: limit, config, controller, coordinator, log, producer, replica, store, verify, Kafka's
- * runtime and transaction classes, slf4j.
+ * <p>Uses: checkpoint, limit, config, controller, coordinator, log, metadata, producer, replica,
+ * store, verify, Kafka's runtime and transaction classes, slf4j.
  *
  * <p>Threads: every call returns a future at once. One thread of the runtime owns the shards and
  * completes the futures.

@@ -1,5 +1,6 @@
 package io.tidelog.handler.txn;
 
+import io.tidelog.coordinator.txn.Inquiry;
 import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.handler.common.PatternFilter;
 import io.tidelog.protocol.Request;
@@ -8,6 +9,7 @@ import io.tidelog.protocol.Responder;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.Permission;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.apache.kafka.common.message.ListTransactionsRequestData;
@@ -16,7 +18,8 @@ import org.apache.kafka.common.message.ListTransactionsResponseData.TransactionS
 import org.apache.kafka.common.requests.ListTransactionsRequest;
 
 /**
- * ListTransactions, filtered by state, producer id, duration and transactional id.
+ * ListTransactions, filtered by state, producer id, duration and transactional id. It also carries
+ * the {@link Inquiry} of another broker.
  *
  * @param workers applies the ACLs and the pattern, which would hold up the coordinator
  */
@@ -26,6 +29,11 @@ record ListTransactionsHandler(
   @Override
   public void handle(Request request, Responder responder) {
     ListTransactionsRequestData filters = request.body(ListTransactionsRequest.class).data();
+    Optional<Inquiry> inquiry = Inquiry.of(filters);
+    if (inquiry.isPresent() && access.allows(request, Permission.CLUSTER_ACTION)) {
+      responder.completeWhenDone(transactions.inquire(inquiry.get()), Inquiry.Result::response);
+      return;
+    }
     responder.completeWhenDone(
         transactions
             .list(filters)

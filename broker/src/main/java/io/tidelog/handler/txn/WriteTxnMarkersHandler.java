@@ -1,5 +1,6 @@
 package io.tidelog.handler.txn;
 
+import io.tidelog.config.ClusterSettings;
 import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
@@ -27,11 +28,14 @@ import org.apache.kafka.common.requests.WriteTxnMarkersResponse;
 
 /**
  * WriteTxnMarkers: writes commit or abort markers, for another coordinator or for an administrator
- * who aborts a hanging transaction. The response waits, up to a timeout, until the high watermark
- * has passed every marker.
+ * who ends a hanging transaction. The response waits, up to a timeout, until the high watermark has
+ * passed every marker.
  */
 final class WriteTxnMarkersHandler implements RequestHandler {
   private static final long TIMEOUT_MS = 30_000;
+
+  /** Ends the client id of Kafka's coordinators. Nothing else tells their markers apart. */
+  private static final String KAFKA_COORDINATOR = "-txn-marker-sender";
 
   private final Transactions transactions;
   private final AccessControl access;
@@ -51,10 +55,14 @@ final class WriteTxnMarkersHandler implements RequestHandler {
       responder.fail(Errors.CLUSTER_AUTHORIZATION_FAILED.exception());
       return;
     }
+    boolean isFromOperator =
+        !request.clientId().startsWith(ClusterSettings.CLIENT_ID_PREFIX)
+            && !request.clientId().endsWith(KAFKA_COORDINATOR);
     List<Write> writes = new ArrayList<>();
     for (TxnMarkerEntry entry : request.body(WriteTxnMarkersRequest.class).markers()) {
       for (TopicPartition partition : entry.partitions()) {
-        writes.add(new Write(entry.producerId(), partition, write(partition, entry)));
+        writes.add(
+            new Write(entry.producerId(), partition, write(partition, entry, isFromOperator)));
       }
     }
     CompletableFuture<Void> written =
@@ -76,7 +84,8 @@ final class WriteTxnMarkersHandler implements RequestHandler {
   }
 
   /** The transaction coordinator's own log has no transactions, and no other writer. */
-  private CompletableFuture<Errors> write(TopicPartition partition, TxnMarkerEntry entry) {
+  private CompletableFuture<Errors> write(
+      TopicPartition partition, TxnMarkerEntry entry, boolean isFromOperator) {
     if (partition.topic().equals(Topic.TRANSACTION_STATE_TOPIC_NAME)) {
       return CompletableFuture.completedFuture(Errors.INVALID_TOPIC_EXCEPTION);
     }
@@ -84,7 +93,7 @@ final class WriteTxnMarkersHandler implements RequestHandler {
       return CompletableFuture.completedFuture(Errors.INVALID_PRODUCER_EPOCH);
     }
     return transactions
-        .writeMarker(partition, marker(entry))
+        .writeMarker(partition, marker(entry), isFromOperator)
         .handle((done, failure) -> error(failure));
   }
 

@@ -1,8 +1,12 @@
 package io.tidelog.cli.transactions;
 
 import io.tidelog.cli.client.BrokerAdmin;
+import io.tidelog.cli.client.BrokerOptions;
+import io.tidelog.cli.client.ClusterSurvey;
 import io.tidelog.cli.client.Partitions;
+import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.Row;
+import io.tidelog.health.NodeReport.OpenTransaction;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,16 +29,28 @@ final class Transactions {
   /** The first offset of an open transaction in one partition, and its producer. */
   record Open(TopicPartition partition, long startOffset, ProducerState producer) {
 
+    OpenTransaction undecided() {
+      return new OpenTransaction(
+          partition.topic(), partition.partition(), producer.producerId(), startOffset, true);
+    }
+
+    /** A producer without any marker has no coordinator epoch; 0 fences no coordinator. */
+    int coordinatorEpoch() {
+      return Math.max(0, producer.coordinatorEpoch().orElse(0));
+    }
+
     boolean isSameAs(Open other) {
       return partition.equals(other.partition) && startOffset == other.startOffset;
     }
   }
 
   private final BrokerAdmin admin;
+  private final BrokerOptions options;
   private int unauthorizedPartitions;
 
-  Transactions(BrokerAdmin admin) {
+  Transactions(BrokerAdmin admin, BrokerOptions options) {
     this.admin = admin;
+    this.options = options;
   }
 
   /** Whether the transaction has begun and its markers are not all written. */
@@ -113,6 +129,26 @@ final class Transactions {
     return open;
   }
 
+  /** The open transaction that starts at an offset. */
+  Open at(String topic, int index, long startOffset) {
+    List<TopicPartition> one = new Partitions(admin).of(topic, List.of(index));
+    return openIn(one).stream()
+        .filter(found -> found.startOffset() == startOffset)
+        .findFirst()
+        .orElseThrow(
+            () ->
+                unauthorizedPartitions > 0
+                    ? CommandException.failed(
+                        "not authorized to describe the producers of " + one.get(0))
+                    : notOpen(one.get(0), startOffset));
+  }
+
+  static CommandException notOpen(TopicPartition partition, long startOffset) {
+    return CommandException.failed(
+        "no open transaction starts at offset %d of %s; `tidelog explain lso` prints the open ones"
+            .formatted(startOffset, partition));
+  }
+
   /** How many partitions {@link #openIn} had to skip. */
   int unauthorizedPartitions() {
     return unauthorizedPartitions;
@@ -131,13 +167,24 @@ final class Transactions {
   }
 
   /**
-   * The transactions that no coordinator tracks. The partitions are read again, because a
-   * transaction that ended between the two views also looks untracked.
+   * The transactions that no coordinator tracks, or whose outcome none knows. The partitions are
+   * read again, because a transaction that ended between the two views also looks untracked.
    *
    * @param open read before {@code known}
    */
   List<Open> hanging(List<Open> open, Map<String, TransactionDescription> known) {
-    List<Open> suspects = open.stream().filter(one -> trackedBy(one, known).isEmpty()).toList();
+    // The coordinator of an undecided one may track its producer's next transaction.
+    List<OpenTransaction> reported =
+        open.stream().anyMatch(one -> trackedBy(one, known).isPresent())
+            ? ClusterSurvey.read(options).hanging()
+            : null;
+    List<Open> suspects =
+        open.stream()
+            .filter(
+                one ->
+                    trackedBy(one, known).isEmpty()
+                        || (reported != null && reported.contains(one.undecided())))
+            .toList();
     List<Open> still = openIn(suspects.stream().map(Open::partition).distinct().toList());
     return suspects.stream().filter(one -> still.stream().anyMatch(one::isSameAs)).toList();
   }

@@ -4,14 +4,12 @@ import io.tidelog.cli.client.BrokerAdmin;
 import io.tidelog.cli.client.BrokerOptions;
 import io.tidelog.cli.client.ExecuteOption;
 import io.tidelog.cli.client.OutputOptions;
-import io.tidelog.cli.client.Partitions;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Streams;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
@@ -19,7 +17,6 @@ import org.apache.kafka.clients.admin.AbortTransactionSpec;
 import org.apache.kafka.clients.admin.ProducerState;
 import org.apache.kafka.clients.admin.TransactionDescription;
 import org.apache.kafka.clients.admin.TransactionState;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TransactionalIdNotFoundException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -103,33 +100,19 @@ final class TransactionsAbortCommand implements Callable<Integer> {
   }
 
   private void abortAtOffset(BrokerAdmin admin) {
-    Transactions transactions = new Transactions(admin);
-    List<TopicPartition> one = new Partitions(admin).of(topic, List.of(partition));
-    List<Transactions.Open> open =
-        transactions.openIn(one).stream()
-            .filter(found -> found.startOffset() == startOffset)
-            .toList();
-    if (open.isEmpty()) {
-      throw transactions.unauthorizedPartitions() > 0
-          ? CommandException.failed("not authorized to describe the producers of " + one.get(0))
-          : notOpen();
-    }
+    Transactions transactions = new Transactions(admin, broker);
+    Transactions.Open open = transactions.at(topic, partition, startOffset);
     Map<String, TransactionDescription> known =
-        transactions.known(Set.of(open.get(0).producer().producerId()));
-    Optional<String> id = Transactions.trackedBy(open.get(0), known);
-    if (id.isPresent()) {
+        transactions.known(Set.of(open.producer().producerId()));
+    if (transactions.hanging(List.of(open), known).isEmpty()) {
       // A marker in one partition alone would let the producer commit the others.
-      fence(admin, id.get(), known.get(id.get()));
+      String id =
+          Transactions.trackedBy(open, known)
+              .orElseThrow(() -> Transactions.notOpen(open.partition(), startOffset));
+      fence(admin, id, known.get(id));
     } else {
-      writeMarker(
-          admin, transactions.hanging(open, known).stream().findFirst().orElseThrow(this::notOpen));
+      writeMarker(admin, open);
     }
-  }
-
-  private CommandException notOpen() {
-    return CommandException.failed(
-        "no open transaction starts at offset %d of %s-%d; `tidelog explain lso` prints the open ones"
-            .formatted(startOffset, topic, partition));
   }
 
   private void fence(BrokerAdmin admin, String id, TransactionDescription transaction) {
@@ -155,8 +138,7 @@ final class TransactionsAbortCommand implements Callable<Integer> {
             open.partition(),
             producer.producerId(),
             (short) producer.producerEpoch(),
-            // A producer without any marker has no coordinator epoch; 0 fences no coordinator.
-            Math.max(0, producer.coordinatorEpoch().orElse(0)));
+            open.coordinatorEpoch());
     execute.report(
         format.open(streams),
         Map.of(marker, Transactions.hangingRow(open)),

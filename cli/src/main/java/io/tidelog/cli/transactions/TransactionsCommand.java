@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
 @Command(
     name = "transactions",
     synopsisSubcommandLabel = "COMMAND",
-    description = {"List transactions, or abort one.", ""},
+    description = {"List transactions, abort one, or commit a hanging one.", ""},
     footer = {"", "Example:", "  tidelog transactions list --open"})
 public final class TransactionsCommand {
   private TransactionsCommand() {}
@@ -17,6 +17,7 @@ public final class TransactionsCommand {
   public static CommandLine commandLine(Streams streams) {
     return new CommandLine(new TransactionsCommand())
         .addSubcommand(new TransactionsListCommand(streams))
-        .addSubcommand(new TransactionsAbortCommand(streams));
+        .addSubcommand(new TransactionsAbortCommand(streams))
+        .addSubcommand(new TransactionsCommitCommand(streams));
   }
 }

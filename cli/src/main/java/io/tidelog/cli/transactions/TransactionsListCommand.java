@@ -26,7 +26,7 @@ import picocli.CommandLine.Option;
     description = {
       "Print the transactional ids with their state, and all hanging transactions.",
       "",
-      "A hanging transaction is open in a partition, but no coordinator tracks it. It blocks read_committed consumers until it is aborted.",
+      "A hanging transaction is open in a partition, but no coordinator tracks it or knows its outcome. It blocks read_committed consumers until you commit or abort it.",
       ""
     },
     footer = {"", "Example:", "  tidelog transactions list --open"})
@@ -53,7 +53,7 @@ final class TransactionsListCommand implements Callable<Integer> {
             .filter(info -> info.leader() != null && !info.leader().isEmpty())
             .forEach(info -> partitions.add(new TopicPartition(topic.name(), info.partition())));
       }
-      Transactions transactions = new Transactions(admin);
+      Transactions transactions = new Transactions(admin, broker);
       List<Transactions.Open> open = transactions.openIn(partitions);
       Map<String, TransactionDescription> known = transactions.known(Set.of());
       List<Row> rows =
@@ -68,7 +68,8 @@ final class TransactionsListCommand implements Callable<Integer> {
         output.noteIfEmpty(
             rows, onlyOpen ? "No transaction is open." : "There are no transactions.");
       } else if (output.isForReading()) {
-        output.note("Hanging transactions. End each with `tidelog transactions abort`:");
+        output.note(
+            "Hanging transactions. End each with `tidelog transactions abort` or `commit`:");
       }
       output.table(hanging);
       if (transactions.unauthorizedPartitions() > 0) {

@@ -3,7 +3,7 @@
  *
  * <p>Start reading at: {@link io.tidelog.cli.transactions.TransactionsCommand}.
  *
- * <p>Uses: cli.client, cli.terminal, Kafka's clients, picocli.
+ * <p>Uses: cli.client, cli.terminal, health, Kafka's clients, picocli.
  *
  * <p>Threads: the main thread.
  */

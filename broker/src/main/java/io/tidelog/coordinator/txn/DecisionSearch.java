@@ -1,0 +1,184 @@
+package io.tidelog.coordinator.txn;
+
+import io.tidelog.coordinator.StateReplay;
+import io.tidelog.coordinator.txn.Inquiry.Verdict;
+import io.tidelog.log.DoubtedTransaction;
+import io.tidelog.log.ReadUpTo;
+import io.tidelog.replica.Partition;
+import java.io.IOException;
+import java.util.EnumSet;
+import java.util.Set;
+import org.apache.kafka.common.errors.KafkaStorageException;
+import org.apache.kafka.coordinator.transaction.TransactionMetadata;
+import org.apache.kafka.coordinator.transaction.TransactionState;
+
+/**
+ * Finds the decision on one transaction among the states of its transactional id, in log order.
+ *
+ * <p>With transaction version 2 the producer epoch identifies the transaction. With version 1 many
+ * share an epoch, and it is the first that ended in the partition after the producer's previous
+ * marker there. That decision counts only if no record before it is missing, and if all decisions
+ * that the difference between the clocks leaves possible agree.
+ */
+final class DecisionSearch {
+  private final Inquiry inquiry;
+
+  /** How far the leader's clock may be from this one. */
+  private final long slackMs;
+
+  /** The outcomes of the decisions that may be the wanted one. */
+  private final Set<Verdict> outcomes = EnumSet.noneOf(Verdict.class);
+
+  /** Whether one of those is known to have no marker in the partition. */
+  private boolean hasEnded;
+
+  /** Whether all states were seen since one from before the transaction. */
+  private boolean isComplete = true;
+
+  private Verdict byEpoch;
+  private TransactionMetadata last;
+
+  /** The ONGOING state that {@link #last} is or ends; null if it was not seen. */
+  private TransactionMetadata ongoing;
+
+  private boolean followsGap;
+  private long nextOffset;
+
+  DecisionSearch(Inquiry inquiry, long nowMs) {
+    this.inquiry = inquiry;
+    this.slackMs = inquiry.nowMs() < 0 ? 0 : Math.abs(nowMs - inquiry.nowMs());
+  }
+
+  /** Whether the current state alone shows that the transaction is open. Most are. */
+  boolean isPlainlyOpen(TransactionMetadata state) {
+    boolean isCommitting = state.state() == TransactionState.PREPARE_COMMIT;
+    return (isCommitting || state.state() == TransactionState.ONGOING)
+        && (bumpsEpoch(state) || !inquiry.isSuspect())
+        && matches(state, state.producerEpoch() - (isCommitting && bumpsEpoch(state) ? 1 : 0));
+  }
+
+  /** Reads the log of the shard that has the given state, from shortly before the transaction. */
+  Verdict in(Partition log, TransactionRecordFormat format, TransactionMetadata current) {
+    try {
+      long sinceMs = Math.min(inquiry.afterMs() - slackMs, current.txnStartTimestamp());
+      long first = sinceMs > 0 ? log.offsetAtTime(sinceMs, ReadUpTo.LOG_END).offset() : 0;
+      nextOffset = Math.max(0, first - 1);
+      StateReplay.read(
+          log,
+          Math.max(nextOffset, log.offsets().start()),
+          format,
+          (record, offset) -> {
+            if (offset > nextOffset) {
+              gap();
+            }
+            nextOffset = offset + 1;
+            if (record.state() != null
+                && record.transactionalId().equals(current.transactionalId())) {
+              accept(record.state());
+            }
+          });
+      return verdict();
+    } catch (IOException e) {
+      throw new KafkaStorageException(e.getMessage(), e);
+    }
+  }
+
+  /** Compaction or corruption has removed records here. */
+  void gap() {
+    followsGap = true;
+    isComplete &= hasEnded;
+  }
+
+  void accept(TransactionMetadata state) {
+    // A decision counts once it is complete. Until then the coordinator writes its markers.
+    if (last != null && TransactionShard.isEnding(last) && !TransactionShard.isEnding(state)) {
+      decided(last);
+    }
+    if (state.state() == TransactionState.ONGOING) {
+      ongoing = state;
+    } else if (followsGap || !TransactionShard.isEnding(state)) {
+      ongoing = null;
+    }
+    last = state;
+    followsGap = false;
+    if (state.producerId() != inquiry.producerId()) {
+      return;
+    }
+    if (state.state() == TransactionState.COMPLETE_COMMIT
+        && bumpsEpoch(state)
+        && state.producerEpoch() == inquiry.epoch() + 1) {
+      byEpoch = Verdict.COMMITTED; // Compaction may have left only this state.
+    }
+    if (state.producerEpoch() < inquiry.epoch()
+        || (state.producerEpoch() == inquiry.epoch() && state.state() == TransactionState.EMPTY)
+        || state.txnLastUpdateTimestamp() < inquiry.afterMs() - slackMs) {
+      notBegunYet();
+    }
+  }
+
+  private void decided(TransactionMetadata ending) {
+    Verdict outcome =
+        ending.state() == TransactionState.PREPARE_COMMIT ? Verdict.COMMITTED : Verdict.ABORTED;
+    // The abort after a timeout bumps the epoch of any producer, so only this state has the
+    // version.
+    if (ongoing != null && bumpsEpoch(ongoing)) {
+      if (ongoing.producerId() == inquiry.producerId()
+          && ongoing.producerEpoch() == inquiry.epoch()) {
+        byEpoch = outcome;
+      }
+    } else if (matches(ending, epochOf(ending))) {
+      boolean isLater =
+          inquiry.afterMs() != DoubtedTransaction.UNKNOWN_TIME
+              && ending.txnLastUpdateTimestamp() > inquiry.afterMs() + slackMs;
+      if (!isLater && ending.txnStartTimestamp() < inquiry.afterMs() - slackMs) {
+        notBegunYet();
+      } else if (!hasEnded) {
+        outcomes.add(outcome);
+        hasEnded = isLater;
+      }
+    }
+  }
+
+  private void notBegunYet() {
+    outcomes.clear();
+    hasEnded = false;
+    isComplete = true;
+  }
+
+  Verdict verdict() {
+    if (byEpoch != null) {
+      return byEpoch;
+    }
+    if (hasEnded) {
+      return isComplete && outcomes.size() == 1 ? outcomes.iterator().next() : Verdict.UNKNOWN;
+    }
+    boolean isCurrent =
+        last != null
+            && (last.state() == TransactionState.ONGOING || TransactionShard.isEnding(last))
+            && matches(last, epochOf(last));
+    boolean isOnlyOne =
+        (ongoing != null && bumpsEpoch(ongoing)) || (isComplete && outcomes.isEmpty());
+    return isCurrent && (isOnlyOne || !inquiry.hasGap()) ? Verdict.OPEN : Verdict.UNKNOWN;
+  }
+
+  /** The epoch in which the transaction of the last state wrote its records. */
+  private int epochOf(TransactionMetadata state) {
+    if (ongoing != null) {
+      return ongoing.producerEpoch();
+    }
+    // An abort has bumped the epoch if it fenced the producer.
+    boolean hasFenced =
+        state.state() == TransactionState.PREPARE_ABORT && state.producerEpoch() > inquiry.epoch();
+    return state.producerEpoch() - (bumpsEpoch(state) || hasFenced ? 1 : 0);
+  }
+
+  private boolean matches(TransactionMetadata state, int epoch) {
+    return state.producerId() == inquiry.producerId()
+        && epoch == inquiry.epoch()
+        && state.topicPartitions().contains(inquiry.partition());
+  }
+
+  private static boolean bumpsEpoch(TransactionMetadata state) {
+    return state.clientTransactionVersion().supportsEpochBump();
+  }
+}

@@ -1,0 +1,105 @@
+package io.tidelog.coordinator.txn;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidelog.coordinator.txn.Inquiry.Verdict;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.coordinator.transaction.TransactionMetadata;
+import org.apache.kafka.coordinator.transaction.TransactionState;
+import org.apache.kafka.server.common.TransactionVersion;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The open transaction has epoch 5. The states follow each other at intervals of 10 ms. */
+class DecisionSearchTest {
+  private static final TopicPartition HERE = new TopicPartition("here", 0);
+  private static final Map<Character, TransactionState> STATES =
+      Map.of(
+          'E', TransactionState.EMPTY,
+          'O', TransactionState.ONGOING,
+          'C', TransactionState.PREPARE_COMMIT,
+          'A', TransactionState.PREPARE_ABORT,
+          'c', TransactionState.COMPLETE_COMMIT,
+          'a', TransactionState.COMPLETE_ABORT);
+
+  /**
+   * A state is its letter and epoch, with + for version 2 and ~ for another partition. The
+   * producer's previous marker was appended at |, and ... stands for missing records.
+   */
+  @ParameterizedTest
+  @CsvSource({
+    "E5 O5+, false, 0, OPEN",
+    "E5 O5+ C6+, true, 0, OPEN",
+    "E5 O5+ C6+ c6+ O6+ A7+ a7+ E8, true, 0, COMMITTED",
+    "O4+ C5+ c5+ O5+~ A6+~ a6+ O6+, true, 0, ABORTED",
+    "... c6+, false, 0, COMMITTED",
+    "... a6+, false, 0, UNKNOWN",
+    "... O7+, false, 0, UNKNOWN",
+    "O4+ C5+ c5+, false, 0, UNKNOWN",
+    "E5 O5 C5 | c5 O5, false, 0, OPEN",
+    "E5 O5 C5 | c5 O5, true, 0, OPEN",
+    "E5 O5 C5 | c5 O5 A6+, false, 0, OPEN",
+    "E5 O5 C5 | c5 O5 A5 a5 O5 C5 c5 O5, false, 0, ABORTED",
+    "E5 O5 A5 | a5 O5~ A5~ a5 O5 C5 c5 O5 A6+ a6+, false, 0, COMMITTED",
+    "E5 O5 A5 | a5 O5 C5 c5 E6 O6 A6, false, 0, COMMITTED",
+    "E5 O5 C5 | c5 ... O5 C5 c5, false, 0, UNKNOWN",
+    "E5 O5 C5 | c5 ... O5, true, 0, UNKNOWN",
+    "E5 O5 C5 | c5 ... O5, false, 0, OPEN",
+    "E5 O5 C5 | c5, false, 0, UNKNOWN",
+    "E5 O5 C5 | c5 E6 O6 A6, false, 0, UNKNOWN",
+    "E5 O5 C5 c5 O5 C5 c5, false, 0, UNKNOWN",
+    "E5 O5 C5 c5 O5, false, 0, OPEN",
+    "E5 O5 C5 | c5 O5, false, 500, OPEN",
+    "E5 O5 C5 | c5 O5 A5 a5, false, 20, UNKNOWN",
+    "E5 O5 C5 | c5 O5 C5 c5, false, 20, COMMITTED"
+  })
+  void a_verdict_needs_evidence(String history, boolean hasGap, long skewMs, Verdict expected) {
+    String[] steps = history.split(" ", -1);
+    int marker = List.of(steps).indexOf("|");
+    long afterMs = marker < 0 ? -1 : 1_000 + 10L * marker;
+    DecisionSearch search =
+        new DecisionSearch(new Inquiry(HERE, 7, (short) 5, true, hasGap, afterMs, 0), skewMs);
+    long startMs = -1;
+    for (int i = 0; i < steps.length; i++) {
+      long nowMs = 1_000 + 10L * i;
+      if (steps[i].equals("...")) {
+        search.gap();
+      } else if (i != marker) {
+        startMs = steps[i].startsWith("O") ? nowMs : startMs;
+        search.accept(state(steps[i], startMs, nowMs));
+      }
+    }
+    assertThat(search.verdict()).isEqualTo(expected);
+  }
+
+  private static TransactionMetadata state(String step, long startMs, long nowMs) {
+    Set<TopicPartition> partitions =
+        Set.of(step.contains("~") ? new TopicPartition("other", 0) : HERE);
+    return new TransactionMetadata(
+        "id",
+        7,
+        -1,
+        -1,
+        (short) (step.charAt(1) - '0'),
+        (short) -1,
+        60_000,
+        STATES.get(step.charAt(0)),
+        "OCA".indexOf(step.charAt(0)) >= 0 ? partitions : Set.of(),
+        startMs,
+        nowMs,
+        step.contains("+") ? TransactionVersion.TV_2 : TransactionVersion.TV_0);
+  }
+
+  @Test
+  void an_inquiry_and_its_result_survive_their_tagged_fields() {
+    Inquiry inquiry = new Inquiry(HERE, 7, (short) 5, false, true, 1_000, 2_000);
+    Inquiry.Result result = new Inquiry.Result(Verdict.ABORTED, 17);
+
+    assertThat(Inquiry.of(inquiry.request())).contains(inquiry);
+    assertThat(Inquiry.Result.of(result.response())).contains(result);
+  }
+}
