@@ -14,9 +14,13 @@ import io.tidelog.store.Surroundings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.kafka.common.metadata.AbortTransactionRecord;
+import org.apache.kafka.common.metadata.ConfigRecord;
+import org.apache.kafka.common.metadata.TopicRecord;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.MetadataProvenance;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
@@ -36,6 +40,7 @@ public final class MetadataLog {
   private static final Logger LOG = LoggerFactory.getLogger(MetadataLog.class);
   private static final int FIRST_EPOCH = 1;
 
+  private final LogStore store;
   private final PartitionLog log;
   private final MetadataDirectory directory;
   private final InstantSource clock;
@@ -45,13 +50,16 @@ public final class MetadataLog {
   private final int epoch;
   private long bytesSinceSnapshot;
   private long lastSnapshotMs;
+  private boolean hasUnflushedRetention;
 
   private MetadataLog(
+      LogStore store,
       PartitionLog log,
       MetadataDirectory directory,
       InstantSource clock,
       ServerSettings settings,
       MetadataReplay replay) {
+    this.store = store;
     this.log = log;
     this.directory = directory;
     this.clock = clock;
@@ -92,7 +100,7 @@ public final class MetadataLog {
     for (Path file : directory.unfinishedSnapshots()) {
       around.disk().delete(file);
     }
-    MetadataLog opened = new MetadataLog(log, directory, around.clock(), settings, replay);
+    MetadataLog opened = new MetadataLog(store, log, directory, around.clock(), settings, replay);
     if (replay.isInTransaction()) {
       // Later records would otherwise belong to the open transaction and never take effect.
       opened.append(
@@ -135,11 +143,40 @@ public final class MetadataLog {
     RecordBatch batch = codec.encode(records, nowMs);
     bytesSinceSnapshot += batch.sizeBytes();
     Appended appended = log.append(batch.buffer(), epoch, AppendSource.COORDINATOR);
+    hasUnflushedRetention |= changesRetention(records);
     return new MetadataProvenance(appended.lastOffset(), epoch, nowMs, true);
   }
 
+  /** The configs of a new topic do not count: its records prove that its batch was durable. */
+  private static boolean changesRetention(List<ApiMessageAndVersion> records) {
+    Set<String> created = new HashSet<>();
+    for (ApiMessageAndVersion record : records) {
+      if (record.message() instanceof TopicRecord topic) {
+        created.add(topic.name());
+      } else if (record.message() instanceof ConfigRecord config
+          && !created.contains(config.resourceName())
+          && config.name().matches(".*(retention|cleanup|compaction).*")) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /**
+   * Makes the batches durable. A change of retention also moves the recovery point checkpoint, so
+   * that startup cannot drop its batch as torn and delete records by the earlier value.
+   */
   public void flush() throws IOException {
     log.flush();
+    if (hasUnflushedRetention) {
+      hasUnflushedRetention = false;
+      try {
+        store.saveCheckpoints();
+      } catch (IOException e) {
+        // On a full disk, lowering the retention must work.
+        LOG.warn("Could not write the checkpoints after a change of retention: {}", e.toString());
+      }
+    }
   }
 
   /**

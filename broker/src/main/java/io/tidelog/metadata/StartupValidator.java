@@ -95,8 +95,7 @@ public final class StartupValidator {
       for (Path directory : directories) {
         MetadataDirectory.in(disk, directory).readBootstrapFile();
       }
-      return logSettings(
-          new ConfigLookup(server.explicit(), 0), MetadataImage.EMPTY, partitions.keySet());
+      return logSettings(0, MetadataImage.EMPTY, partitions.keySet());
     }
     NodeIdentity node = identity.orElseThrow();
     ConfigLookup configs = new ConfigLookup(server.explicit(), node.nodeId());
@@ -113,7 +112,7 @@ public final class StartupValidator {
     }
     validated = image;
     UnenforcedMetadata.log(image, server);
-    return logSettings(configs, image, partitions.keySet());
+    return logSettings(node.nodeId(), image, partitions.keySet());
   }
 
   /**
@@ -158,11 +157,10 @@ public final class StartupValidator {
    */
   public Function<TopicPartition, LogSettings> admitReplicas(NodeIdentity node, MetadataImage image)
       throws IOException {
-    ConfigLookup configs = new ConfigLookup(server.explicit(), node.nodeId());
     validated = image;
     clusterNodeId = node.nodeId();
     return logSettings(
-        configs, image, partitionDirectories(Optional.of(node), directories).keySet());
+        node.nodeId(), image, partitionDirectories(Optional.of(node), directories).keySet());
   }
 
   /** After {@link #admit}: the topic id that the metadata or the library has for a partition. */
@@ -196,7 +194,9 @@ public final class StartupValidator {
 
   /** A log without a topic keeps its records: the broker's default retention is not its own. */
   private Function<TopicPartition, LogSettings> logSettings(
-      ConfigLookup lookup, MetadataImage image, Set<TopicPartition> found) {
+      int nodeId, MetadataImage image, Set<TopicPartition> found) {
+    RetentionHold hold = RetentionHold.read(disk, directories, server.explicit());
+    ConfigLookup lookup = new ConfigLookup(hold.settings(), nodeId);
     ConfigurationsImage configs = image.configs();
     Set<String> unknown = new HashSet<>();
     for (TopicPartition partition : found) {

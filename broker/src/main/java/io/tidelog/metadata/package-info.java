@@ -1,14 +1,15 @@
 /**
  * Job: the KRaft metadata log {@code __cluster_metadata-0}: its records, its snapshots, its replay
- * into an image, the node's identity, and the validation of data directories at startup.
+ * into an image, the node's identity, the validation of data directories at startup, and the
+ * retention that waits for a setting.
  *
  * <p>This package is internal and may change in any release.
  *
  * <p>Start reading at: {@link io.tidelog.metadata.MetadataLog}, then {@link
  * io.tidelog.metadata.StartupValidator}.
  *
- * <p>Uses: checkpoint, config, disk, limit, log, producer, record, record.compress, segment, store,
- * verify, Kafka's image classes, slf4j.
+ * <p>Uses: checkpoint, config, disk, limit, log, producer, record, record.compress, retention,
+ * segment, store, verify, Kafka's image classes, slf4j.
  *
  * <p>Threads: startup reads on the caller's thread. Afterwards only the controller's thread uses
  * the log. Images and identities are immutable.

@@ -5,8 +5,10 @@ import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.config.TierSettings;
 import io.tidelog.metadata.NodeIdentity;
+import io.tidelog.metadata.RetentionHold;
 import io.tidelog.metrics.Probes;
 import io.tidelog.metrics.TopicTraffic;
+import io.tidelog.store.LogStore;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -30,7 +32,6 @@ public final class MetadataCache {
 
   private final NodeIdentity node;
   private final ServerSettings settings;
-  private final ConfigLookup configs;
   private final Limits limits;
   private final RemoteLogs remote;
   private final Map<String, Topic> byName = new ConcurrentHashMap<>();
@@ -41,6 +42,11 @@ public final class MetadataCache {
 
   /** Oldest first. Guarded by this. */
   private final Set<String> deletedNames = new LinkedHashSet<>();
+
+  private volatile ConfigLookup configs;
+
+  /** Null until {@link #settleRetention}. */
+  private volatile RetentionHold hold;
 
   private volatile MetadataImage image = MetadataImage.EMPTY;
   private final AtomicInteger partitionsVersion = new AtomicInteger();
@@ -103,6 +109,17 @@ public final class MetadataCache {
 
   public ConfigLookup configs() {
     return configs;
+  }
+
+  /** Why retention waits on this node: a sentence for each setting that the operator must give. */
+  public List<String> whyRetentionWaits() {
+    return hold == null ? List.of() : hold.reasons(image.configs(), node.nodeId());
+  }
+
+  /** Must be called before the first image gives the logs their settings. */
+  void settleRetention(LogStore store, MetadataImage first) {
+    hold = RetentionHold.settle(store, first, settings.explicit(), node.nodeId());
+    configs = new ConfigLookup(hold.settings(), node.nodeId());
   }
 
   /** The traffic of all topics, including deleted ones. */

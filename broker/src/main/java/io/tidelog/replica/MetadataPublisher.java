@@ -25,14 +25,14 @@ import org.apache.kafka.image.TopicImage;
 final class MetadataPublisher implements ChangePublisher {
   private final MetadataCache cache;
   private final LocalLogs logs;
-  private final ConfigLookup configs;
+  private final LogStore store;
   private final DynamicCleanerConfig cleaner;
 
   MetadataPublisher(MetadataCache cache, LogStore store, Disk disk) {
     this.cache = cache;
     this.logs = new LocalLogs(store, disk, cache.limits());
-    this.configs = cache.configs();
-    this.cleaner = new DynamicCleanerConfig(store.compactor(), configs);
+    this.store = store;
+    this.cleaner = new DynamicCleanerConfig(store.compactor(), cache.configs());
   }
 
   /**
@@ -42,6 +42,7 @@ final class MetadataPublisher implements ChangePublisher {
    */
   void start(MetadataImage image, Set<Uuid> deleted) throws IOException {
     logs.finishDeletions(deleted);
+    cache.settleRetention(store, image);
     for (TopicImage topic : image.topics().topicsById().values()) {
       open(topic, image);
     }
@@ -101,7 +102,8 @@ final class MetadataPublisher implements ChangePublisher {
     }
     Set<ConfigResource> changed = delta.configsDelta().changes().keySet();
     boolean isBrokerWide =
-        changed.contains(configs.thisBroker()) || changed.contains(ConfigLookup.ALL_BROKERS);
+        changed.contains(cache.configs().thisBroker())
+            || changed.contains(ConfigLookup.ALL_BROKERS);
     if (isBrokerWide) {
       cleaner.follow(next.configs());
     }
@@ -134,7 +136,9 @@ final class MetadataPublisher implements ChangePublisher {
   }
 
   private LogSettings logSettings(MetadataImage image, String topic) {
-    return configs.logSettings(
-        image.configs(), image.configs().configMapForResource(ConfigLookup.topic(topic)));
+    return cache
+        .configs()
+        .logSettings(
+            image.configs(), image.configs().configMapForResource(ConfigLookup.topic(topic)));
   }
 }

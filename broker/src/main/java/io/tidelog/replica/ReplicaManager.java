@@ -43,7 +43,6 @@ public final class ReplicaManager implements Closeable {
   private static final long RETRY_MS = 5000;
 
   private final MetadataCache cache;
-  private final ConfigLookup configs;
   private final int nodeId;
   private final Scheduler scheduler;
   private final LogStore store;
@@ -81,12 +80,11 @@ public final class ReplicaManager implements Closeable {
 
   ReplicaManager(MetadataCache cache, LogStore store, Surroundings around, ClusterControl control) {
     this.cache = cache;
-    this.configs = cache.configs();
     this.nodeId = cache.node().nodeId();
     this.scheduler = around.scheduler();
     this.store = store;
     this.logs = new LocalLogs(store, around.disk(), cache.limits());
-    this.cleaner = new DynamicCleanerConfig(store.compactor(), configs);
+    this.cleaner = new DynamicCleanerConfig(store.compactor(), cache.configs());
     this.roles = new Roles(cache, around, control);
     this.healer = new Healer(cache, control, scheduler, roles::nowMs, this::giveRolesSoon);
     this.leaderThrottle = new ReplicationThrottle("leader", nodeId, roles::nowMs);
@@ -96,6 +94,7 @@ public final class ReplicaManager implements Closeable {
   /** Applies the first image, which holds this broker's current registration. */
   synchronized void start(MetadataImage image) throws IOException {
     logs.removeUnassigned(image, nodeId);
+    cache.settleRetention(store, image);
     withheld = new WithheldReplicas(cache.node(), store, image);
     cache.setImage(image);
     cleaner.follow(image.configs());
@@ -147,7 +146,8 @@ public final class ReplicaManager implements Closeable {
   /** Applies changed broker configs, and returns the topics whose configs may have changed. */
   private Collection<Uuid> reconfigure(Set<ConfigResource> changed, MetadataImage image) {
     followThrottles(image);
-    if (changed.contains(configs.thisBroker()) || changed.contains(ConfigLookup.ALL_BROKERS)) {
+    if (changed.contains(cache.configs().thisBroker())
+        || changed.contains(ConfigLookup.ALL_BROKERS)) {
       cleaner.follow(image.configs());
       return image.topics().topicsById().keySet();
     }
@@ -160,8 +160,8 @@ public final class ReplicaManager implements Closeable {
   }
 
   private void followThrottles(MetadataImage image) {
-    leaderThrottle.follow(configs, image.configs());
-    followerThrottle.follow(configs, image.configs());
+    leaderThrottle.follow(cache.configs(), image.configs());
+    followerThrottle.follow(cache.configs(), image.configs());
   }
 
   /** Brings these topics up to the image. It is harmless for a topic that has not changed. */
@@ -191,15 +191,15 @@ public final class ReplicaManager implements Closeable {
     }
     Map<String, String> own =
         image.configs().configMapForResource(ConfigLookup.topic(topic.name()));
-    for (String problem : configs.unsupported(image.configs(), own)) {
+    for (String problem : cache.configs().unsupported(image.configs(), own)) {
       if (warnings.add(topic.id() + problem)) {
         LOG.warn("Topic {}: {}", topic.name(), problem);
       }
     }
     return new Configured(
         topic,
-        configs.logSettings(image.configs(), own),
-        configs.minInsyncReplicas(image.configs(), own));
+        cache.configs().logSettings(image.configs(), own),
+        cache.configs().minInsyncReplicas(image.configs(), own));
   }
 
   private boolean isElectable(PartitionRegistration state) {

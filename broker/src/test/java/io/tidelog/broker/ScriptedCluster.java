@@ -186,6 +186,11 @@ final class ScriptedCluster implements AutoCloseable {
                 });
   }
 
+  /** Takes effect at the next {@link #start}. */
+  void unset(String setting) {
+    settings.remove(setting);
+  }
+
   void deny(Permission permission) {
     denied = permission;
   }

@@ -161,7 +161,7 @@ record FeatureNode(Path root) {
     return SecuredNode.start(restored, Map.of());
   }
 
-  private String backup() {
+  String backup() {
     return root.resolve("backup").toString();
   }
 

@@ -75,6 +75,16 @@ class ReleasedFeaturesIT {
     }
   }
 
+  @Test
+  void a_restored_directory_knows_that_its_original_had_no_retention() throws Exception {
+    FeatureNode files = FeatureNode.extract(RELEASE, directory);
+    String restored = directory.resolve("restored").toString();
+    Cli.run("restore", files.backup(), "--data", restored, "--without-secrets", "--execute");
+
+    assertThat(Cli.run("explain", "retention", "--dir", restored, "jobs-0"))
+        .contains("retention.ms is -1");
+  }
+
   private static long last(List<Long> points) {
     return points.get(points.size() - 1);
   }

@@ -467,6 +467,12 @@ public final class LogStore implements Closeable {
     }
   }
 
+  /** The disk and the clock that the store was opened with. */
+  @Internal
+  public Surroundings surroundings() {
+    return around;
+  }
+
   /** Runs retention now, as the background does every log.retention.check.interval.ms. */
   public void enforceRetention() {
     backgroundTasks.enforceRetention();

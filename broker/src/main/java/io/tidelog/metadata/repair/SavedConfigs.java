@@ -14,6 +14,7 @@ import io.tidelog.metadata.Ids;
 import io.tidelog.metadata.MetadataDirectory;
 import io.tidelog.metadata.MetadataLoader;
 import io.tidelog.metadata.MetadataReplay;
+import io.tidelog.metadata.RetentionHold;
 import io.tidelog.store.CleanerSettings;
 import io.tidelog.verify.TopicCatalog;
 import io.tidelog.verify.TopicCatalog.Cleanup;
@@ -27,6 +28,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.TopicImage;
@@ -42,7 +44,16 @@ public final class SavedConfigs {
   private final Set<Integer> voters;
   private final int nodeId;
 
-  private SavedConfigs(MetadataImage image, Set<Uuid> deleted, Set<Integer> voters, int nodeId) {
+  /** Adds the retention settings of the last startup to those that the caller knows. */
+  private final UnaryOperator<Map<String, String>> served;
+
+  private SavedConfigs(
+      MetadataImage image,
+      Set<Uuid> deleted,
+      Set<Integer> voters,
+      int nodeId,
+      UnaryOperator<Map<String, String>> served) {
+    this.served = served;
     this.image = image;
     this.deleted = Set.copyOf(deleted);
     this.voters = Set.copyOf(voters);
@@ -100,12 +111,17 @@ public final class SavedConfigs {
         MetaProperties.read(metadata.disk(), dataDirectory).map(MetaProperties::nodeId).orElse(0);
     Set<Integer> voters = new TreeSet<>(replay.quorum().voterIds());
     voters.addAll(metadata.readQuorumStateVoters());
-    return new SavedConfigs(replay.image(), replay.deleted(), voters, nodeId);
+    return new SavedConfigs(
+        replay.image(),
+        replay.deleted(),
+        voters,
+        nodeId,
+        RetentionHold.lastServed(metadata.disk(), List.of(dataDirectory)));
   }
 
   /** No topics and no configs. */
   public static SavedConfigs none() {
-    return new SavedConfigs(MetadataImage.EMPTY, Set.of(), Set.of(), 0);
+    return new SavedConfigs(MetadataImage.EMPTY, Set.of(), Set.of(), 0, UnaryOperator.identity());
   }
 
   /** The topics of the same metadata log, for {@code verify} and {@code repair}. */
@@ -125,14 +141,14 @@ public final class SavedConfigs {
     if (topic.equals(TopicPartition.METADATA.topic())) {
       return new ServerSettings(serverSettings).metadataLog();
     }
-    return new ConfigLookup(serverSettings, nodeId)
+    return new ConfigLookup(served.apply(serverSettings), nodeId)
         .exactLogSettings(image.configs(), overrides(topic, whatIf));
   }
 
   /** Like {@link #of}, for the tiering configs. */
   public TierPolicy tierPolicy(
       String topic, Map<String, String> serverSettings, Map<String, String> whatIf) {
-    return new ConfigLookup(serverSettings, nodeId)
+    return new ConfigLookup(served.apply(serverSettings), nodeId)
         .tierPolicy(image.configs(), topic, overrides(topic, whatIf));
   }
 
@@ -192,7 +208,7 @@ public final class SavedConfigs {
     }
 
     /**
-     * Static broker configs are not in the log, so their defaults apply. A topic with an
+     * Of the static broker configs, only those in {@link RetentionHold} are known. A topic with an
      * unsupported config is treated as compacted, so that no offset gap is reported as data loss.
      */
     private TopicFacts facts(TopicImage topic) {

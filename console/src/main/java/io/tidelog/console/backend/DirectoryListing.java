@@ -7,6 +7,7 @@ import io.tidelog.config.ConfigLookup;
 import io.tidelog.disk.Disk;
 import io.tidelog.log.LogSettings;
 import io.tidelog.metadata.MetadataDirectory;
+import io.tidelog.metadata.RetentionHold;
 import io.tidelog.recovery.SavedOffsets;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -36,7 +37,8 @@ record DirectoryListing(
     List<String> warnings = new ArrayList<>();
     Optional<MetaProperties> meta = readMeta(disk, directories.get(0), warnings);
     Optional<MetadataImage> image = readImage(disk, directories, warnings);
-    ConfigLookup configs = new ConfigLookup(Map.of(), meta.map(MetaProperties::nodeId).orElse(0));
+    Map<String, String> served = RetentionHold.lastServed(disk, directories).apply(Map.of());
+    ConfigLookup configs = new ConfigLookup(served, meta.map(MetaProperties::nodeId).orElse(0));
     MetadataImage known = image.orElse(MetadataImage.EMPTY);
 
     Map<String, LogSettings> settings = new HashMap<>();

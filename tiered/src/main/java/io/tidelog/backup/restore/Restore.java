@@ -16,6 +16,7 @@ import io.tidelog.log.PartitionLog;
 import io.tidelog.metadata.Ids;
 import io.tidelog.metadata.MetadataDirectory;
 import io.tidelog.metadata.NodeIdentity;
+import io.tidelog.metadata.RetentionHold;
 import io.tidelog.producer.ActiveProducer;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
@@ -149,6 +150,7 @@ public final class Restore {
     NodeIdentity node =
         new NodeIdentity(point.origin().clusterId(), nodeId, Map.of(directory, directoryId));
     metadata.write(MetadataDirectory.in(disk, directory), node, epochs, around);
+    RetentionHold.recordRestored(disk, directory, point.origin().settings());
     RestoreMark.finished(disk, directory).write(newest);
     new MetaProperties(node.clusterId(), nodeId, Optional.of(Ids.topicId(directoryId)), Map.of())
         .write(disk, directory);
