@@ -2,6 +2,7 @@ package io.tidelog.coordinator;
 
 import io.tidelog.coordinator.LedPartitions.Led;
 import io.tidelog.replica.Partition;
+import io.tidelog.segment.LogPart;
 import io.tidelog.segment.LostOffsetsException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -105,6 +106,14 @@ public final class StateLoader<U> implements CoordinatorLoader<U> {
       target.settled().complete(null);
       return;
     }
+    if (cause instanceof LostOffsetsException lost && hasNoBytes(lost.stretch().part())) {
+      // An elected replica restores its last records after any crash. Clients wait for the load.
+      LOG.info(
+          "The coordinator of {} waits until its missing offsets are restored",
+          target.partition().topicPartition());
+      target.settled().complete(null);
+      return;
+    }
     if (!(cause instanceof NotLeaderOrFollowerException)) {
       LOG.error(
           "Could not load the coordinator state from {}, so its groups or transactions are unavailable: {}",
@@ -113,6 +122,10 @@ public final class StateLoader<U> implements CoordinatorLoader<U> {
     }
     result.completeExceptionally(cause);
     target.settled().complete(null);
+  }
+
+  private static boolean hasNoBytes(LogPart range) {
+    return range.from() == range.to();
   }
 
   private static NotLeaderOrFollowerException notLed(TopicPartition partition) {

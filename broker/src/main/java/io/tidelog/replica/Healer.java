@@ -463,7 +463,7 @@ public final class Healer {
         .formatted(
             silent.isEmpty()
                 ? "No other replica has them. Restore the files"
-                : "The replicas on brokers %s do not respond, or cannot prove that they have them. Start those that are down"
+                : "The replicas on brokers %s do not respond, or cannot prove that they have them. An idempotent producer may wait, or store a retried batch twice. Start those that are down"
                     .formatted(silent),
             partition.topic(),
             partition.partition());

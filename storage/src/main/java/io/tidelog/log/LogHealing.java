@@ -152,15 +152,33 @@ public final class LogHealing {
     long offsets = ranges().stream().mapToLong(range -> range.end() - range.start()).sum();
     long mostToCopy =
         log.settings().compacts() ? log.view().end() - log.view().localStart() : offsets;
-    holdsProducers = !isSole() && offsets > 0 && mostToCopy <= MAX_AWAITED_OFFSETS;
+    holdsProducers =
+        !isSole() && offsets > 0 && (mostToCopy <= MAX_AWAITED_OFFSETS || lacksLastBatches());
+  }
+
+  /**
+   * Whether the last lost range ends a leader epoch, and no producer has written since. The batches
+   * that were in flight when that epoch ended may then be in it.
+   */
+  private boolean lacksLastBatches() {
+    List<OffsetRange> ranges = ranges();
+    if (isSole() || ranges.isEmpty()) {
+      return false;
+    }
+    OffsetRange last = ranges.get(ranges.size() - 1);
+    return (last.end() >= log.view().end() || log.epochAt(last.end()) > log.epochAt(last.end() - 1))
+        && log.lastBatches().values().stream().allMatch(batch -> batch.lastOffset() < last.start());
   }
 
   public boolean holdsProducers() {
     return holdsProducers && log.replica().ledEpoch() >= 0;
   }
 
+  /** Ends that wait after an attempt, unless a replica may still supply the last batches. */
   public void admitProducers() {
-    holdsProducers = false;
+    Search last = search;
+    boolean hasNoSource = last.silent().isEmpty() && ranges().stream().allMatch(last::covers);
+    holdsProducers = holdsProducers && !hasNoSource && lacksLastBatches();
   }
 
   /** The latest search; it may name ranges that have been restored since. */

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.disk.DiskFile;
+import io.tidelog.log.FencedLogException;
+import io.tidelog.log.LogHealing;
 import io.tidelog.log.LogReplica;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.RangeRestore;
@@ -233,6 +235,25 @@ class RangeRestoreTest {
     }
     assertThat(Verifier.verify(disk, DATA, VerifyOptions.deep()).findings())
         .allMatch(finding -> finding.kind() == FindingKind.CUT_COPY);
+  }
+
+  @Test
+  void producers_wait_for_the_last_batches_while_a_replica_may_have_them() throws IOException {
+    try (Replica replica =
+        Replica.open(damagedCopy(new SimDisk(1), Loss.LAST_SEGMENT, SMALL), DATA, SMALL)) {
+      LogHealing healing = replica.log.healing();
+      healing.setSole(false);
+      replica.log.replica().becomeLeader(6);
+
+      healing.searched(new LogHealing.Search(healing.ranges(), List.of(2), 6));
+      healing.admitProducers();
+      assertThatThrownBy(() -> new Writers().idempotent(18, 1, START_MS).to(replica.log, 6))
+          .isInstanceOf(FencedLogException.class);
+
+      healing.searched(new LogHealing.Search(healing.ranges(), List.of(), 6));
+      healing.admitProducers();
+      assertThat(healing.holdsProducers()).isFalse();
+    }
   }
 
   @Test
