@@ -89,12 +89,15 @@ final class CrashLoop implements AutoCloseable {
     cluster.start(program, some.stream().mapToInt(Integer::intValue).toArray());
   }
 
-  ProcessCluster cluster() {
-    return cluster;
-  }
-
-  NumberLoad load() {
-    return load;
+  /**
+   * Stops a node of a cluster cleanly, and starts it as this program. The clients work meanwhile.
+   */
+  void replace(int id, Program program) throws Exception {
+    long sinceNanos = System.nanoTime();
+    assertThat(cluster.stop(id)).as("the exit code of node %d", id).isZero();
+    note("node %d has stopped after %d ms".formatted(id, msSince(sinceNanos)));
+    awaitClients(sinceNanos);
+    restart(program, List.of(id), List.of(), System.nanoTime());
   }
 
   /**
@@ -107,7 +110,7 @@ final class CrashLoop implements AutoCloseable {
     Collections.shuffle(order, random);
     boolean isFirst = kills++ == 0;
     boolean pauses = isFirst || random.nextInt(3) > 0;
-    boolean isLastLate = ids.size() > 1 && (isFirst || random.nextBoolean());
+    boolean isLastLate = ids.size() > 1 && (isFirst || random.nextInt(3) == 0);
     int paused = order.get(isFirst ? ids.size() - 1 : random.nextInt(ids.size()));
     long leaders =
         describe(List.of(JAVA_IDEMPOTENT)).stream()
@@ -142,16 +145,23 @@ final class CrashLoop implements AutoCloseable {
                 isLastLate ? ", the last one late" : ""));
 
     int early = isLastLate ? ids.size() - 1 : ids.size();
-    start(program, order.subList(0, early));
-    start(program, order.subList(early, ids.size()));
-    long readyMs = msSince(killedNanos);
+    restart(program, order.subList(0, early), order.subList(early, ids.size()), killedNanos);
+  }
+
+  private void restart(Program program, List<Integer> early, List<Integer> late, long sinceNanos)
+      throws Exception {
+    start(program, early);
+    start(program, late);
+    long readyMs = msSince(sinceNanos);
     longestRestartMs = Math.max(longestRestartMs, readyMs);
     awaitPreferredLeaders();
-    long inSyncMs = msSince(killedNanos);
+    note("ready after %d ms, in sync after %d ms".formatted(readyMs, msSince(sinceNanos)));
+    awaitClients(sinceNanos);
+  }
+
+  private void awaitClients(long sinceNanos) {
     String slowest = load.awaitProgress();
-    note(
-        "ready after %d ms, in sync after %d ms, all clients after %d ms (the last: %s)"
-            .formatted(readyMs, inSyncMs, msSince(killedNanos), slowest));
+    note("all clients work after %d ms; the last was %s".formatted(msSince(sinceNanos), slowest));
   }
 
   private static long msSince(long nanos) {
@@ -178,7 +188,7 @@ final class CrashLoop implements AutoCloseable {
   }
 
   /** Waits until all replicas are in sync, and each node leads its share of the partitions. */
-  void awaitPreferredLeaders() {
+  private void awaitPreferredLeaders() {
     eventually()
         .untilAsserted(
             () -> {

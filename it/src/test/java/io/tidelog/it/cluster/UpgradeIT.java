@@ -25,11 +25,7 @@ class UpgradeIT {
     try (CrashLoop nodes = new CrashLoop(root, 3, 1)) {
       nodes.start(Program.BF7BE024);
       for (int id = 1; id <= 3; id++) {
-        assertThat(nodes.cluster().stop(id)).as("the exit code of node %d", id).isZero();
-        nodes.load().awaitProgress();
-        nodes.cluster().start(Program.TIDELOG, id);
-        nodes.awaitPreferredLeaders();
-        nodes.load().awaitProgress();
+        nodes.replace(id, Program.TIDELOG);
       }
       nodes.crash(Program.TIDELOG);
 
