@@ -2,7 +2,9 @@ package io.tidelog.simulation;
 
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.RangeRestore;
+import io.tidelog.producer.ActiveProducer;
 import io.tidelog.producer.OffsetRange;
+import io.tidelog.producer.ProducerStates;
 import io.tidelog.replica.FollowerReplica;
 import io.tidelog.replica.Healer;
 import io.tidelog.replica.Partition;
@@ -127,6 +129,60 @@ enum BrokerFlaw implements Flaw {
     }
   },
 
+  /** After its producers are loaded from a snapshot, a log knows only the last batch of each. */
+  FORGETS_BATCHES_IN_FLIGHT(Fault.KILL_ALL) {
+    @Override
+    public void afterEvent(Simulation sim, Machine machine) {
+      machine
+          .replicas()
+          .forEach(
+              partition -> Fields.set(Fields.get(partition.log(), "producers"), "reloadedAt", -1L));
+    }
+  },
+
+  /** A transaction whose marker is lost gets the outcome of its producer's next one. */
+  LETS_THE_NEXT_MARKER_DECIDE(Fault.LOST_MARKER) {
+    @Override
+    public void afterEvent(Simulation sim, Machine machine) {
+      for (Partition partition : machine.replicas()) {
+        producersOf(partition.log())
+            .inTransaction()
+            .forEach(producer -> Fields.set(producer, "isInDoubt", false));
+      }
+    }
+
+    @Override
+    Scenario scenario(long seed) {
+      return withSoleReplica(super.scenario(seed), true);
+    }
+  },
+
+  /** A transaction without a marker counts as committed if its log has a corrupt batch. */
+  COMMITS_AT_A_GAP(Fault.LOST_TAIL, Fault.DAMAGE, Fault.LAST_COPY_DAMAGE) {
+    @Override
+    public void afterEvent(Simulation sim, Machine machine) {
+      for (History history : sim.partitions) {
+        PartitionLog log = machine.log(history);
+        if (log == null || history.destroyed.isEmpty()) {
+          continue;
+        }
+        for (ActiveProducer open : log.activeProducers()) {
+          if (open.mayHaveEnded()
+              && history.lostRecords.stream()
+                  .anyMatch(
+                      lost -> lost.marker() != null && lost.producerId() == open.producerId())) {
+            producersOf(log).endWithoutMarker(open.producerId(), log.view().end());
+          }
+        }
+      }
+    }
+
+    @Override
+    Scenario scenario(long seed) {
+      return withSoleReplica(super.scenario(seed), true);
+    }
+  },
+
   /** The controller never hears of a directory that has failed. */
   HIDES_A_FAILED_DIRECTORY(Fault.FAILING_DISK) {
     @Override
@@ -144,6 +200,26 @@ enum BrokerFlaw implements Flaw {
 
   BrokerFlaw(Fault first, Fault... more) {
     this.faults = EnumSet.of(first, more);
+  }
+
+  private static ProducerStates producersOf(PartitionLog log) {
+    return (ProducerStates) Fields.get(Fields.get(log, "producers"), "states");
+  }
+
+  private static Scenario withSoleReplica(Scenario plain, boolean hasTransactions) {
+    return new Scenario(
+        plain.seed(),
+        3,
+        false,
+        4000,
+        false,
+        hasTransactions,
+        -1,
+        2000,
+        plain.faults(),
+        Set.of(
+            Scenario.Extra.SOLE_REPLICA,
+            hasTransactions ? Scenario.Extra.GROUP_OFFSETS : Scenario.Extra.SHARE_GROUP));
   }
 
   private static void giveUpReported(Machine machine, Predicate<OffsetRange> isChosen) {

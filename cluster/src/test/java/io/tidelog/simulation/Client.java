@@ -9,9 +9,9 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.metadata.PartitionRegistration;
 
-/** A client with one request in flight. It refreshes its metadata only after an error. */
+/** A client. It refreshes its metadata only after an error. */
 abstract class Client {
-  private static final long TIMEOUT_MS = 1500;
+  static final long TIMEOUT_MS = 1500;
 
   final Simulation sim;
   final Events events;
@@ -21,6 +21,15 @@ abstract class Client {
   Client(Simulation sim) {
     this.sim = sim;
     this.events = sim.events;
+  }
+
+  /** The client needs this partition to go on. */
+  final void waitsFor(History partition) {
+    sim.health.waits(this, partition);
+  }
+
+  final void progressed(History partition) {
+    sim.health.progressed(this, partition);
   }
 
   /** The leader and its epoch, as far as this client knows. */
@@ -45,19 +54,20 @@ abstract class Client {
       backOff(retry);
       return;
     }
+    Network.Call call = sim.network.send(null, leader, request, (short) version, TIMEOUT_MS);
+    sent(call);
     CompletableFuture<?> unused =
-        sim.network
-            .send(null, leader, request, (short) version, TIMEOUT_MS)
-            .response
-            .whenComplete(
-                (response, failure) -> {
-                  if (failure == null) {
-                    events.after(0, () -> then.accept(type.cast(response.data())));
-                  } else {
-                    backOff(retry);
-                  }
-                });
+        call.response.whenComplete(
+            (response, failure) -> {
+              if (failure == null) {
+                events.after(0, () -> then.accept(type.cast(response.data())));
+              } else {
+                backOff(retry);
+              }
+            });
   }
+
+  void sent(Network.Call call) {}
 
   final void backOff(Runnable retry) {
     events.after(

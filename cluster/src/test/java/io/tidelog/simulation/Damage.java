@@ -26,6 +26,8 @@ final class Damage {
   /** Whether the broker's checkpoints say where its log ends. */
   private final boolean isAfterShutdown;
 
+  private boolean mayLoseMarker;
+
   private Damage(Simulation sim, Machine machine, History partition, Machine.Ending ending) {
     this.isAfterShutdown = ending == Machine.Ending.SHUTDOWN;
     this.sim = sim;
@@ -53,6 +55,73 @@ final class Damage {
       throw new UncheckedIOException(e);
     }
     makeDurable(sim, machine);
+  }
+
+  /** Overwrites this replica's copy of a transaction marker, or flips one of its bits. */
+  static void corruptMarker(
+      Simulation sim, Machine machine, History partition, Entry marker, boolean isWhole) {
+    Damage damage = new Damage(sim, machine, partition, Machine.Ending.SHUTDOWN);
+    damage.mayLoseMarker = true;
+    try {
+      for (ReplicaFiles.Stored stored : damage.files.batches) {
+        if (ReplicaFiles.placesOf(List.of(stored))
+            .contains(new History.Place(marker.offset(), marker.leaderEpoch()))) {
+          if (isWhole) {
+            damage.erase(stored);
+          } else {
+            damage.flipBit(stored);
+          }
+        }
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    makeDurable(sim, machine);
+  }
+
+  /** Does to the only replica what a power cut can do to the records from an offset on. */
+  static void loseTail(Simulation sim, Machine machine, History partition, long flushedTo) {
+    try {
+      new Damage(sim, machine, partition, Machine.Ending.KILL).loseTail(flushedTo);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    makeDurable(sim, machine);
+  }
+
+  private void loseTail(long flushedTo) throws IOException {
+    List<ReplicaFiles.Stored> tail =
+        files.batches.stream()
+            .filter(
+                stored ->
+                    stored.batch().baseOffset() >= flushedTo
+                        && stored.segment().equals(files.segments.get(files.segments.size() - 1)))
+            .toList();
+    if (tail.isEmpty()) {
+      return;
+    }
+    List<ReplicaFiles.Stored> markers =
+        tail.stream().filter(stored -> stored.batch().isControlBatch()).toList();
+    ReplicaFiles.Stored first =
+        !markers.isEmpty() && events.percent(70)
+            ? markers.get(markers.size() - 1)
+            : events.oneOf(tail);
+    machine.note(
+        "FAULT: loses the unflushed offsets of "
+            + partition
+            + " from "
+            + first.batch().baseOffset());
+    partition.mayHaveLostTail = true;
+    try (DiskFile file = machine.disks.open(first.segment())) {
+      file.truncate(first.position());
+    }
+    int before = files.batches.indexOf(first) - 1 - events.random.nextInt(3);
+    if (before >= 0
+        && sim.scenario.has(Fault.DAMAGE)
+        && events.percent(50)
+        && !files.batches.get(before).batch().isTransactional()) {
+      flipBit(files.batches.get(before));
+    }
   }
 
   private static void makeDurable(Simulation sim, Machine machine) {
@@ -116,12 +185,19 @@ final class Damage {
     }
   }
 
-  /** Spares the base offset and the leader epoch, which no CRC covers. */
+  /** In a compacted log a wrong base offset can be in a gap, where nothing contradicts it. */
   private void flipBit(ReplicaFiles.Stored target) throws IOException {
-    int position =
-        events.percent(20)
-            ? target.position() + Records.SIZE_OFFSET + events.random.nextInt(4)
-            : events.random.nextInt(target.position() + Records.MAGIC_OFFSET, target.end());
+    int from = Records.MAGIC_OFFSET;
+    int to = target.batch().sizeInBytes();
+    if (sim.scenario.has(Fault.HEADER_DAMAGE) && isAfterShutdown && events.percent(50)) {
+      boolean isEpoch = partition.topic.isCompacted() || events.percent(60);
+      to = isEpoch ? Records.MAGIC_OFFSET : Records.SIZE_OFFSET;
+      from = to - (events.percent(50) ? 1 : isEpoch ? Integer.BYTES : Long.BYTES);
+    } else if (events.percent(20)) {
+      from = Records.SIZE_OFFSET;
+      to = Records.LOG_OVERHEAD;
+    }
+    int position = target.position() + events.random.nextInt(from, to);
     if (mayDestroy(
         stored ->
             stored.segment().equals(target.segment()) && stored.position() == target.position(),
@@ -132,6 +208,28 @@ final class Damage {
         file.write(
             ByteBuffer.wrap(new byte[] {(byte) (one.get(0) ^ (1 << events.random.nextInt(8)))}),
             position);
+        if (position < target.position() + Records.MAGIC_OFFSET) {
+          ByteBuffer start = ByteBuffer.allocate(Records.MAGIC_OFFSET);
+          file.read(start, target.position());
+          ReplicaFiles.Header header =
+              new ReplicaFiles.Header(
+                  start.getLong(0), start.getInt(Records.LOG_OVERHEAD), target.batch().checksum());
+          if (!header.equals(ReplicaFiles.Header.of(target.batch()))) {
+            events.count("flipped bit outside the CRC");
+            partition.flipped.add(header);
+          }
+        }
+      }
+    }
+  }
+
+  private void erase(ReplicaFiles.Stored target) throws IOException {
+    if (mayDestroy(
+        stored ->
+            stored.segment().equals(target.segment()) && stored.position() == target.position(),
+        "has zeros from byte " + target.position() + " of " + target.segment())) {
+      try (DiskFile file = machine.disks.open(target.segment())) {
+        file.write(ByteBuffer.allocate(target.batch().sizeInBytes()), target.position());
       }
     }
   }
@@ -145,9 +243,9 @@ final class Damage {
   }
 
   /**
-   * A last copy is destroyed only where the outcome is defined: without a tombstone or a marker,
-   * nobody could say which values and transactions are right. And after a kill nothing may show
-   * that a committed record has existed.
+   * A last copy is destroyed only where the outcome is defined: without a tombstone or a part of a
+   * transaction, nobody could say which values are right. And after a kill nothing may show that a
+   * committed record has existed.
    */
   private boolean mayDestroy(Predicate<ReplicaFiles.Stored> isHit, String what) {
     List<ReplicaFiles.Stored> hit = files.batches.stream().filter(isHit).toList();
@@ -173,13 +271,21 @@ final class Damage {
         }
       }
     }
-    if (!lastCopies.isEmpty()
-        && (!sim.scenario.has(Fault.LAST_COPY_DAMAGE)
-            || partition.topic.isCompacted()
-            || sim.scenario.hasTransactions()
-            || (!isAfterShutdown
-                && lastCopies.stream().anyMatch(place -> place.offset() < partition.end())))) {
+    boolean isDefined =
+        sim.scenario.has(Fault.LAST_COPY_DAMAGE)
+            && !partition.topic.isCompacted()
+            && !partition.topic.isInternal()
+            && hit.stream().noneMatch(stored -> stored.batch().isTransactional())
+            && (isAfterShutdown
+                || (partition.isSole()
+                    ? partition.mayHaveLostTail
+                    : lastCopies.stream().noneMatch(place -> place.offset() < partition.end())));
+    if (!lastCopies.isEmpty() && !isDefined && !mayLoseMarker) {
       return false;
+    }
+    if (!lastCopies.isEmpty() && mayLoseMarker) {
+      events.count("lost marker");
+      partition.hasLostMarker = true;
     }
     partition.destroyed.addAll(lastCopies);
     partition.damagedOn.add(machine.id);

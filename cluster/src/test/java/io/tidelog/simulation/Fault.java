@@ -18,7 +18,15 @@ enum Fault {
   ELECTION,
   SHUTDOWN,
   KILL,
+  /** All brokers at once, often while a follower is behind. */
+  KILL_ALL,
   POWER_CUT,
+  /** The only replica of a partition loses the end of what it has not flushed. */
+  LOST_TAIL,
+  /** A bit of the same transaction marker flips in every replica. */
+  LOST_MARKER,
+  /** Lets damage flip a bit of a base offset or a leader epoch, which no CRC covers. */
+  HEADER_DAMAGE,
   REASSIGNMENT,
   DELETE_RECORDS,
   /** Flipped bits, and truncated or missing segments and partition directories. */

@@ -5,6 +5,7 @@ import io.tidelog.testkit.DiskCall;
 import io.tidelog.testkit.SimDisk;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.LongStream;
 import org.apache.kafka.common.message.AlterPartitionRequestData;
 import org.apache.kafka.common.message.AlterPartitionRequestData.BrokerState;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
@@ -100,7 +102,7 @@ final class Faults {
     if (!machine.isServing() || machine.whenDown != null || machine.hasDiskTrouble()) {
       return false;
     }
-    for (History partition : sim.partitionsOf(machine)) {
+    for (History partition : replicatedOn(machine)) {
       PartitionLog log = machine.log(partition);
       if (log == null
           || !log.lostRanges().isEmpty()
@@ -109,7 +111,11 @@ final class Faults {
       }
     }
     return !isDamaged(machine)
-        || sim.partitionsOf(machine).stream().allMatch(partition -> isWhole(machine, partition));
+        || replicatedOn(machine).stream().allMatch(partition -> isWhole(machine, partition));
+  }
+
+  private List<History> replicatedOn(Machine machine) {
+    return sim.partitionsOf(machine).stream().filter(partition -> !partition.isSole()).toList();
   }
 
   /** The broker may not have found its damage yet. */
@@ -154,6 +160,14 @@ final class Faults {
           machine.end(Machine.Ending.KILL);
         }
       }
+      case KILL_ALL -> {
+        if (events.percent(70)) {
+          stall(machine, 600);
+        }
+        events.after(events.random.nextInt(500), this::killAll);
+      }
+      case LOST_TAIL -> sim.partitions.stream().filter(History::isSole).forEach(this::loseTail);
+      case LOST_MARKER -> loseMarker();
       case POWER_CUT ->
           (sim.scenario.isFsync() && events.percent(25) ? sim.machines : List.of(machine))
               .forEach(this::cutPower);
@@ -164,7 +178,75 @@ final class Faults {
       case LAST_LEADER -> stopAllWithLeaderLast(partition);
       case EMPTY_DISK -> emptyDisk(machine);
       case FAILING_DISK, FULL_DISK -> troubleDisk(machine, fault, 2 * forMs);
-      case LOST_MESSAGES, LATE_MESSAGES, LATE_PROPOSAL, LAST_COPY_DAMAGE -> {}
+      case LOST_MESSAGES, LATE_MESSAGES, LATE_PROPOSAL, LAST_COPY_DAMAGE, HEADER_DAMAGE -> {}
+    }
+  }
+
+  private void killAll() {
+    if (events.hasFaults && victim == null) {
+      events.note("FAULT: all brokers are killed");
+      events.count("kill of all brokers");
+      stalledUntilMs.clear();
+      sim.machines.stream()
+          .filter(machine -> machine.process != null)
+          .forEach(machine -> machine.end(Machine.Ending.KILL));
+    }
+  }
+
+  private void loseTail(History partition) {
+    Machine machine = sim.machine(sim.controller.state(partition).replicas[0]);
+    PartitionLog log = machine.log(partition);
+    if (log != null
+        && !sim.scenario.isFsync()
+        && machine.whenDown == null
+        && !machine.hadDiskTrouble()
+        && suspect(machine)) {
+      long flushedTo = log.recoveryPoint();
+      machine.whenDown =
+          ending -> {
+            damaged.add(machine);
+            Damage.loseTail(sim, machine, partition, flushedTo);
+          };
+      machine.end(Machine.Ending.KILL);
+    }
+  }
+
+  /**
+   * One of the last markers of a partition. Often the producers pause, so that it stays the last.
+   */
+  private void loseMarker() {
+    History partition =
+        events.oneOf(
+            sim.partitions.stream().filter(each -> each.topic.hasClientRecords()).toList());
+    List<Entry> markers =
+        LongStream.range(0, partition.end())
+            .mapToObj(partition::at)
+            .filter(entry -> entry != null && entry.marker() != null)
+            .toList();
+    List<Machine> holders =
+        Arrays.stream(sim.controller.state(partition).replicas).mapToObj(sim::machine).toList();
+    if (markers.isEmpty()
+        || victim != null
+        || holders.stream()
+            .anyMatch(
+                each -> !each.isServing() || each.whenDown != null || each.hadDiskTrouble())) {
+      return;
+    }
+    Entry marker = markers.get(Math.max(0, markers.size() - 1 - events.random.nextInt(3)));
+    if (events.percent(50)) {
+      sim.quietUntilMs = events.nowMs() + Simulation.FAULTS_MS;
+    }
+    boolean isWhole = events.percent(30);
+    for (Machine machine : holders) {
+      suspects.add(machine);
+      machine.whenDown =
+          ending -> {
+            if (ending == Machine.Ending.SHUTDOWN && !machine.hasDiskTrouble()) {
+              damaged.add(machine);
+              Damage.corruptMarker(sim, machine, partition, marker, isWhole);
+            }
+          };
+      machine.shutDown();
     }
   }
 
@@ -194,6 +276,10 @@ final class Faults {
     }
     if (ending != Machine.Ending.SHUTDOWN) {
       suspects.add(machine);
+    }
+    if (ending == Machine.Ending.POWER_CUT && !sim.scenario.isFsync()) {
+      sim.partitionsOf(machine)
+          .forEach(partition -> partition.mayHaveLostTail |= partition.isSole());
     }
     long epoch = sim.controller.image().cluster().brokerEpoch(machine.id);
     if (events.percent(60)) {
@@ -298,7 +384,7 @@ final class Faults {
 
   private void stopAllWithLeaderLast(History partition) {
     PartitionRegistration state = sim.controller.state(partition);
-    if (state.leader < 0) {
+    if (state.leader < 0 || partition.isSole()) {
       return;
     }
 
@@ -330,6 +416,7 @@ final class Faults {
     if (machine.isServing()
         && machine.whenDown == null
         && !machine.hasDiskTrouble()
+        && sim.partitionsOf(machine).stream().noneMatch(History::isSole)
         && victimize(machine)) {
       Path directory = events.oneOf(NodeDisks.DATA);
       machine.whenDown =
@@ -380,6 +467,9 @@ final class Faults {
 
   /** Replaces one replica, or cancels the move in progress. */
   private void reassign(History partition) {
+    if (partition.isSole()) {
+      return;
+    }
     PartitionRegistration state = sim.controller.state(partition);
     if (state.addingReplicas.length > 0) {
       if (events.percent(30)) {

@@ -2,6 +2,7 @@ package io.tidelog.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidelog.replica.LeaderReplica;
 import io.tidelog.replica.Partition;
@@ -62,6 +63,7 @@ class FlawsAreFoundTest {
   @ParameterizedTest
   @EnumSource
   void a_broker_that_lacks_one_rule_breaks_an_invariant(BrokerFlaw flaw) {
+    assumeTrue(flaw.name().matches(System.getProperty("sim.flaws", ".*")));
     requireFound(flaw, flaw, flaw::scenario);
   }
 

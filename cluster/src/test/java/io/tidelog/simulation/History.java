@@ -10,6 +10,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.LongConsumer;
+import java.util.stream.Stream;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
@@ -41,6 +43,31 @@ final class History {
   /** Whether an operator has given up offsets. */
   boolean isGivenUp;
 
+  /** The values that their producer has sent with two epochs, so that no broker can match them. */
+  final Set<String> renumbered = new HashSet<>();
+
+  /** The values that were sent to a leader that could not know their producer's sequence number. */
+  final Set<String> sentAsUnknown = new HashSet<>();
+
+  /** The batches with a valid CRC and a flipped bit outside of it. */
+  final Set<ReplicaFiles.Header> flipped = new HashSet<>();
+
+  /** How often the only replica has lost its last records, and reused their offsets. */
+  int lostTails;
+
+  /** The records of those tails. */
+  final List<Entry> lostRecords = new ArrayList<>();
+
+  /** These get the new end after a lost tail. */
+  final List<LongConsumer> whenTruncated = new ArrayList<>();
+
+  /** Whether the only replica may have lost unflushed records, and has not started since. */
+  boolean mayHaveLostTail;
+
+  /** Whether a transaction marker has lost its last copy. */
+  boolean hasLostMarker;
+
+  private final Health health;
   private final Events events;
   private final Outcomes outcomes;
   private final List<Machine> machines;
@@ -61,6 +88,9 @@ final class History {
 
   private final Map<String, Entry> idempotent = new HashMap<>();
 
+  /** The record with the highest number of each idempotent producer. */
+  private final Map<Long, Entry> newest = new HashMap<>();
+
   /**
    * The offsets that the leader of an epoch lacked and could not get. It takes writes all the same.
    */
@@ -72,6 +102,7 @@ final class History {
   History(Simulation sim, Scenario.TopicPlan topic, int index) {
     this.events = sim.events;
     this.outcomes = sim.outcomes;
+    this.health = sim.health;
     this.machines = sim.machines;
     this.topic = topic;
     this.index = index;
@@ -89,12 +120,60 @@ final class History {
     return offset >= 0 && offset < end() ? committed.get((int) offset) : null;
   }
 
-  boolean hadUnavailableRange() {
-    return !unavailable.isEmpty();
+  boolean isSole() {
+    return topic.replicas() == 1;
+  }
+
+  /**
+   * A leader cannot know the sequence number of a batch that it has lost. And as in Kafka, a
+   * cleaner removes the last committed batch of a producer that has an uncommitted one.
+   */
+  boolean mayRejectSequence(long producerId, List<String> values) {
+    return Stream.concat(values.stream().map(idempotent::get), Stream.of(newest.get(producerId)))
+            .anyMatch(entry -> entry != null && mayBeDeleted(entry))
+        || !unavailable.isEmpty()
+        || topic.isCompacted()
+        || lostRecords.stream().anyMatch(lost -> lost.producerId() == producerId)
+        || (isSole()
+            && destroyed.stream()
+                .map(place -> at(place.offset))
+                .anyMatch(lost -> lost != null && lost.producerId() == producerId));
   }
 
   boolean hasOpenTransaction() {
     return !open.isEmpty();
+  }
+
+  /** The only replica has opened its log after it may have lost unflushed records. */
+  void reopened(Machine machine, PartitionLog log) {
+    mayHaveLostTail = false;
+    copied.clear();
+    int end = (int) Math.min(end(), log.view().end());
+    Set<Place> onDisk = ReplicaFiles.placesOf(ReplicaFiles.of(machine.disks, this).batches);
+    for (Entry entry : committed.subList(0, end)) {
+      if (entry != null
+          && entry.offset() >= log.view().start()
+          && !onDisk.contains(new Place(entry.offset(), entry.leaderEpoch()))) {
+        destroyed.add(new Place(entry.offset(), entry.leaderEpoch()));
+        hasLostMarker |= entry.marker() != null;
+      }
+    }
+    if (end == end()) {
+      return;
+    }
+    events.note(this + " has lost the offsets from " + end + " to " + (end() - 1));
+    events.count("lost tail");
+    lostTails++;
+    committed.subList(end, committed.size()).stream()
+        .filter(Objects::nonNull)
+        .forEach(lostRecords::add);
+    hasLostMarker |= lostRecords.stream().anyMatch(lost -> lost.marker() != null);
+    destroyed.removeIf(place -> place.offset >= end);
+    List<Entry> kept = new ArrayList<>(committed.subList(0, end));
+    List.of(latest, open, ended, idempotent, newest).forEach(Map::clear);
+    committed.clear();
+    kept.forEach(this::commit);
+    whenTruncated.forEach(listener -> listener.accept(end));
   }
 
   /** A broker has sent these batches to another one. */
@@ -136,6 +215,11 @@ final class History {
   /** Takes what has come below the high watermark of a replica. */
   void observe(int brokerId, PartitionLog log) {
     long highWatermark = log.view().highWatermark();
+    if (isSole()) {
+      ReplicaFiles.from(machines.get(brokerId - 1), this, end())
+          .batches
+          .forEach(stored -> learn(stored.batch()));
+    }
     while (end() < highWatermark) {
       Place place = new Place(end(), log.epochAt(end()));
       if (!copied.containsKey(place)) {
@@ -153,12 +237,16 @@ final class History {
           brokerId,
           end(),
           this);
-      committed.add(entry);
-      if (entry != null && !topic.isInternal()) {
-        apply(entry);
-      } else if (entry != null && topic.isCompacted()) {
-        supersede(entry);
-      }
+      commit(entry);
+    }
+  }
+
+  private void commit(Entry entry) {
+    committed.add(entry);
+    if (entry != null && topic.hasClientRecords()) {
+      apply(entry);
+    } else if (entry != null && topic.isCompacted()) {
+      supersede(entry);
     }
   }
 
@@ -177,19 +265,7 @@ final class History {
       return;
     }
     if (entry.value() != null && entry.value().startsWith(Producer.IDEMPOTENT)) {
-      Entry first = idempotent.put(entry.value(), entry);
-      events.check(
-          first == null
-              || mayBeDeleted(first)
-              || wasGivenUp(first.offset())
-              || unavailable.stream()
-                  .anyMatch(
-                      lost ->
-                          lost.leaderEpoch == entry.leaderEpoch() && lost.offset >= first.offset()),
-          "%s has a retried batch twice: %s and %s",
-          this,
-          first,
-          entry);
+      checkOnceAndInOrder(entry);
     }
     if (entry.transaction() == null) {
       supersede(entry);
@@ -203,8 +279,50 @@ final class History {
     }
   }
 
+  private void checkOnceAndInOrder(Entry entry) {
+    Entry first = idempotent.put(entry.value(), entry);
+    if (first != null) {
+      events.check(
+          renumbered.contains(entry.value()) || mayBeUnknown(first, entry),
+          "%s has a retried batch twice: %s and %s",
+          this,
+          first,
+          entry);
+      return;
+    }
+    Entry before = newest.get(entry.producerId());
+    if (before == null || numberOf(before) < numberOf(entry)) {
+      newest.put(entry.producerId(), entry);
+    } else {
+      events.check(
+          sentAsUnknown.contains(entry.value()) || mayBeUnknown(before, entry),
+          "%s has the records of a producer out of order: %s before %s",
+          this,
+          before,
+          entry);
+    }
+  }
+
+  private static long numberOf(Entry entry) {
+    return Long.parseLong(entry.value().substring(Producer.IDEMPOTENT.length()));
+  }
+
+  /** Whether the leader that wrote a record may not have known an earlier one. */
+  private boolean mayBeUnknown(Entry earlier, Entry entry) {
+    return mayBeDeleted(earlier)
+        || wasGivenUp(earlier.offset())
+        || unavailable.stream()
+            .anyMatch(
+                lost -> lost.leaderEpoch == entry.leaderEpoch() && lost.offset >= earlier.offset());
+  }
+
   private void supersede(Entry entry) {
     latest.merge(entry.key(), entry, (old, next) -> old.offset() > next.offset() ? old : next);
+  }
+
+  /** The transaction that a producer has begun at an offset; null if its record is lost. */
+  Entry.Transaction transactionAt(long offset) {
+    return at(offset) == null ? null : at(offset).transaction();
   }
 
   /** A producer has got a response to acks=all. */
@@ -235,12 +353,21 @@ final class History {
       committed.set((int) entry.offset(), entry);
     }
     events.check(
-        entry.equals(at(entry.offset())),
+        entry.equals(at(entry.offset())) || isRewrittenMarker(entry),
         "Broker %d serves %s of %s, but the committed record is %s",
         brokerId,
         entry,
         this,
         at(entry.offset()));
+  }
+
+  private boolean isRewrittenMarker(Entry entry) {
+    Entry lost = at(entry.offset());
+    return hasLostMarker
+        && lost != null
+        && lost.marker() != null
+        && lost.marker() == entry.marker()
+        && lost.producerId() == entry.producerId();
   }
 
   /** A read_committed consumer has returned or dropped a record of a transaction. */
@@ -256,6 +383,9 @@ final class History {
   void skipped(int brokerId, long from, long to) {
     for (long offset = from; offset < to; offset++) {
       Entry entry = at(offset);
+      if (isSole() && entry != null && !mayBeDeleted(entry) && wasGivenUp(offset)) {
+        health.skipped(this, entry);
+      }
       boolean isAllowed =
           wasGivenUp(offset)
               || (entry == null
@@ -272,9 +402,10 @@ final class History {
     }
   }
 
+  /** The only replica has nobody to wait for, so it needs no operator. */
   private boolean wasGivenUp(long offset) {
     Entry entry = at(offset);
-    return isGivenUp
+    return (isGivenUp || isSole())
         && destroyed.stream()
             .anyMatch(
                 place ->

@@ -46,11 +46,12 @@ import org.apache.kafka.common.requests.RequestUtils;
  */
 final class Network {
   static final int CONTROLLER = 0;
+  private static final long NEVER = 1L << 40;
 
   private static final InetSocketAddress ADDRESS =
       new InetSocketAddress(InetAddress.getLoopbackAddress(), 9092);
 
-  private final NetworkException disconnected = new NetworkException("The connection was closed.");
+  final NetworkException disconnected = new NetworkException("The connection was closed.");
   private final TimeoutException timedOut = new TimeoutException("No response in time.");
 
   /** The controller is out of reach until then. */
@@ -76,8 +77,16 @@ final class Network {
 
     boolean losesResponse;
 
+    /** Whether it is lost, unless its broker has started it already. */
+    boolean isDropped;
+
     private final RequestHeader header;
     private final ByteBuffer frame;
+
+    /** Null if the request has a connection of its own. */
+    private Connection connection;
+
+    private Dispatcher dispatcher;
     private BrokerProcess server;
     private Request decoded;
     private Runnable onAbandon;
@@ -124,22 +133,40 @@ final class Network {
         return;
       }
       Machine machine = sim.machine(to);
-      Dispatcher dispatcher = machine.dispatcher;
-      if (dispatcher == null) {
+      dispatcher = machine.dispatcher;
+      server = dispatcher == null ? null : machine.process;
+      if (connection == null ? server == null : !connection.isServedBy(server)) {
+        server = null;
         breakAfter(latencyMs());
         return;
       }
-      server = machine.process;
       dispatched.add(this);
-      server.loop.execute(() -> dispatchTo(dispatcher));
+      if (connection == null) {
+        server.loop.execute(this::dispatch);
+      } else {
+        connection.arrived(this);
+      }
     }
 
-    private void dispatchTo(Dispatcher dispatcher) {
-      Peer peer = new Peer("simulation", ADDRESS, ADDRESS, "PLAINTEXT");
+    boolean hasAppendOrder() {
+      return hasResponded || !decoded.holdsBuffer() || decoded.keepsPlace();
+    }
+
+    private void released() {
+      if (connection != null) {
+        connection.resume();
+      }
+    }
+
+    void dispatch() {
+      if (isDropped) {
+        return;
+      }
+      Peer peer = connection == null ? newPeer() : connection.peer;
       try {
         decoded =
             new RequestDecoder(dispatcher.supportedApis())
-                .decode(frame, peer, server.loop, () -> {});
+                .decode(frame, peer, server.loop, this::released);
         dispatcher.dispatch(decoded, this);
       } catch (BadRequestException | RuntimeException e) {
         fail(e);
@@ -208,6 +235,10 @@ final class Network {
     }
   }
 
+  static Peer newPeer() {
+    return new Peer("simulation", ADDRESS, ADDRESS, "PLAINTEXT");
+  }
+
   /** Reads the file slices of a response, as sendfile would. Returns whether all came whole. */
   private static boolean load(FetchResponseData response) {
     boolean isWhole = true;
@@ -235,21 +266,39 @@ final class Network {
    * @param from null for a client
    */
   Call send(BrokerProcess from, int to, ApiMessage request, short version, long timeoutMs) {
+    return send(from, null, to, request, version, timeoutMs);
+  }
+
+  Call send(
+      BrokerProcess from,
+      Connection connection,
+      int to,
+      ApiMessage request,
+      short version,
+      long timeoutMs) {
     Call call = new Call(from, to, sim.flaw.onRequest(from, request), version);
+    call.connection = connection;
     if (from != null && !from.isAlive()) {
       return call;
     }
     events.after(from, timeoutMs, () -> call.abandon(timedOut));
+    long delayMs;
     if (isCut(from, to)) {
       call.breakAfter(events.random.nextInt(500));
+      delayMs = NEVER;
     } else if (isLost()) {
       events.count("lost request");
       call.breakAfter(events.random.nextInt(500));
-      if (events.percent(50)) {
-        events.after(events.random.nextInt(1500), call::arrive);
-      }
+      delayMs = events.percent(50) ? events.random.nextInt(1500) : NEVER;
     } else {
-      events.after(latencyMs() + sim.faults.delayOf(call), call::arrive);
+      delayMs = latencyMs() + sim.faults.delayOf(call);
+    }
+    if (connection != null) {
+      delayMs = Math.max(delayMs, connection.lastArrivalMs - events.nowMs());
+      connection.lastArrivalMs = events.nowMs() + delayMs;
+    }
+    if (delayMs < NEVER / 2) {
+      events.after(delayMs, call::arrive);
     }
     return call;
   }

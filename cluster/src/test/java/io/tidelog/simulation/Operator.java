@@ -1,15 +1,20 @@
 package io.tidelog.simulation;
 
+import io.tidelog.health.NodeReport;
 import io.tidelog.log.PartitionLog;
+import io.tidelog.producer.ActiveProducer;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.replica.Healer;
 import java.util.Arrays;
+import java.util.List;
+import java.util.OptionalLong;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
 import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.Replicas;
 
 /**
- * Does what only a person may decide, after the faults have stopped. The {@link History} still
- * checks which records are skipped.
+ * Does what only a person may decide, as health advises. The {@link History} still checks which
+ * records are skipped.
  */
 final class Operator {
   private static final long INTERVAL_MS = 1000;
@@ -22,10 +27,18 @@ final class Operator {
 
   private long patientUntilMs = Long.MAX_VALUE;
 
+  /** The last result of health; null before the first. */
+  Health.Report report;
+
+  /** When that survey began. */
+  long surveyedMs;
+
   private final Simulation sim;
+  private final Events events;
 
   Operator(Simulation sim) {
     this.sim = sim;
+    this.events = sim.events;
   }
 
   void allowGivingUp() {
@@ -34,16 +47,79 @@ final class Operator {
   }
 
   void run() {
-    for (History partition : sim.partitions) {
-      electIfStuck(partition);
-      if (needsDecision(partition) || (mayGiveUp && partition.deletedBelow > 0)) {
-        sim.machines.stream()
-            .filter(Machine::isServing)
-            .forEach(
-                machine -> sim.events.after(machine.process, 0, () -> giveUp(machine, partition)));
+    sim.partitions.forEach(this::electIfStuck);
+    if (events.hasFaults
+        && !sim.health.hasUnnamedSkip()
+        && sim.partitions.stream().noneMatch(this::needsDecision)) {
+      events.after(INTERVAL_MS, this::run);
+      return;
+    }
+    long startMs = events.nowMs();
+    sim.health.survey(
+        found -> {
+          if (report == null || !found.problems().equals(report.problems())) {
+            events.note("health: " + found);
+          }
+          report = found;
+          surveyedMs = startMs;
+          sim.partitions.forEach(this::giveUpIfAdvised);
+          if (mayGiveUp && found.facts().hanging() != null) {
+            found.facts().hanging().forEach(this::end);
+          }
+          events.after(INTERVAL_MS, this::run);
+        });
+  }
+
+  private void giveUpIfAdvised(History partition) {
+    boolean isAdvised =
+        report.about(partition).stream().anyMatch(finding -> finding.advice().contains("give-up"));
+    if (isAdvised && (needsDecision(partition) || (mayGiveUp && partition.deletedBelow > 0))) {
+      sim.machines.stream()
+          .filter(Machine::isServing)
+          .forEach(machine -> events.after(machine.process, 0, () -> giveUp(machine, partition)));
+    }
+  }
+
+  /** The application knows whether it has committed a transaction, and the operator asks it. */
+  private void end(NodeReport.OpenTransaction hanging) {
+    History partition =
+        sim.partitions.stream()
+            .filter(each -> each.toString().equals(hanging.topic() + "-" + hanging.partition()))
+            .findAny()
+            .orElseThrow();
+    events.check(
+        partition.hasLostMarker || !partition.destroyed.isEmpty(),
+        "%s hangs, although no marker was lost",
+        hanging);
+    int leader = sim.controller.state(partition).leader;
+    PartitionLog log = leader < 0 ? null : sim.machine(leader).log(partition);
+    if (log == null) {
+      return;
+    }
+    for (ActiveProducer producer : log.activeProducers()) {
+      if (producer.transactionStart().equals(OptionalLong.of(hanging.startOffset()))) {
+        boolean isCommit = sim.outcomes.isCommitted(partition.transactionAt(hanging.startOffset()));
+        events.note("The operator " + (isCommit ? "commits " : "aborts ") + hanging);
+        events.count(isCommit ? "commit by the operator" : "abort by the operator");
+        var topic =
+            new WriteTxnMarkersRequestData.WritableTxnMarkerTopic()
+                .setName(hanging.topic())
+                .setPartitionIndexes(List.of(hanging.partition()));
+        var marker =
+            new WriteTxnMarkersRequestData.WritableTxnMarker()
+                .setProducerId(producer.producerId())
+                .setProducerEpoch(producer.epoch())
+                .setCoordinatorEpoch(Math.max(0, producer.coordinatorEpoch()))
+                .setTransactionResult(isCommit)
+                .setTopics(List.of(topic));
+        sim.network.send(
+            null,
+            leader,
+            new WriteTxnMarkersRequestData().setMarkers(List.of(marker)),
+            (short) 1,
+            INTERVAL_MS);
       }
     }
-    sim.events.after(INTERVAL_MS, this::run);
   }
 
   /**

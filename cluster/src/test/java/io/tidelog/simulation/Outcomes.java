@@ -19,6 +19,11 @@ final class Outcomes {
     commitRequested.add(transaction);
   }
 
+  /** Whether anybody has seen it commit. */
+  boolean isCommitted(Entry.Transaction transaction) {
+    return isCommitted.getOrDefault(transaction, false);
+  }
+
   boolean mayBeCommitted(Entry.Transaction transaction) {
     return isCommitted.getOrDefault(transaction, commitRequested.contains(transaction));
   }

@@ -2,55 +2,50 @@ package io.tidelog.simulation;
 
 import org.apache.kafka.common.protocol.Errors;
 
-/** Writes to one partition without transactions. */
+/** Writes bursts of batches to one partition, without transactions. */
 final class PlainProducer extends Producer {
   /** Above the ids that the controller grants. */
   private static final long FIRST_PRODUCER_ID = 1L << 40;
 
-  private final History partition;
-  private final int acks;
+  private static final int MAX_PENDING = 7;
 
-  /** Whether a batch has no final response yet. */
-  boolean isWaiting;
+  private final History partition;
 
   PlainProducer(Simulation sim, History partition, int acks) {
-    super(sim);
+    super(sim, acks, null);
     this.partition = partition;
-    this.acks = acks;
     if (acks == -1) {
-      become(FIRST_PRODUCER_ID + sim.nextValue(), (short) 0);
+      restart();
     }
+  }
+
+  private void restart() {
+    become(FIRST_PRODUCER_ID + sim.nextValue(), (short) 0);
   }
 
   void run() {
-    if (events.nowMs() < sim.quietUntilMs) {
-      events.after(sim.quietUntilMs - events.nowMs(), this::run);
-    } else if (isActive) {
-      writeOne(() -> events.after(events.random.nextInt(acks == -1 ? 120 : 400), this::run));
+    if (!isActive) {
+      return;
     }
+    boolean isIdempotent = producerId >= 0;
+    if (isIdempotent && pending() == 0 && events.fault(3)) {
+      become(producerId, (short) (epoch + 1)); // As after an error in another partition.
+    } else if (isIdempotent && events.fault(1)) {
+      restart();
+    }
+    int burst = isIdempotent && events.percent(25) ? events.random.nextInt(2, 7) : 1;
+    while (burst-- > 0 && pending() < MAX_PENDING && events.nowMs() >= sim.quietUntilMs) {
+      write(partition, null, () -> {});
+    }
+    events.after(events.random.nextInt(isIdempotent ? 300 : 500), this::run);
   }
 
   void writeOne(Runnable then) {
-    isWaiting = true;
-    write(
-        partition,
-        acks,
-        null,
-        error -> {
-          isWaiting = false;
-          if (error == Errors.NONE) {
-            then.run();
-            return;
-          }
-          // A leader cannot know the sequence number of a batch that it has lost. And as in Kafka,
-          // a
-          // cleaner removes the last committed batch of a producer that has an uncommitted one.
-          boolean isExplained =
-              error == Errors.OUT_OF_ORDER_SEQUENCE_NUMBER
-                  && (partition.hadUnavailableRange() || partition.topic.isCompacted());
-          events.check(isExplained, "A producer of %s got %s", partition, error);
-          become(producerId, (short) (epoch + 1));
-          writeOne(then);
-        });
+    write(partition, null, then);
+  }
+
+  @Override
+  void failed(History target, Errors error) {
+    events.check(false, "A producer of %s got %s", target, error);
   }
 }

@@ -40,6 +40,7 @@ final class Reader extends Client {
   final Map<String, String> values = new TreeMap<>();
 
   boolean isActive = true;
+  boolean stopsAtEnd;
   long position;
 
   /** The broker that served the last response. */
@@ -55,12 +56,20 @@ final class Reader extends Client {
     this.partition = partition;
     this.isolation = isolation;
     this.isOnePass = isOnePass;
+    // A real consumer finds the truncation by the leader epoch.
+    partition.whenTruncated.add(end -> position = Math.min(position, end));
   }
 
   void run() {
-    if (!isActive) {
+    if (!isActive || (stopsAtEnd && position >= partition.end())) {
+      isActive = false;
+      progressed(partition);
       return;
     }
+    if (position < partition.end()) {
+      waitsFor(partition);
+    }
+    int lostTails = partition.lostTails;
     PartitionRegistration state = stateOf(partition);
     FetchPartition wanted =
         new FetchPartition()
@@ -83,7 +92,13 @@ final class Reader extends Client {
         request,
         FETCH_VERSION,
         FetchResponseData.class,
-        response -> fetched(state.leader, response.responses().get(0).partitions().get(0)),
+        response -> {
+          if (lostTails == partition.lostTails) {
+            fetched(state.leader, response.responses().get(0).partitions().get(0));
+          } else {
+            retry();
+          }
+        },
         this::retry);
   }
 
@@ -112,6 +127,9 @@ final class Reader extends Client {
     servedBy = brokerId;
     long before = position;
     consume(brokerId, data);
+    if (position > before) {
+      progressed(partition);
+    }
     if (isOnePass) {
       isActive = position < partition.end();
       events.after(position == before ? 100 : 0, this::run);
@@ -180,6 +198,7 @@ final class Reader extends Client {
 
   /** auto.offset.reset=earliest. */
   private void reset() {
+    int lostTails = partition.lostTails;
     PartitionRegistration state = stateOf(partition);
     ListOffsetsPartition wanted =
         new ListOffsetsPartition()
@@ -200,6 +219,10 @@ final class Reader extends Client {
         LIST_OFFSETS_VERSION,
         ListOffsetsResponseData.class,
         response -> {
+          if (lostTails != partition.lostTails) {
+            retry();
+            return;
+          }
           ListOffsetsPartitionResponse start = response.topics().get(0).partitions().get(0);
           if (errorOf(start.errorCode(), ApiKeys.LIST_OFFSETS) != Errors.NONE) {
             backOff(this::retry);

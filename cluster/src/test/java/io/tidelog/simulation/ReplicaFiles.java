@@ -27,6 +27,15 @@ final class ReplicaFiles {
   /** Whether a segment has bytes that belong to no valid batch. */
   boolean hasCorruption;
 
+  private final History partition;
+
+  /** The fields of a batch that its CRC does not cover, and the CRC. */
+  record Header(long baseOffset, int leaderEpoch, long crc) {
+    static Header of(RecordBatch batch) {
+      return new Header(batch.baseOffset(), batch.partitionLeaderEpoch(), batch.checksum());
+    }
+  }
+
   /** A batch with a valid CRC. */
   record Stored(Path segment, int position, RecordBatch batch) {
     int end() {
@@ -36,14 +45,26 @@ final class ReplicaFiles {
 
   /** Reads a snapshot, so that a failing disk can be read and counts no call. */
   static ReplicaFiles of(NodeDisks disks, History partition) {
+    return read(disks, partition, 0, true);
+  }
+
+  /** Reads only the segments from the one with an offset on. */
+  static ReplicaFiles from(Machine machine, History partition, long offset) {
+    return read(machine.disks, partition, offset, machine.hasDiskTrouble());
+  }
+
+  private static ReplicaFiles read(
+      NodeDisks disks, History partition, long from, boolean isSnapshot) {
     try {
-      return new ReplicaFiles(disks, partition);
+      return new ReplicaFiles(disks, partition, from, isSnapshot);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  private ReplicaFiles(NodeDisks disks, History partition) throws IOException {
+  private ReplicaFiles(NodeDisks disks, History partition, long from, boolean isSnapshot)
+      throws IOException {
+    this.partition = partition;
     directory =
         NodeDisks.DATA.stream()
             .map(each -> each.resolve(partition.toString()))
@@ -53,12 +74,17 @@ final class ReplicaFiles {
     if (directory == null) {
       return;
     }
-    SimDisk disk = disks.of(directory).snapshot();
+    SimDisk disk = isSnapshot ? disks.of(directory).snapshot() : disks.of(directory);
     for (String name : disk.list(directory)) {
       if (name.endsWith(".log")) {
+        if (from > 0 && Long.parseLong(name.substring(0, name.indexOf('.'))) <= from) {
+          segments.clear();
+        }
         segments.add(directory.resolve(name));
-        scan(directory.resolve(name), disk.readFirst(directory.resolve(name), Integer.MAX_VALUE));
       }
+    }
+    for (Path segment : segments) {
+      scan(segment, disk.readFirst(segment, Integer.MAX_VALUE));
     }
   }
 
@@ -66,7 +92,7 @@ final class ReplicaFiles {
     int position = 0;
     while (position < bytes.limit()) {
       RecordBatch batch = validBatchAt(bytes, position);
-      if (batch == null) {
+      if (batch == null || partition.flipped.contains(Header.of(batch))) {
         hasCorruption = true;
         position++;
       } else {

@@ -28,17 +28,62 @@ record Scenario(
     boolean hasTransactions,
     long retentionMs,
     int faultGapMs,
-    Set<Fault> faults) {
+    Set<Fault> faults,
+    Set<Extra> extras) {
   static final String CLUSTER_ID = "c2ltdWxhdGVkY2x1c3Rlcg";
   static final long SESSION_MS = 1000;
   static final long DELETE_RETENTION_MS = 1500;
 
   private static final Map<Map<String, String>, BrokerSettings> PARSED = new ConcurrentHashMap<>();
 
-  /** A topic with three replicas of each partition. */
+  /** What only some seeds have. */
+  enum Extra {
+    /** The transactions commit offsets. */
+    GROUP_OFFSETS,
+    /** A topic with one replica. */
+    SOLE_REPLICA,
+    /** A {@link ShareWorkload}. */
+    SHARE_GROUP
+  }
+
+  static final String SOLE = "sole";
+
+  Scenario(
+      long seed,
+      int brokers,
+      boolean isFsync,
+      int fetchBytes,
+      boolean hasCompaction,
+      boolean hasTransactions,
+      long retentionMs,
+      int faultGapMs,
+      Set<Fault> faults) {
+    this(
+        seed,
+        brokers,
+        isFsync,
+        fetchBytes,
+        hasCompaction,
+        hasTransactions,
+        retentionMs,
+        faultGapMs,
+        faults,
+        Set.of());
+  }
+
+  /** A topic. */
   record TopicPlan(String name, Uuid id, int partitions, Map<String, String> configs) {
     boolean isCompacted() {
       return "compact".equals(configs.get("cleanup.policy"));
+    }
+
+    int replicas() {
+      return name.equals(SOLE) ? 1 : 3;
+    }
+
+    /** Whether clients decide what its records are. */
+    boolean hasClientRecords() {
+      return !isInternal() || name.equals(Topic.GROUP_METADATA_TOPIC_NAME);
     }
 
     boolean isInternal() {
@@ -52,23 +97,47 @@ record Scenario(
     int percent = random.nextInt(25, 90);
     Set<Fault> faults = EnumSet.noneOf(Fault.class);
     for (Fault fault : Fault.values()) {
-      if (random.nextInt(100) < percent) {
+      if (random.nextInt(100) < percent && isOn(fault)) {
         faults.add(fault);
       }
     }
-    return new Scenario(
-        seed,
-        faults.contains(Fault.REASSIGNMENT) ? 4 : 3,
-        random.nextInt(3) == 0,
-        random.nextBoolean() ? 200 : 4000,
-        random.nextBoolean(),
-        random.nextInt(3) == 0,
-        random.nextInt(4) == 0 ? 4000 : -1,
-        random.nextInt(500, 2000),
-        faults);
+    Scenario plain =
+        new Scenario(
+            seed,
+            faults.contains(Fault.REASSIGNMENT) ? 4 : 3,
+            random.nextInt(3) == 0,
+            random.nextBoolean() ? 200 : 4000,
+            random.nextBoolean(),
+            random.nextInt(3) == 0,
+            random.nextInt(4) == 0 ? 4000 : -1,
+            random.nextInt(500, 2000),
+            faults);
+    Set<Extra> extras = EnumSet.noneOf(Extra.class);
+    if (plain.hasTransactions && random.nextBoolean()) {
+      extras.add(Extra.GROUP_OFFSETS);
+    }
+    if (random.nextInt(3) == 0 && isOn(Extra.SOLE_REPLICA)) {
+      extras.add(Extra.SOLE_REPLICA);
+    }
+    if (random.nextInt(12) == 0) {
+      extras.add(Extra.SHARE_GROUP);
+      faults.removeAll(ShareWorkload.DESTRUCTIVE);
+    }
+    return plain.with(faults, extras);
+  }
+
+  /** Seeds have these only if the system property sim.with names them. */
+  private static boolean isOn(Enum<?> kind) {
+    return !Set.of("HEADER_DAMAGE", "LOST_MARKER", "LOST_TAIL", "SOLE_REPLICA")
+            .contains(kind.name())
+        || System.getProperty("sim.with", "").contains(kind.name());
   }
 
   Scenario withFaults(Set<Fault> others) {
+    return with(others, extras);
+  }
+
+  Scenario with(Set<Fault> otherFaults, Set<Extra> otherExtras) {
     return new Scenario(
         seed,
         brokers,
@@ -78,7 +147,12 @@ record Scenario(
         hasTransactions,
         retentionMs,
         faultGapMs,
-        others);
+        otherFaults,
+        otherExtras);
+  }
+
+  boolean has(Extra extra) {
+    return extras.contains(extra);
   }
 
   boolean has(Fault fault) {
@@ -87,9 +161,11 @@ record Scenario(
 
   List<TopicPlan> topics() {
     List<TopicPlan> topics = new ArrayList<>();
-    topics.add(
-        topic(
-            "plain", 1, hasCompaction ? 1 : 2, Map.of("retention.ms", Long.toString(retentionMs))));
+    Map<String, String> plain = Map.of("retention.ms", Long.toString(retentionMs));
+    topics.add(topic("plain", 1, hasCompaction || has(Extra.SOLE_REPLICA) ? 1 : 2, plain));
+    if (has(Extra.SOLE_REPLICA)) {
+      topics.add(topic(SOLE, 4, 1, plain));
+    }
     Map<String, String> compacted =
         Map.of(
             "cleanup.policy",
@@ -101,6 +177,9 @@ record Scenario(
     if (hasCompaction) {
       topics.add(topic("compacted", 2, 1, compacted));
     }
+    if (has(Extra.GROUP_OFFSETS)) {
+      topics.add(topic(Topic.GROUP_METADATA_TOPIC_NAME, 5, 1, compacted));
+    }
     if (hasTransactions) {
       topics.add(topic(Topic.TRANSACTION_STATE_TOPIC_NAME, 3, 1, compacted));
     }
@@ -109,7 +188,7 @@ record Scenario(
 
   private static TopicPlan topic(String name, int number, int partitions, Map<String, String> own) {
     Map<String, String> configs = new HashMap<>(own);
-    configs.put("min.insync.replicas", "2");
+    configs.put("min.insync.replicas", name.equals(SOLE) ? "1" : "2");
     configs.put("segment.bytes", "2500");
     configs.put("index.interval.bytes", "400");
     configs.put("file.delete.delay.ms", "300");
@@ -140,6 +219,9 @@ record Scenario(
     values.put("replica.high.watermark.checkpoint.interval.ms", "1500");
     values.put("log.flush.offset.checkpoint.interval.ms", "4000");
     values.put("log.retention.check.interval.ms", "1000");
+    values.put("offsets.topic.num.partitions", "1");
+    values.put("offsets.commit.timeout.ms", "1000");
+    values.put("offsets.load.buffer.size", "8192");
     values.put("log.cleaner.backoff.ms", "700");
     values.put("log.cleaner.dedupe.buffer.size", "16384");
     values.put("log.cleaner.io.buffer.size", "8192");

@@ -26,8 +26,9 @@ import org.apache.kafka.common.utils.Utils;
  *
  * <ul>
  *   <li>{@code sim.trace}: how many of the last lines of a failure's trace are printed;
+ *   <li>{@code sim.seconds}: the time after which no further seed begins;
  *   <li>{@code sim.tiered}: whether each seed has a {@link TierWorkload};
- *   <li>{@code sim.without}: faults that no seed has, separated by commas.
+ *   <li>{@code sim.without}: faults and extras that no seed has, separated by commas.
  * </ul>
  */
 public final class Seeds {
@@ -73,7 +74,7 @@ public final class Seeds {
         Locale.ROOT,
         "%d of %d seeds failed, in %d s%n",
         failures.get(),
-        count,
+        done.get(),
         TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos));
     System.exit(failures.get() == 0 ? 0 : 1);
   }
@@ -94,7 +95,9 @@ public final class Seeds {
     Set<Fault> faults = EnumSet.noneOf(Fault.class);
     List<String> without = List.of(System.getProperty("sim.without", "").split(",", -1));
     all.faults().stream().filter(fault -> !without.contains(fault.name())).forEach(faults::add);
-    return all.withFaults(faults);
+    Set<Scenario.Extra> extras = EnumSet.noneOf(Scenario.Extra.class);
+    all.extras().stream().filter(extra -> !without.contains(extra.name())).forEach(extras::add);
+    return all.with(faults, extras);
   }
 
   /**
@@ -123,6 +126,8 @@ public final class Seeds {
       Map<String, Integer> counts,
       BiConsumer<Simulation, Violation> then) {
     AtomicLong next = new AtomicLong(first);
+    long startNanos = System.nanoTime();
+    long maxNanos = TimeUnit.SECONDS.toNanos(Long.getLong("sim.seconds", Long.MAX_VALUE));
     int threads =
         (int)
             Math.min(
@@ -132,7 +137,7 @@ public final class Seeds {
     Runnable work =
         () -> {
           for (long seed = next.getAndIncrement();
-              seed < first + count;
+              seed < first + count && System.nanoTime() - startNanos < maxNanos;
               seed = next.getAndIncrement()) {
             Simulation sim = simulations.apply(seed);
             Violation violation = violationOf(sim);

@@ -60,6 +60,7 @@ final class ShareConsumer extends Client {
                 .setAcknowledgementBatches(sent));
     request.topics().add(topic);
     int broker = stateOf(partition).leader;
+    int lostTails = partition.lostTails;
     BitSet forbidden = isCurrentLeader(broker) ? ledger.confirmedSoFar() : new BitSet();
     send(
         partition,
@@ -67,6 +68,10 @@ final class ShareConsumer extends Client {
         2,
         ShareFetchResponseData.class,
         response -> {
+          if (lostTails != partition.lostTails) {
+            reconnect();
+            return;
+          }
           epoch = closes ? 0 : epoch + 1;
           receive(broker, response, sent, forbidden);
         },

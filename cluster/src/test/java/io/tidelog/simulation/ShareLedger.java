@@ -33,6 +33,12 @@ final class ShareLedger {
     confirmed.set((int) offset);
   }
 
+  /** Other records get the offsets from this one on. */
+  void truncated(long offset) {
+    accepted.clear((int) offset, Integer.MAX_VALUE);
+    confirmed.clear((int) offset, Integer.MAX_VALUE);
+  }
+
   BitSet confirmedSoFar() {
     return (BitSet) confirmed.clone();
   }
@@ -56,6 +62,13 @@ final class ShareLedger {
 
   void deadLetter(long offset, Record letter) {
     events.count("dead letter");
+    if (partition.lostRecords.stream().anyMatch(lost -> lost.offset() == offset)) {
+      // It may be the letter of the record that had this offset before.
+      Entry now = partition.at(offset);
+      if (now == null || (letter.hasValue() && !Utils.utf8(letter.value()).equals(now.value()))) {
+        return;
+      }
+    }
     deadLetters.set((int) offset);
     events.check(
         !letter.hasValue() || Utils.utf8(letter.value()).equals(partition.at(offset).value()),
@@ -74,6 +87,7 @@ final class ShareLedger {
       Entry entry = partition.at(offset);
       if (accepted.get(offset)
           || deadLetters.get(offset)
+          || entry == null
           || entry.marker() != null
           || partition.mayBeDeleted(entry)) {
         continue;

@@ -25,9 +25,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Runs the {@link Simulation} with a {@link ShareWorkload}. */
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 class ShareSimulationTest {
-  /** These can destroy committed records, and with them the stored state. */
-  private static final Set<Fault> DESTRUCTIVE =
-      Set.of(Fault.DAMAGE, Fault.LAST_COPY_DAMAGE, Fault.LAST_LEADER, Fault.EMPTY_DISK);
 
   /** Mistakes in what a leader sends to other brokers. */
   enum ShareFlaw implements Flaw {
@@ -78,7 +75,9 @@ class ShareSimulationTest {
   private static Scenario scenario(long seed) {
     Scenario all = Scenario.of(seed);
     Set<Fault> faults = EnumSet.of(Fault.KILL);
-    all.faults().stream().filter(fault -> !DESTRUCTIVE.contains(fault)).forEach(faults::add);
+    all.faults().stream()
+        .filter(fault -> !ShareWorkload.DESTRUCTIVE.contains(fault))
+        .forEach(faults::add);
     return all.withFaults(faults);
   }
 

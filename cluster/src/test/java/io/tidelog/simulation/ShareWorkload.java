@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
@@ -39,6 +40,15 @@ import org.apache.kafka.server.common.ShareVersion;
  */
 final class ShareWorkload extends Client implements Workload {
   static final String GROUP = "workers";
+
+  /** These can destroy committed records, and with them the stored state. */
+  static final Set<Fault> DESTRUCTIVE =
+      Set.of(
+          Fault.DAMAGE,
+          Fault.LAST_COPY_DAMAGE,
+          Fault.LAST_LEADER,
+          Fault.EMPTY_DISK,
+          Fault.LOST_MARKER);
 
   private static final Scenario.TopicPlan STATE = plan(Topic.SHARE_GROUP_STATE_TOPIC_NAME, 11);
   private static final Scenario.TopicPlan LETTERS = plan("dlq.letters", 12);
@@ -104,6 +114,7 @@ final class ShareWorkload extends Client implements Workload {
         initialize(partition);
         ShareLedger ledger = new ShareLedger(events, partition);
         ledgers.add(ledger);
+        partition.whenTruncated.add(ledger::truncated);
         for (int i = 0; i < 2; i++) {
           consumers.add(new ShareConsumer(sim, ledger, "member-" + consumers.size()));
         }

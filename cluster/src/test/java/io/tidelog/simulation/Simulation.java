@@ -38,7 +38,7 @@ import org.apache.kafka.metadata.Replicas;
  * </ol>
  */
 final class Simulation {
-  private static final long FAULTS_MS = 10_000;
+  static final long FAULTS_MS = 10_000;
   private static final long RECOVERY_MS = 30_000;
   private static final int REPLICAS = 3;
 
@@ -49,6 +49,7 @@ final class Simulation {
   final SimController controller;
   final Faults faults;
   final Outcomes outcomes;
+  final Health health;
   final List<Machine> machines = new ArrayList<>();
   final List<History> partitions = new ArrayList<>();
 
@@ -58,13 +59,15 @@ final class Simulation {
   /** Whether replicas may be elected without their records, which a remote store has. */
   boolean mayLoseLogs;
 
+  long faultsEndMs;
+
   /** Set it before {@link #run}. */
   Workload workload = Workload.NONE;
 
   private final List<PlainProducer> producers = new ArrayList<>();
   private final List<TransactionalProducer> transactional = new ArrayList<>();
   private final List<Reader> readers = new ArrayList<>();
-  private final Operator operator = new Operator(this);
+  private final Operator operator;
   private long values;
 
   Simulation(Scenario scenario, Flaw flaw) {
@@ -75,6 +78,11 @@ final class Simulation {
     this.controller = new SimController(this);
     this.faults = new Faults(this);
     this.outcomes = new Outcomes(events);
+    this.health = new Health(this);
+    this.operator = new Operator(this);
+    if (scenario.has(Scenario.Extra.SHARE_GROUP)) {
+      workload = new ShareWorkload(this);
+    }
     for (int id = 1; id <= scenario.brokers(); id++) {
       machines.add(new Machine(this, id));
     }
@@ -96,7 +104,9 @@ final class Simulation {
       checkWrites();
       checkRecovery();
       await(workload::awaited, () -> workload.awaited() == null);
+      long recoveredMs = events.nowMs();
       checkAllReplicas();
+      checkHealthy(recoveredMs);
       workload.finish();
     } finally {
       BrokerLog.release();
@@ -114,7 +124,7 @@ final class Simulation {
       for (int index = 0; index < topic.partitions(); index++) {
         int first = events.random.nextInt(machines.size());
         assignments.add(
-            IntStream.range(first, first + REPLICAS)
+            IntStream.range(first, first + topic.replicas())
                 .mapToObj(i -> i % machines.size() + 1)
                 .toList());
       }
@@ -136,10 +146,12 @@ final class Simulation {
               false));
     }
     if (scenario.hasTransactions()) {
+      History offsets =
+          scenario.has(Scenario.Extra.GROUP_OFFSETS) ? partitions.get(partitions.size() - 2) : null;
       for (String id : List.of("first", "second")) {
         transactional.add(
             new TransactionalProducer(
-                this, id, partitions.get(partitions.size() - 1), userPartitions()));
+                this, id, partitions.get(partitions.size() - 1), offsets, userPartitions()));
       }
     }
     producers.forEach(PlainProducer::run);
@@ -155,9 +167,10 @@ final class Simulation {
         () -> {
           events.note("---- The faults stop");
           events.hasFaults = false;
+          faultsEndMs = events.nowMs();
           producers.forEach(producer -> producer.isActive = false);
           transactional.forEach(producer -> producer.isActive = false);
-          readers.forEach(reader -> reader.isActive = false);
+          readers.forEach(reader -> reader.stopsAtEnd = true);
         });
     while (events.hasFaults) {
       events.runNext();
@@ -177,7 +190,22 @@ final class Simulation {
                                 && machine.whenDown == null
                                 && !machine.hasDiskTrouble())));
     // A follower cannot copy a range that nobody has.
-    writeTo(userPartitions().stream().filter(partition -> partition.destroyed.isEmpty()).toList());
+    writeTo(
+        userPartitions().stream()
+            .filter(partition -> partition.destroyed.isEmpty())
+            .filter(
+                partition ->
+                    !partition.isSole()
+                        || faults.broken == null
+                        || !partitionsOf(faults.broken).contains(partition))
+            .toList());
+    if (events.percent(25)) {
+      // Nobody acts for a while. Whoever is stuck then needs a finding.
+      long untilMs = events.nowMs() + Health.STALL_MS + 1000;
+      while (health.isAnyoneWaiting() && operator.surveyedMs < untilMs) {
+        events.runNext();
+      }
+    }
     if (faults.broken != null) {
       faults.broken.repairDisks();
     }
@@ -198,24 +226,65 @@ final class Simulation {
         userPartitions().stream().filter(partition -> !partition.destroyed.isEmpty()).toList();
     operator.allowGivingUp();
     writeTo(incomplete);
+    awaitClients();
+    if (partitions.stream().anyMatch(partition -> partition.hasLostMarker)) {
+      continueTransactions();
+    }
+  }
+
+  private void awaitClients() {
     await(
         "the producers to get their responses",
         () ->
-            producers.stream().noneMatch(producer -> producer.isWaiting)
+            producers.stream().allMatch(producer -> producer.pending() == 0)
                 && transactional.stream().allMatch(producer -> producer.isDone));
     await(
         "the transactions to end",
         () -> partitions.stream().noneMatch(History::hasOpenTransaction));
+    await(
+        "the consumers to reach the end",
+        () -> readers.stream().noneMatch(reader -> reader.isActive));
+  }
+
+  /** A later transaction must not change the outcome of one whose marker was lost. */
+  private void continueTransactions() {
+    if (events.percent(50)) {
+      machines.stream().filter(Machine::isServing).forEach(Machine::shutDown);
+      await("the brokers to start", () -> machines.stream().allMatch(Machine::isServing));
+    }
+    events.note("---- The transactions continue");
+    quietUntilMs = 0;
+    transactional.forEach(TransactionalProducer::resume);
+    events.after(1500, () -> transactional.forEach(producer -> producer.isActive = false));
+    awaitClients();
+  }
+
+  /** When all is well again, health says so. */
+  private void checkHealthy(long sinceMs) {
+    await(
+        () -> "health to find nothing, but it reports " + operator.report,
+        () ->
+            operator.surveyedMs >= sinceMs
+                && operator.report.problems().isEmpty()
+                && !health.hasUnnamedSkip());
   }
 
   private boolean isInSync(History partition) {
     PartitionRegistration state = controller.state(partition);
-    return state.replicas.length == REPLICAS && state.isr.length == REPLICAS;
+    return state.replicas.length == partition.topic.replicas()
+        && state.isr.length == state.replicas.length;
   }
 
   void checkAllReplicas() {
     for (int turn = 0; turn < REPLICAS; turn++) {
       checkReplicas(turn);
+      for (TransactionalProducer producer : transactional) {
+        if (producer.group != null) {
+          boolean[] isFetched = {false};
+          producer.group.fetch(() -> isFetched[0] = true);
+          await("the offset of a group", () -> isFetched[0]);
+        }
+      }
     }
   }
 
@@ -224,7 +293,9 @@ final class Simulation {
     await("all replicas to be in sync", () -> partitions.stream().allMatch(this::isInSync));
     events.note("---- Each partition is read from its replica number " + turn);
     Map<History, Reader> passes = new LinkedHashMap<>();
-    partitions.forEach(partition -> passes.put(partition, null));
+    partitions.stream()
+        .filter(partition -> turn < partition.topic.replicas())
+        .forEach(partition -> passes.put(partition, null));
     await(
         () ->
             "a complete read of "
@@ -291,6 +362,9 @@ final class Simulation {
     boolean hasCommitted = false;
     for (History partition : partitions) {
       PartitionLog log = machine.anyLog(partition);
+      if (log != null && partition.mayHaveLostTail) {
+        partition.reopened(machine, log);
+      }
       List<OffsetRange> unavailable = log == null ? List.of() : unavailableIn(machine, log);
       if (!unavailable.isEmpty() && controller.state(partition).leader == machine.id) {
         partition.observeUnavailable(log, unavailable);
@@ -335,6 +409,7 @@ final class Simulation {
       Entry last = partition.at(partition.end() - 1);
       // One that may lack records must ask the others before it leads. The other checks cover that.
       if (log != null
+          && !partition.isSole()
           && last != null
           && !partition.mayBeDeleted(last)
           && !log.healing().isEndUnknown()

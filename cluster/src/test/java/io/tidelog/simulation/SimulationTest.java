@@ -41,6 +41,10 @@ class SimulationTest {
         .as("what the seeds went through")
         .containsKeys(
             "KILL",
+            "kill of all brokers",
+            "five batches in flight",
+            "epoch bump",
+            "fetched group offset",
             "POWER_CUT",
             "FAILING_DISK",
             "FULL_DISK",
