@@ -66,10 +66,10 @@ public final class Diagnosis {
       all.checkReplicas();
     }
     all.checkDisks();
+    all.checkFeatures();
     all.checkOffsets();
     all.checkTransactions();
     all.checkCertificates();
-    all.checkFeatures();
     all.checkBackup();
     return shortened(all.found).stream()
         .sorted(
@@ -352,7 +352,8 @@ public final class Diagnosis {
     String advice =
         switch (damage.state()) {
           case CORRUPT ->
-              "Consumers fail there. Stop the broker, and run `tidelog repair` on its data directory. `tidelog verify` shows the damage.";
+              "Consumers fail there. Stop the broker, and run `tidelog repair` on its data directory. `tidelog verify` shows the damage. To accept the loss without a restart, run `tidelog cluster give-up %s --partition %d`."
+                  .formatted(damage.topic(), damage.partition());
           case UNAVAILABLE, UNAVAILABLE_ON_FOLLOWER -> Healer.advice(partition, damage.silent());
           case HEALING -> "The broker copies them from another replica. Keep those running.";
         };
@@ -433,10 +434,8 @@ public final class Diagnosis {
       for (FeatureReport.Problem problem : broker.report().features().problems()) {
         String detail = "broker %d: %s".formatted(broker.id(), problem.detail());
         List<String> topics = problem.topic().isEmpty() ? List.of() : List.of(problem.topic());
-        found.add(
-            problem
-                .kind()
-                .found(1, detail, adviceFor(problem.kind()), List.of(broker.id()), topics));
+        String advice = problem.advice().isEmpty() ? adviceFor(problem.kind()) : problem.advice();
+        found.add(problem.kind().found(1, detail, advice, List.of(broker.id()), topics));
       }
     }
     checkIfUsed(

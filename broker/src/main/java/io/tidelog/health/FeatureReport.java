@@ -16,7 +16,8 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /**
- * What a broker reports about share groups, tiered storage and the backup.
+ * What a broker reports about share groups, tiered storage and the backup, and its other problems.
+ * An earlier version ignores the kinds that it does not know.
  *
  * @param used the checks of the features that have started on the broker
  * @param backup null without a backup location
@@ -39,12 +40,17 @@ public record FeatureReport(Set<Check> used, List<Problem> problems, BackupProbe
    * A problem of one partition, or of the broker.
    *
    * @param topic empty for the broker
+   * @param advice empty if it is the same for all problems of the kind
    */
-  public record Problem(Kind kind, String topic, String detail) {}
+  public record Problem(Kind kind, String topic, String detail, String advice) {
+    public Problem(Kind kind, String topic, String detail) {
+      this(kind, topic, detail, "");
+    }
+  }
 
-  static FeatureReport of(Probes probes) {
+  static FeatureReport of(Probes probes, List<Problem> others) {
     Set<Check> used = EnumSet.noneOf(Check.class);
-    List<Problem> problems = new ArrayList<>();
+    List<Problem> problems = new ArrayList<>(others);
     if (probes.remote().isPresent()) {
       RemoteProbe remote = probes.remote().get();
       used.add(Check.TIERING);

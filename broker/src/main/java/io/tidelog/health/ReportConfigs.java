@@ -32,7 +32,7 @@ import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfi
  * tidelog.health.certificate  listener, subject, not before, not after
  * tidelog.health.factor       setting, replication factor
  * tidelog.health.uses         check
- * tidelog.health.problem      finding, topic, detail
+ * tidelog.health.problem      finding, topic, detail, advice
  * tidelog.health.backup       writer, point, age, is stale, error
  * </pre>
  */
@@ -101,7 +101,7 @@ public final class ReportConfigs {
     report.replicationFactors().forEach((name, factor) -> all.add(config("factor", name, factor)));
     report.features().used().forEach(check -> all.add(config("uses", check)));
     for (Problem p : report.features().problems()) {
-      all.add(config("problem", p.kind(), p.topic(), p.detail()));
+      all.add(config("problem", p.kind(), p.topic(), p.detail(), p.advice()));
     }
     BackupProbe.Status b = report.features().backup();
     if (b != null) {
@@ -163,7 +163,9 @@ public final class ReportConfigs {
             .collect(Collectors.toSet()),
         fields(configs, "problem")
             .flatMap(
-                f -> known(Finding.Kind.values(), f[0]).map(kind -> new Problem(kind, f[1], f[2])))
+                f ->
+                    known(Finding.Kind.values(), f[0])
+                        .map(kind -> new Problem(kind, f[1], f[2], f.length > 3 ? f[3] : "")))
             .toList(),
         fields(configs, "backup").map(ReportConfigs::backup).findFirst().orElse(null));
   }

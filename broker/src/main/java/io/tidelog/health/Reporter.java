@@ -1,7 +1,10 @@
 package io.tidelog.health;
 
+import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.controller.ClusterControl;
 import io.tidelog.coordinator.txn.Transactions;
+import io.tidelog.health.FeatureReport.Problem;
+import io.tidelog.health.Finding.Kind;
 import io.tidelog.health.NodeReport.Certificate;
 import io.tidelog.health.NodeReport.Damage;
 import io.tidelog.health.NodeReport.Directory;
@@ -9,6 +12,7 @@ import io.tidelog.health.NodeReport.OpenTransaction;
 import io.tidelog.log.SegmentInfo;
 import io.tidelog.metrics.snapshot.DirectoryStats;
 import io.tidelog.producer.ActiveProducer;
+import io.tidelog.producer.OffsetRange;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.Healer;
 import io.tidelog.replica.Partition;
@@ -88,7 +92,23 @@ public final class Reporter {
         open,
         certificates(),
         cluster.isPresent() ? replicationFactors() : Map.of(),
-        FeatureReport.of(node.cache().probes()));
+        FeatureReport.of(node.cache().probes(), problems()));
+  }
+
+  private List<Problem> problems() {
+    return replicas().flatMap(Reporter::lossesOf).limit(MAX_ENTRIES).toList();
+  }
+
+  private static Stream<Problem> lossesOf(Partition replica) {
+    TopicPartition name = replica.topicPartition();
+    List<OffsetRange> skipped = replica.log().losses().skipped();
+    if (skipped.isEmpty()) {
+      return Stream.empty();
+    }
+    String detail =
+        "%s has lost %s, and consumers skip them".formatted(name, Healer.describe(skipped));
+    return Stream.of(
+        new Problem(Kind.OFFSETS_LOST, name.topic(), detail, Healer.advice(name, List.of())));
   }
 
   /** The broker decides if an internal topic exists, because a user may not be able to see it. */
@@ -137,6 +157,8 @@ public final class Reporter {
       int ranges =
           replica.log().segmentInfos().stream().mapToInt(SegmentInfo::knownCorruptRanges).sum();
       String what = ranges == 1 ? "a corrupt range" : ranges + " corrupt ranges";
+      List<OffsetRange> offsets = replica.log().lostRanges();
+      what += offsets.isEmpty() ? "" : " with " + Healer.describe(offsets);
       return ranges == 0
           ? Optional.empty()
           : damage(replica, Damage.State.CORRUPT, what, List.of());

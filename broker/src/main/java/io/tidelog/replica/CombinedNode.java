@@ -36,6 +36,11 @@ public final class CombinedNode implements Closeable {
   /** Null on a single node. */
   private final ReplicaManager replicas;
 
+  private final Surroundings around;
+
+  /** That of a single node; null until it is needed. */
+  private Healer healer;
+
   private volatile Supplier<Map<String, List<X509Certificate>>> certificates = Map::of;
 
   private CombinedNode(
@@ -44,7 +49,9 @@ public final class CombinedNode implements Closeable {
       ControlPlane control,
       LogDirAssignments logDirs,
       AccessControl access,
-      ReplicaManager replicas) {
+      ReplicaManager replicas,
+      Surroundings around) {
+    this.around = around;
     this.store = store;
     this.cache = cache;
     this.control = control;
@@ -79,7 +86,7 @@ public final class CombinedNode implements Closeable {
       throw e;
     }
     LogDirAssignments logDirs = new LogDirAssignments(store, control, cache.node());
-    return new CombinedNode(store, cache, control, logDirs, access, replicas);
+    return new CombinedNode(store, cache, control, logDirs, access, replicas, around);
   }
 
   /** Opens a node without an authorizer. */
@@ -133,7 +140,7 @@ public final class CombinedNode implements Closeable {
       controller.close();
       throw e;
     }
-    return new CombinedNode(store, cache, controller, logDirs, access, null);
+    return new CombinedNode(store, cache, controller, logDirs, access, null, around);
   }
 
   public LogStore store() {
@@ -166,6 +173,14 @@ public final class CombinedNode implements Closeable {
   /** The replicas of a node of a cluster; empty on a single node. */
   public Optional<ReplicaManager> replicas() {
     return Optional.ofNullable(replicas);
+  }
+
+  /** What restores lost offsets, or gives them up. */
+  public synchronized Healer healer() {
+    if (healer == null) {
+      healer = replicas == null ? Healer.alone(cache, around) : replicas.healer();
+    }
+    return healer;
   }
 
   /**

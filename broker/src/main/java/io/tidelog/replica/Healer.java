@@ -12,6 +12,7 @@ import io.tidelog.replication.EndSearch;
 import io.tidelog.replication.HealingRound;
 import io.tidelog.replication.ReplicaReader;
 import io.tidelog.store.Scheduler;
+import io.tidelog.store.Surroundings;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -129,12 +130,39 @@ public final class Healer {
     this.nodeId = cache.node().nodeId();
   }
 
-  /** The local replicas with offsets that no reachable replica has. */
+  /** For a single node. It has nobody to ask, so it only carries out {@link #giveUp}. */
+  static Healer alone(MetadataCache cache, Surroundings around) {
+    return new Healer(cache, null, around.scheduler(), around.clock()::millis, topic -> {});
+  }
+
+  /** The local replicas with offsets that no reachable replica has, and at which reads fail. */
   public List<Unavailable> unavailable() {
+    return collect(cache, Healer::unavailableIn);
+  }
+
+  /** What an operator can give up: the unavailable offsets, and those that consumers skip. */
+  public static List<Unavailable> toGiveUp(MetadataCache cache) {
+    return collect(cache, Healer::toGiveUpIn);
+  }
+
+  private static Optional<Unavailable> toGiveUpIn(Partition partition) {
+    List<OffsetRange> skipped =
+        partition.isLocal() && !partition.isClosed()
+            ? partition.log().losses().skipped()
+            : List.of();
+    if (skipped.isEmpty()) {
+      return unavailableIn(partition);
+    }
+    List<OffsetRange> all = LostRanges.with(skipped, partition.log().lostRanges());
+    return Optional.of(new Unavailable(partition.topicPartition(), true, all, List.of()));
+  }
+
+  private static List<Unavailable> collect(
+      MetadataCache cache, Function<Partition, Optional<Unavailable>> of) {
     List<Unavailable> all = new ArrayList<>();
     for (Topic topic : cache.all()) {
       for (Partition partition : topic.partitions()) {
-        unavailableIn(partition).ifPresent(all::add);
+        of.apply(partition).ifPresent(all::add);
       }
     }
     all.sort(Comparator.comparing(Unavailable::partition));
@@ -384,7 +412,8 @@ public final class Healer {
         .thenApply(
             step(
                 spliced -> {
-                  List<OffsetRange> givenUp = round.giveUp(doomed);
+                  List<OffsetRange> givenUp = new ArrayList<>(round.giveUp(doomed));
+                  givenUp.addAll(partition.log().losses().accept(ordered));
                   givenUp.forEach(range -> givenUpOffsets.add(range.end() - range.start()));
                   boolean hasAskedLeader = leader >= 0 && !round.silent().contains(leader);
                   healing.searched(

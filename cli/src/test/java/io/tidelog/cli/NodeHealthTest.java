@@ -58,6 +58,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Causes the findings that a single node can have. */
 class NodeHealthTest {
+  private static final String GIVE_UP = "cluster give-up orders --partition 0";
   private static final long DISK_MIB = 100_000;
   private static final long LONG_AGO_MS = System.currentTimeMillis() - 600_000;
 
@@ -158,9 +159,7 @@ class NodeHealthTest {
   @Test
   void the_command_that_a_failed_consumer_advises_names_the_corrupt_partition() throws Exception {
     start(Map.of());
-    for (String line : List.of("one\n", "two\n")) {
-      CommandRun.withInput(line.getBytes(UTF_8), "produce", "orders", "--bootstrap", address);
-    }
+    produce("one", "two");
     stop();
     Path segment = directory.resolve("data/orders-0/00000000000000000000.log");
     byte[] bytes = Files.readAllBytes(segment);
@@ -170,7 +169,50 @@ class NodeHealthTest {
 
     assertThat(views.run("consume", "orders", "--exit-at-end").err()).contains("`tidelog health`");
     assertThat(views.show(ExitCode.FAILED, "corrupt-data"))
-        .contains("orders-0 cannot read a corrupt range", "tidelog repair");
+        .contains("orders-0 cannot read a corrupt range with offset 0", "tidelog repair");
+
+    stop();
+    views = start(Map.of());
+    assertThat(views.show(ExitCode.FAILED, "corrupt-data")).contains(GIVE_UP);
+    giveUp(views);
+    produce("three");
+    assertThat(views.run("consume", "orders", "--exit-at-end").lines())
+        .containsExactly("two", "three");
+    stop();
+    assertThat(CommandRun.of("verify", directory.resolve("data").toString()).exitCode()).isZero();
+    start(Map.of()).show(ExitCode.OK);
+  }
+
+  @Test
+  void offsets_that_consumers_skip_are_reported_until_an_operator_gives_them_up() throws Exception {
+    start(Map.of());
+    produce("one", "two");
+    stop();
+    Files.delete(directory.resolve("data/orders-0/00000000000000000000.log"));
+    start(Map.of());
+    produce("three");
+    stop();
+    HealthViews views = start(Map.of());
+
+    assertThat(views.run("consume", "orders", "--exit-at-end").lines()).containsExactly("three");
+    assertThat(views.show(ExitCode.OK, "offsets-lost"))
+        .contains("orders-0 has lost offsets 0 to 1", GIVE_UP);
+    giveUp(views);
+    stop();
+    start(Map.of()).show(ExitCode.OK);
+  }
+
+  private void produce(String... values) {
+    for (String value : values) {
+      byte[] line = (value + "\n").getBytes(UTF_8);
+      CommandRun.withInput(line, "produce", "orders", "--bootstrap", address);
+    }
+  }
+
+  private static void giveUp(HealthViews views) {
+    CommandRun run = views.run((GIVE_UP + " --execute").split(" "));
+    assertThat(run.exitCode()).as(run.err()).isEqualTo(ExitCode.OK);
+    views.show(ExitCode.OK);
   }
 
   @Test

@@ -7,9 +7,9 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The offsets of one partition that a repair has given up, in {@code lost-offsets-checkpoint} in
- * its directory. It lets {@code verify} distinguish a known loss from a new one, and recovery need
- * not truncate the log at such a gap. Kafka does not read it.
+ * The offsets of one partition that an operator has accepted as lost, in {@code
+ * lost-offsets-checkpoint} in its directory. It lets {@code verify} distinguish a known loss from a
+ * new one, and recovery need not truncate the log at such a gap. Kafka does not read it.
  *
  * <pre>
  *  line     field      meaning
@@ -21,8 +21,11 @@ import java.util.List;
 public final class LostOffsets {
   public static final String FILE_NAME = "lost-offsets-checkpoint";
 
-  /** A file of the same format, with the offsets that a replica still has to fetch again. */
+  /** A file of the same format, with the missing offsets that nobody has accepted as lost. */
   @Internal public static final String MISSING_FILE_NAME = "missing-offsets-checkpoint";
+
+  /** A file of the same format, with the corrupt ranges that startup has to look for. */
+  @Internal public static final String CORRUPT_FILE_NAME = "corrupt-offsets-checkpoint";
 
   private final CheckpointLines<LostRange> lines;
 
@@ -30,7 +33,9 @@ public final class LostOffsets {
     this(disk, partitionDirectory, FILE_NAME);
   }
 
-  private LostOffsets(Disk disk, Path partitionDirectory, String name) {
+  /** One of the files of this format. */
+  @Internal
+  public LostOffsets(Disk disk, Path partitionDirectory, String name) {
     Path file = partitionDirectory.resolve(name);
     this.lines =
         new CheckpointLines<>(

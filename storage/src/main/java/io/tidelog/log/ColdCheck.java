@@ -1,5 +1,7 @@
 package io.tidelog.log;
 
+import io.tidelog.segment.Extent;
+import io.tidelog.segment.LostOffsetsException;
 import io.tidelog.segment.Segment;
 import io.tidelog.segment.SoundWalk;
 import java.io.IOException;
@@ -35,6 +37,7 @@ public final class ColdCheck {
       int bytes = 0;
       while (bytes < maxBytes) {
         if (!walk.next()) {
+          reachEnd(segment, view.extent(index));
           next = view.endOf(index);
           return Math.max(bytes, 1);
         }
@@ -44,6 +47,17 @@ public final class ColdCheck {
       return bytes;
     } finally {
       segment.unpin();
+    }
+  }
+
+  /** Looks up the offset after the last batch as a read does, so that a gap there is reported. */
+  private void reachEnd(Segment segment, Extent extent) throws IOException {
+    try {
+      if (next < extent.endOffset()) {
+        segment.batches().positionOf(next, extent);
+      }
+    } catch (LostOffsetsException reportedByTheWalk) {
+      // The offsets are corrupt, not missing.
     }
   }
 }

@@ -14,7 +14,7 @@ import java.util.List;
  * @param epochs leader epochs up to the end
  * @param producers producer state at the end
  * @param highWatermark the end offset, except in a replica
- * @param lost what a replica has to fetch again; null on a single node
+ * @param lost the record of lost offsets; null if none is kept
  */
 public record LogContents(
     List<Segment> segments,
@@ -26,7 +26,7 @@ public record LogContents(
     @Internal long highWatermark,
     @Internal LostRanges lost) {
 
-  /** The contents of a log on a single node. */
+  /** The contents of a log on a single node that keeps no record of lost offsets. */
   public LogContents(
       List<Segment> segments,
       long start,

@@ -21,11 +21,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The lost ranges of a replica's log: offsets that it should have, and that are corrupt or missing.
+ * The lost ranges of a log: offsets that it should have, and that are corrupt or missing.
  * Thread-safe.
  *
- * <p>Its invariant: <b>no read passes a lost range.</b> The only replica of a partition is the
- * exception: as on a single node, reads skip what is missing.
+ * <p>Its invariant: <b>no read passes a lost range.</b> The only replica of a partition, as on a
+ * single node, is the exception: reads skip what is missing, and {@link LogLosses} has that.
  */
 @Internal
 public final class LogHealing {
@@ -52,6 +52,8 @@ public final class LogHealing {
 
   private final PartitionLog log;
   private final LostRanges lost;
+
+  /** Null on a single node. */
   private final ReplicaHost host;
 
   /** By the start of a lost range, the first offset of the transactions that are open there. */
@@ -71,7 +73,7 @@ public final class LogHealing {
 
   /** The missing and the known corrupt ranges, by ascending offset. Does not read the disk. */
   public List<OffsetRange> ranges() {
-    return lost.all(log.view(), host.corruptionReports());
+    return lost.all(log.view());
   }
 
   /** The first lost range that ends after an offset, or null. */
@@ -121,7 +123,7 @@ public final class LogHealing {
     lost.remove(log.view().end(), Long.MAX_VALUE);
   }
 
-  /** The lost offsets that an operator or a sole replica has already accepted as lost. */
+  /** The lost offsets that an operator has already accepted as lost. */
   public List<OffsetRange> accepted() {
     return lost.accepted();
   }
@@ -130,17 +132,17 @@ public final class LogHealing {
     return lost.isSole();
   }
 
-  /**
-   * Sets whether the partition has no other replica. Its missing offsets are then recorded as lost,
-   * and reads skip them until it has another replica.
-   */
+  /** Sets whether the partition has no other replica. Reads then skip its missing offsets. */
   public void setSole(boolean isSole) throws IOException {
-    for (OffsetRange range : lost.setSole(isSole, log.view().end())) {
-      log.surroundings()
-          .host()
-          .noticed(
-              "%s has no other replica that could supply %s; consumers skip these records"
-                  .formatted(log.topicPartition(), range.describe()));
+    if (lost.setSole(isSole, log.view().end()) && !log.losses().skipped().isEmpty()) {
+      log.losses().recheck();
+      for (OffsetRange range : log.losses().skipped()) {
+        log.surroundings()
+            .host()
+            .noticed(
+                "%s has no other replica that could supply %s; consumers skip these records"
+                    .formatted(log.topicPartition(), range.describe()));
+      }
     }
   }
 
@@ -306,7 +308,7 @@ public final class LogHealing {
 
   /** Whether compaction may have run on this log, or on one that it has copied. */
   boolean mayHaveGaps() {
-    return log.settings().compacts() || host.allowsGaps(log);
+    return log.settings().compacts() || host == null || host.allowsGaps(log);
   }
 
   /** A view in which the offsets below the given one are in sealed segments. */

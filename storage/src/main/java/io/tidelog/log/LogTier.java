@@ -217,6 +217,9 @@ public final class LogTier {
           if (restores) {
             log.extend(later, end);
           }
+          if (!restores) {
+            log.losses().missing(remote.offset(), end);
+          }
           log.epochs().note(leaderEpoch, end);
         });
     log.flush();

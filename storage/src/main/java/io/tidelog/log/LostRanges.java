@@ -8,16 +8,21 @@ import io.tidelog.disk.DiskFullException;
 import io.tidelog.disk.Internal;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.segment.DamagedStretch;
+import io.tidelog.segment.Segment;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The offsets that a replica should have and cannot read. Its segments know the corrupt ranges. A
- * missing range looks like a gap left by compaction, so this class keeps those in a file until they
- * are restored or given up. A range without an end says that the log may have been longer.
+ * The durable record of the offsets that a log should have and cannot read, whatever found them. A
+ * missing range looks like a gap left by compaction, so only this record shows it. A range without
+ * an end says that the log may have been longer. The segments know the corrupt ranges; their record
+ * only says where to look after a restart.
+ *
+ * <p>Its invariant: <b>a range stays until it is restored, has left the log, or is accepted.</b>
  *
  * <p>Thread-safe; readers take no lock.
  */
@@ -27,42 +32,81 @@ public final class LostRanges {
   static final long UNKNOWN_END = Long.MAX_VALUE - 1;
 
   private final Disk disk;
+  private final boolean isReplica;
+  private final AtomicLong reports = new AtomicLong();
   private volatile Path directory;
   private volatile List<OffsetRange> missing = List.of();
+  private volatile List<OffsetRange> corrupt = List.of();
 
-  /** What a repair or a sole replica has recorded as lost. */
+  /** What an operator has accepted as lost. */
   private volatile List<OffsetRange> accepted = List.of();
 
-  /** The missing ranges, and the accepted ones while another replica may have them. */
+  /** What no read may pass: the missing and accepted ranges, if another replica may have them. */
   private volatile List<OffsetRange> unreadable = List.of();
 
   private volatile boolean isSole = true;
+
+  /** Whether it is known that no other replica exists, so that reads skip the missing ranges. */
+  private volatile boolean skips;
+
+  private volatile Runnable onReport;
   private volatile Cached cached;
 
   /** The result of {@link #all}, and what it was computed from. */
   private record Cached(
       long reports, Object segments, long start, Object missing, List<OffsetRange> ranges) {}
 
-  private LostRanges(Disk disk, Path directory) {
+  private LostRanges(Disk disk, Path directory, boolean isReplica) {
     this.disk = disk;
     this.directory = directory;
+    this.isReplica = isReplica;
+    this.skips = !isReplica;
   }
 
   /**
-   * Reads the missing ranges of a partition directory.
+   * Reads the record of a partition directory.
    *
    * @param names of the directory's files
+   * @param isReplica false on a single node
    */
-  public static LostRanges open(Disk disk, Path directory, List<String> names) throws IOException {
-    LostRanges lost = new LostRanges(disk, directory);
-    if (names.contains(LostOffsets.MISSING_FILE_NAME)) {
-      lost.missing = merged(read(LostOffsets.missing(disk, directory)));
-    }
-    if (names.contains(LostOffsets.FILE_NAME)) {
-      lost.accepted = merged(read(new LostOffsets(disk, directory)));
-    }
-    lost.unreadable = lost.missing;
+  public static LostRanges open(Disk disk, Path directory, List<String> names, boolean isReplica)
+      throws IOException {
+    LostRanges lost = new LostRanges(disk, directory, isReplica);
+    lost.corrupt = lost.read(LostOffsets.CORRUPT_FILE_NAME, names);
+    lost.set(
+        lost.read(LostOffsets.MISSING_FILE_NAME, names), lost.read(LostOffsets.FILE_NAME, names));
     return lost;
+  }
+
+  private List<OffsetRange> read(String name, List<String> names) throws IOException {
+    return names.contains(name) ? merged(read(new LostOffsets(disk, directory, name))) : List.of();
+  }
+
+  /** Whether the log is part of a cluster. */
+  public boolean isReplica() {
+    return isReplica;
+  }
+
+  /** The same setting, for segments that report their damage to this record too. */
+  public Segment.Setting watching(Segment.Setting plain) {
+    return new Segment.Setting(
+        plain.disk(),
+        plain.directory(),
+        plain.indexIntervalBytes(),
+        plain.nowMs(),
+        sentence -> {
+          reports.incrementAndGet();
+          Runnable listener = onReport;
+          if (listener != null) {
+            listener.run();
+          }
+          plain.repairs().accept(sentence);
+        },
+        plain.cache());
+  }
+
+  void onReport(Runnable listener) {
+    onReport = listener;
   }
 
   private static List<OffsetRange> read(LostOffsets file) throws IOException {
@@ -73,10 +117,10 @@ public final class LostRanges {
     }
   }
 
-  /** Records a missing range that startup has found. On a full disk it is only kept in memory. */
+  /** Records a missing range that was found. On a full disk it is only kept in memory. */
   public synchronized void addMissing(long from, long to) throws IOException {
     if (from < to) {
-      save(with(missing, List.of(new OffsetRange(from, to))), accepted);
+      save(with(missing, without(List.of(new OffsetRange(from, to)), accepted)), accepted);
     }
   }
 
@@ -90,10 +134,8 @@ public final class LostRanges {
   /** Forgets the ranges outside the log. Accepted offsets are not missing as well. */
   public synchronized void retain(OffsetRange log) throws IOException {
     boolean isEndUnknown = isEndUnknown();
-    List<OffsetRange> left = without(without(missing, 0, log.start()), log.end(), Long.MAX_VALUE);
-    for (OffsetRange range : accepted) {
-      left = without(left, range.start(), range.end());
-    }
+    List<OffsetRange> left =
+        without(without(from(log.start()), log.end(), Long.MAX_VALUE), accepted);
     if (isEndUnknown) {
       left = with(left, List.of(new OffsetRange(log.end(), Long.MAX_VALUE)));
     }
@@ -105,14 +147,60 @@ public final class LostRanges {
     save(without(missing, from, to), without(accepted, from, to));
   }
 
-  /** Returns the missing ranges that a sole replica has accepted as lost. */
-  synchronized List<OffsetRange> setSole(boolean sole, long logEnd) throws IOException {
-    List<OffsetRange> givenUp = sole ? without(missing, logEnd, Long.MAX_VALUE) : List.of();
-    if (sole != isSole || (sole && !missing.isEmpty())) {
+  /** The log start offset has advanced. */
+  synchronized void deletedBelow(long start) throws IOException {
+    save(without(missing, 0, start), accepted);
+  }
+
+  /** Returns whether reads have begun to skip the missing ranges. */
+  synchronized boolean setSole(boolean sole, long logEnd) throws IOException {
+    boolean begins = sole && !skips;
+    if (sole != isSole || sole != skips || (sole && isEndUnknown())) {
       isSole = sole;
-      save(sole ? List.of() : missing, with(accepted, givenUp));
+      skips = sole;
+      save(sole ? without(missing, logEnd, Long.MAX_VALUE) : missing, accepted);
     }
-    return givenUp;
+    return begins;
+  }
+
+  /** The missing ranges that reads skip, in a log with this start offset. */
+  List<OffsetRange> skipped(long start) {
+    return skips ? from(start) : List.of();
+  }
+
+  /**
+   * A single node that loses its first segments starts its log after them. That deletes nothing.
+   */
+  private List<OffsetRange> from(long start) {
+    List<OffsetRange> now = missing;
+    boolean hasLostFirst = !isReplica && !now.isEmpty() && now.get(0).end() == start;
+    return hasLostFirst ? now : without(now, 0, start);
+  }
+
+  boolean skips() {
+    return skips;
+  }
+
+  /** Durably records that an operator has accepted the loss of these ranges. */
+  synchronized void accept(List<OffsetRange> ranges) throws IOException {
+    List<OffsetRange> next = with(accepted, ranges);
+    write(new LostOffsets(disk, directory), next);
+    set(missing, next);
+    save(without(missing, ranges), next);
+  }
+
+  /** The corrupt ranges on record. */
+  List<OffsetRange> corrupt() {
+    return corrupt;
+  }
+
+  /** Records the corrupt ranges that the segments of a view know now. */
+  synchronized void saveCorrupt(LogView view) throws IOException {
+    List<OffsetRange> next = corruptIn(view);
+    if (!next.equals(corrupt)) {
+      write(new LostOffsets(disk, directory, LostOffsets.CORRUPT_FILE_NAME), next);
+      corrupt = next;
+    }
   }
 
   private void save(List<OffsetRange> nextMissing, List<OffsetRange> nextAccepted)
@@ -135,7 +223,7 @@ public final class LostRanges {
   private void set(List<OffsetRange> nextMissing, List<OffsetRange> nextAccepted) {
     missing = nextMissing;
     accepted = nextAccepted;
-    unreadable = isSole ? nextMissing : with(nextMissing, nextAccepted);
+    unreadable = skips ? List.of() : isSole ? nextMissing : with(nextMissing, nextAccepted);
   }
 
   private static void write(LostOffsets file, List<OffsetRange> ranges) throws IOException {
@@ -155,9 +243,18 @@ public final class LostRanges {
     return !now.isEmpty() && now.get(now.size() - 1).end() == Long.MAX_VALUE;
   }
 
-  /** The log has moved to another directory; it has no missing ranges. */
-  void movedTo(Path other) {
+  /** The log continues in another directory, whose copy of this record may be out of date. */
+  synchronized void moveTo(Path other) throws IOException {
+    copy(LostOffsets.FILE_NAME, accepted, other);
+    copy(LostOffsets.MISSING_FILE_NAME, missing, other);
+    copy(LostOffsets.CORRUPT_FILE_NAME, corrupt, other);
     directory = other;
+  }
+
+  private void copy(String name, List<OffsetRange> ranges, Path other) throws IOException {
+    if (!ranges.isEmpty() || disk.exists(other.resolve(name))) {
+      write(new LostOffsets(disk, other, name), ranges);
+    }
   }
 
   /** The first missing range that ends after an offset, or null. */
@@ -171,23 +268,28 @@ public final class LostRanges {
     return null;
   }
 
-  /**
-   * The missing and the known corrupt ranges of a view, by ascending offset.
-   *
-   * @param reports {@link ReplicaHost#corruptionReports}
-   */
+  /** The ranges of a view that no read passes, missing or corrupt, by ascending offset. */
   @SuppressWarnings("ReferenceEquality") // both lists are replaced, never changed
-  List<OffsetRange> all(LogView view, long reports) {
+  List<OffsetRange> all(LogView view) {
+    long nowReports = reports.get();
     List<OffsetRange> nowMissing = unreadable;
     Cached known = cached;
     if (known != null
-        && known.reports == reports
+        && known.reports == nowReports
         && known.segments == view.segmentList()
         && known.start == view.localStart()
         && known.missing == nowMissing) {
       return known.ranges;
     }
-    List<OffsetRange> all = new ArrayList<>(nowMissing);
+    List<OffsetRange> all = with(nowMissing, corruptIn(view));
+    List<OffsetRange> ranges =
+        without(without(all, 0, view.localStart()), view.end(), Long.MAX_VALUE);
+    cached = new Cached(nowReports, view.segmentList(), view.localStart(), nowMissing, ranges);
+    return ranges;
+  }
+
+  private static List<OffsetRange> corruptIn(LogView view) {
+    List<OffsetRange> all = new ArrayList<>();
     for (int i = 0; i < view.segmentCount(); i++) {
       for (DamagedStretch corrupt : view.segment(i).batches().damage()) {
         long from = Math.max(corrupt.part().firstOffset(), view.segment(i).baseOffset());
@@ -197,13 +299,11 @@ public final class LostRanges {
         }
       }
     }
-    List<OffsetRange> ranges =
-        without(without(merged(all), 0, view.localStart()), view.end(), Long.MAX_VALUE);
-    cached = new Cached(reports, view.segmentList(), view.localStart(), nowMissing, ranges);
-    return ranges;
+    return merged(all);
   }
 
-  private static List<OffsetRange> with(List<OffsetRange> ranges, List<OffsetRange> others) {
+  /** The offsets of both lists, in ascending ranges that do not touch. */
+  public static List<OffsetRange> with(List<OffsetRange> ranges, List<OffsetRange> others) {
     List<OffsetRange> all = new ArrayList<>(ranges);
     all.addAll(others);
     return merged(all);
@@ -232,6 +332,15 @@ public final class LostRanges {
       parts.addAll(without(without(ranges, 0, other.start()), other.end(), Long.MAX_VALUE));
     }
     return merged(parts);
+  }
+
+  /** The parts of some ranges that lie outside others. */
+  public static List<OffsetRange> without(List<OffsetRange> ranges, List<OffsetRange> others) {
+    List<OffsetRange> left = ranges;
+    for (OffsetRange other : others) {
+      left = without(left, other.start(), other.end());
+    }
+    return left;
   }
 
   /** The parts of some ranges that lie outside {@code [from, to)}. */

@@ -86,11 +86,13 @@ public final class PartitionLog implements Appender {
   /** Null on a single node. */
   private final ReplicaHost replicaHost;
 
-  /** Null on a single node, and for a log that could not be opened. */
+  /** Null for a log that could not be opened. */
   private final LostRanges lost;
 
-  /** Null if {@link #lost} is. */
+  /** Null if {@link #lost} is, like the next field. */
   private final LogHealing healing;
+
+  private final LogLosses losses;
 
   /** Null on a single node. */
   private final LogReplica replica;
@@ -124,6 +126,7 @@ public final class PartitionLog implements Appender {
     this.replicaHost = host.replicaHost().orElse(null);
     this.lost = contents.lost();
     this.healing = lost == null ? null : new LogHealing(this, lost, replicaHost);
+    this.losses = lost == null ? null : new LogLosses(this, lost);
     this.replica = replicaHost == null ? null : new LogReplica(this, around, replicaHost);
     this.settings = effective(settings);
     this.epochs = contents.epochs();
@@ -723,7 +726,8 @@ public final class PartitionLog implements Appender {
   }
 
   private Segment.Setting segmentSetting(Path directory) {
-    return around.segmentSetting(directory, settings);
+    Segment.Setting plain = around.segmentSetting(directory, settings);
+    return lost == null ? plain : lost.watching(plain);
   }
 
   // ---- Read
@@ -741,7 +745,9 @@ public final class PartitionLog implements Appender {
   }
 
   private LogSlice read(LogView now, LogReader.Request request) throws IOException {
-    return healing == null ? reader.read(now, request) : healing.read(reader, now, request);
+    return replica == null || healing == null
+        ? reader.read(now, request)
+        : healing.read(reader, now, request);
   }
 
   /** Like {@link #read}, but empty if the first batch does not fit in {@code maxBytes}. */
@@ -1104,9 +1110,10 @@ public final class PartitionLog implements Appender {
   }
 
   private void publishStart(long start) {
+    boolean advances = start > view.start();
     lock.lock();
     try {
-      OffsetRange lostRange = healing == null ? null : healing.rangeAfter(view.localStart());
+      OffsetRange lostRange = replica == null ? null : healing.rangeAfter(view.localStart());
       publish(view.withStart(start));
       epochs.advanceTo(start);
       if (lostRange != null && lostRange.start() < start) {
@@ -1116,6 +1123,9 @@ public final class PartitionLog implements Appender {
       }
     } finally {
       lock.unlock();
+    }
+    if (advances && losses != null) {
+      losses.deletedBelow(start);
     }
   }
 
@@ -1506,15 +1516,21 @@ public final class PartitionLog implements Appender {
   // ---- Lost ranges
 
   /**
-   * The missing and the known corrupt ranges of a replica, by ascending offset. Does not read the
-   * disk. Empty on a single node.
+   * The missing and the known corrupt ranges that no read passes, by ascending offset. Does not
+   * read the disk.
    */
   @Internal
   public List<OffsetRange> lostRanges() {
-    return lost == null ? List.of() : lost.all(view, replicaHost.corruptionReports());
+    return lost == null ? List.of() : lost.all(view);
   }
 
-  /** Null on a single node, and for a log that could not be opened. */
+  /** Null for a log that could not be opened. */
+  @Internal
+  public LogLosses losses() {
+    return losses;
+  }
+
+  /** Null for a log that could not be opened. */
   @Internal
   public LogHealing healing() {
     return healing;
@@ -1607,7 +1623,7 @@ public final class PartitionLog implements Appender {
             }
             sync();
             host.saveRecoveryPoint(this); // Recovery must not truncate at the rest of the range.
-            if (settings.compacts()) {
+            if (settings.compacts() && replicaHost != null) {
               replicaHost.allowGaps(this);
             }
             host.cutting(this, replaced.start()); // The restored records are not compacted.
@@ -1659,6 +1675,7 @@ public final class PartitionLog implements Appender {
     for (OffsetRange range : outcome.restored()) {
       lost.remove(range.start(), range.end());
     }
+    losses.recordDamage();
   }
 
   /** How often lost offsets were restored or given up. */
@@ -1818,9 +1835,12 @@ public final class PartitionLog implements Appender {
       epochs.moveTo(new LeaderEpochCheckpoint(around.disk(), directory));
       flusher.moved(after);
       if (lost != null) {
-        lost.movedTo(directory);
+        lost.moveTo(directory);
       }
       publish(after);
+      if (losses != null) {
+        losses.recheck();
+      }
     } catch (IOException e) {
       fail(e);
       throw e;

@@ -18,7 +18,4 @@ public interface ReplicaHost {
 
   /** Makes a log's high watermark durable. */
   void saveHighWatermark(PartitionLog log) throws IOException;
-
-  /** A number that changes whenever corruption is found in any log. */
-  long corruptionReports();
 }

@@ -41,10 +41,12 @@ public final class LogOpener {
       KnownState known,
       Listing listing)
       throws IOException {
-    if (around.host().replicaHost().isEmpty()) {
-      return open(identity, around, settings, known, listing, null);
+    boolean isReplica = around.host().replicaHost().isPresent();
+    LostRanges lost =
+        LostRanges.open(around.disk(), identity.directory(), listing.names(), isReplica);
+    if (!isReplica) {
+      return open(identity, around, settings, known, listing, lost);
     }
-    LostRanges lost = LostRanges.open(around.disk(), identity.directory(), listing.names());
     Segment.Setting setting = around.segmentSetting(identity.directory(), settings);
     // No crash removes all files, so everything that the checkpoints know of is missing.
     boolean isGone =
@@ -59,9 +61,6 @@ public final class LogOpener {
     return open(identity, around, settings, state, whole, lost);
   }
 
-  /**
-   * @param lost null on a single node
-   */
   private static PartitionLog open(
       PartitionLog.Identity identity,
       LogSurroundings around,
@@ -72,16 +71,21 @@ public final class LogOpener {
       throws IOException {
     Consumer<String> warnings = around.host()::repaired;
     PartitionDirectory directory = new PartitionDirectory(listing);
-    KnownState saved = lost == null ? known : known.ofReplica();
+    KnownState saved = lost.isReplica() ? known.ofReplica() : known;
     long remoteStart =
         isTiered(settings, listing)
             ? TieredStart.of(LogStartOffsetResolver.resolve(directory, saved))
             : Long.MAX_VALUE;
     KnownState state =
-        LogStartOffsetResolver.reconcile(directory, saved, isTiered(settings, listing), warnings);
+        LogStartOffsetResolver.reconcile(
+            directory, saved, isTiered(settings, listing), warnings, lost);
     TopicPartition partition = identity.topicPartition();
-    Segment.Setting setting = around.segmentSetting(identity.directory(), settings);
-    LossReport losses = new LossReport(around.disk(), identity.directory(), state, warnings, lost);
+    Segment.Setting setting = lost.watching(around.segmentSetting(identity.directory(), settings));
+    // Only the remote log shows what a tiered one lacks before its first segment.
+    long localFrom =
+        isTiered(settings, listing) && !listing.logs().isEmpty() ? listing.logs().first() : 0;
+    LossReport losses =
+        new LossReport(around.disk(), identity.directory(), state, warnings, lost, localFrom);
     EpochRecovery epochRecovery = EpochRecovery.open(directory, warnings);
     LeaderEpochs epochs = epochRecovery.epochs();
     LogProducers producers =
@@ -97,7 +101,7 @@ public final class LogOpener {
       }
     }
     Map<Long, Long> indexed =
-        lost != null && listing.logs().size() > 1 && mayHaveGaps(identity, around, settings)
+        lost.isReplica() && listing.logs().size() > 1 && mayHaveGaps(identity, around, settings)
             ? MissingRanges.lastIndexedOffsets(setting, listing.logs())
             : null;
     List<Segment> segments = openSegments(setting, listing.logs());
@@ -121,16 +125,18 @@ public final class LogOpener {
       epochs.advanceTo(logStart);
       aborted.check(segments, end);
       long highWatermark = end;
-      if (lost != null) {
+      if (lost.isReplica()) {
         // Not from the local start: a tiered log may have lost uncommitted first segments.
         highWatermark = Math.max(logStart, Math.min(known.highWatermark(), end));
         producers.commitTo(highWatermark);
       }
       producers.restore(
           segments, offsets, settings.producerCutoffMs(around.clock().millis()), warnings);
-      if (lost != null) {
+      if (lost.isReplica()) {
         MissingRanges.findGaps(segments, start, indexed, losses);
-        lost.retain(offsets);
+      }
+      lost.retain(new OffsetRange(logStart, end));
+      if (lost.isReplica()) {
         boolean commitsDurably = around.host().replicaHost().orElseThrow().forcesFsync();
         MissingRanges.checkEnd(
             lost, offsets, known, commitsDurably, epochRecovery.wasRead(), epochs);
@@ -138,12 +144,15 @@ public final class LogOpener {
         losses.watchForGaps(segments, partition);
       }
       long durableTo = isClean ? end : Math.min(state.recoveryPoint(), end);
-      return new PartitionLog(
-          identity,
-          around,
-          settings,
-          new LogContents(
-              segments, logStart, end, durableTo, epochs, producers, highWatermark, lost));
+      PartitionLog log =
+          new PartitionLog(
+              identity,
+              around,
+              settings,
+              new LogContents(
+                  segments, logStart, end, durableTo, epochs, producers, highWatermark, lost));
+      log.losses().recheck();
+      return log;
     } catch (IOException | RuntimeException e) {
       for (Segment segment : segments) {
         segment.unpin();

@@ -5,6 +5,7 @@ import io.tidelog.checkpoint.LeaderEpochCheckpoint;
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Internal;
+import io.tidelog.log.LostRanges;
 import io.tidelog.recovery.HeardStart.Ruling;
 import io.tidelog.segment.CorruptLogException;
 import java.io.IOException;
@@ -60,7 +61,11 @@ public final class LogStartOffsetResolver {
    *     one could expose deleted records, and the higher one could hide live ones
    */
   static KnownState reconcile(
-      PartitionDirectory directory, KnownState known, boolean isTiered, Consumer<String> warnings)
+      PartitionDirectory directory,
+      KnownState known,
+      boolean isTiered,
+      Consumer<String> warnings,
+      LostRanges lost)
       throws IOException {
     LogStartOffsetResolver resolver = new LogStartOffsetResolver(directory, known);
     HeardStart start = resolver.resolve();
@@ -69,6 +74,9 @@ public final class LogStartOffsetResolver {
     }
     if (!isTiered || start.start() > start.firstLog()) {
       resolver.report(start, warnings);
+    }
+    if (!isTiered && !lost.isReplica()) {
+      lost.addMissing(start.missingFrom(), start.firstLog());
     }
     return resolver.withPossibleRecoveryPoint(warnings).startingAt(start);
   }

@@ -13,7 +13,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** Logs one line for each range of records that a partition should have and does not. */
+/**
+ * Records, and logs one line for, each range of records that a partition should have and does not.
+ */
 final class LossReport {
   private static final String STARTS = Kind.LOG_START.fileName();
   private static final String RESTORE =
@@ -26,16 +28,23 @@ final class LossReport {
   private final Path directory;
   private final KnownState known;
   private final Consumer<String> warnings;
-
-  /** Where a replica records the ranges; null on a single node. */
   private final LostRanges lost;
+
+  /** The offsets below this one may be in a remote store. */
+  private final long localFrom;
 
   /** The end offsets of the gaps that startup has logged. */
   private final Set<Long> reported = new HashSet<>();
 
   LossReport(
-      Disk disk, Path directory, KnownState known, Consumer<String> warnings, LostRanges lost) {
+      Disk disk,
+      Path directory,
+      KnownState known,
+      Consumer<String> warnings,
+      LostRanges lost,
+      long localFrom) {
     this.lost = lost;
+    this.localFrom = localFrom;
     this.disk = disk;
     this.directory = directory;
     this.known = known;
@@ -54,7 +63,7 @@ final class LossReport {
   }
 
   boolean isReplica() {
-    return lost != null;
+    return lost.isReplica();
   }
 
   /** Records and reports a gap after a segment of a replica, unless it is known or given up. */
@@ -64,8 +73,12 @@ final class LossReport {
     }
   }
 
+  private void record(long from, long to) throws IOException {
+    lost.addMissing(Math.max(from, Math.max(localFrom, known.start())), to);
+  }
+
   private void record(String where, long from, long to) throws IOException {
-    lost.addMissing(from, to);
+    lost.addMissing(Math.max(from, localFrom), to);
     if (reported.add(to)) {
       warnings.accept(where + ": " + toRestore(from, to));
     }
@@ -80,6 +93,7 @@ final class LossReport {
       record(directory.toString(), end, continuesAt);
       return;
     }
+    record(end, continuesAt);
     reported.add(continuesAt);
     warnings.accept(
         "%s ends at offset %d, expected at least %d according to %s. The log continues at %d, and %s%s"
@@ -102,14 +116,16 @@ final class LossReport {
   }
 
   /** Reports a directory without segments whose log had reached an offset. */
-  void hasNoSegment(long end) {
+  void hasNoSegment(long end) throws IOException {
+    record(0, end);
     warnings.accept(
         "%s has no .log file, but its other files or the checkpoints show records below offset %d. The log now starts there. %s"
             .formatted(directory, end, RESTORE));
   }
 
   /** Reports a log that ends below its log start offset. */
-  void endsBelowStart(long end, long continuesAt, List<Path> kept) {
+  void endsBelowStart(long end, long continuesAt, List<Path> kept) throws IOException {
+    record(end, continuesAt);
     warnings.accept(
         "%s ends at offset %d, but begins at %d according to %s. All its records were deleted and later ones never reached the disk, so the log continues at %d%s"
             .formatted(directory, end, known.start(), STARTS, continuesAt, CutCopy.describe(kept)));
@@ -125,6 +141,7 @@ final class LossReport {
         record(directory.toString(), Math.max(baseOffset, known.start()), nextBaseOffset);
         return;
       }
+      record(baseOffset, nextBaseOffset);
       reported.add(nextBaseOffset);
       warnings.accept(
           "%s is missing, but its index exists: %s"
@@ -150,6 +167,11 @@ final class LossReport {
 
   private void gap(TopicPartition partition, Segment segment, long end, long next) {
     if (!isExplained(partition, end, next)) {
+      try {
+        record(end, next);
+      } catch (IOException e) {
+        warnings.accept(partition + ": could not record its lost offsets: " + e.getMessage());
+      }
       warnings.accept(
           "%s ends at offset %d, but the next segment starts at %d: %s. To accept the loss, run `tidelog repair`"
               .formatted(segment, end, next, missing(Math.max(end, known.start()), next)));

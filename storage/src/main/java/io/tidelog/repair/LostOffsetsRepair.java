@@ -4,6 +4,7 @@ import io.tidelog.checkpoint.LossTimes;
 import io.tidelog.checkpoint.LostOffsets;
 import io.tidelog.checkpoint.LostRange;
 import io.tidelog.checkpoint.MalformedFileException;
+import io.tidelog.log.LostRanges;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.recovery.PartitionDirectory;
 import io.tidelog.repair.RepairStep.Kind;
@@ -36,11 +37,26 @@ final class LostOffsetsRepair {
    * The step that records new gaps; empty if there are none.
    *
    * @param notCompacted only the parts of gaps inside these ranges are recorded
+   * @param acceptsMissing whether to add what the broker has found missing and the log still lacks
    */
-  Optional<RepairStep> step(List<OffsetRange> notCompacted) throws IOException {
-    List<LostRange> known = known();
+  Optional<RepairStep> step(List<OffsetRange> notCompacted, boolean acceptsMissing)
+      throws IOException {
+    List<OffsetRange> missing =
+        acceptsMissing
+            ? read(LostOffsets.missing(target.disk(), target.folder())).stream()
+                .map(LostOffsetsRepair::range)
+                .toList()
+            : List.of();
+    if (notCompacted.isEmpty() && missing.isEmpty()) {
+      return Optional.empty();
+    }
+    List<LostRange> known = read(new LostOffsets(target.disk(), target.folder()));
     List<LostRange> fresh = new ArrayList<>();
-    gaps().forEach(gap -> fresh.addAll(overlap(gap, notCompacted)));
+    NavigableSet<Long> bases = target.files().logs();
+    if (!bases.isEmpty() && bases.first() > 0) {
+      fresh.addAll(overlap(new LostRange(0, bases.first()), missing));
+    }
+    gaps().forEach(gap -> fresh.addAll(overlap(gap, LostRanges.with(notCompacted, missing))));
     fresh.removeIf(gap -> known.stream().anyMatch(old -> covers(old, gap)));
     if (fresh.isEmpty()) {
       return Optional.empty();
@@ -89,9 +105,9 @@ final class LostOffsetsRepair {
     new LostOffsets(target.disk(), target.folder()).write(all);
   }
 
-  private List<LostRange> known() throws IOException {
+  private static List<LostRange> read(LostOffsets file) throws IOException {
     try {
-      return new LostOffsets(target.disk(), target.folder()).read();
+      return file.read();
     } catch (MalformedFileException corrupt) {
       return List.of();
     }

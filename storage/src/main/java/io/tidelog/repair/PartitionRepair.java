@@ -115,9 +115,9 @@ final class PartitionRepair {
     }
     if (steps.isEmpty()) {
       endMissing();
-      if (has(OF_LOSS)) {
-        new LostOffsetsRepair(target, clock).step(notCompacted()).ifPresent(steps::add);
-      }
+      new LostOffsetsRepair(target, clock)
+          .step(has(OF_LOSS) ? notCompacted() : List.of(), !checkpoints.hasReplicas())
+          .ifPresent(steps::add);
       derivedFiles();
     }
     return steps;

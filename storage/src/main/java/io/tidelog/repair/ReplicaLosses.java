@@ -86,7 +86,7 @@ record ReplicaLosses(Disk disk, Path directory) {
     }
     disk.createDirectories(partition);
     disk.syncDirectory(directory);
-    LostRanges lost = LostRanges.open(disk, partition, disk.list(partition));
+    LostRanges lost = LostRanges.open(disk, partition, disk.list(partition), /* isReplica= */ true);
     for (OffsetRange range : ranges) {
       lost.willMiss(range.start(), range.end());
     }

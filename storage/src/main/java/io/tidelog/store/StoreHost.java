@@ -14,7 +14,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /** The services that a store provides to its logs. */
@@ -27,7 +26,6 @@ final class StoreHost implements LogHost {
   private final GroupSync groupSync;
   private final FileCache fileCache;
   private final Optional<ReplicaHost> replicaHost;
-  private final AtomicLong repairs = new AtomicLong();
   private volatile Consumer<DoubtedTransaction> resolver;
 
   /**
@@ -100,7 +98,6 @@ final class StoreHost implements LogHost {
 
   @Override
   public void repaired(String sentence) {
-    repairs.incrementAndGet();
     around.events().happened(StoreEvents.Kind.REPAIRED, sentence);
   }
 
@@ -158,11 +155,6 @@ final class StoreHost implements LogHost {
       if (served.get(log.topicPartition()) == log) {
         placing.of(log).saveHighWatermarks();
       }
-    }
-
-    @Override
-    public long corruptionReports() {
-      return repairs.get();
     }
   }
 

@@ -201,7 +201,11 @@ class RangeRestoreTest {
           .isEqualTo(lost.end());
     }
     try (Replica replica = Replica.open(disk, DATA, SMALL)) {
+      replica.log.healing().setSole(true);
       assertThat(replica.log.lostRanges()).isEmpty();
+      assertThat(replica.log.healing().accepted()).isEmpty();
+      assertThat(replica.log.losses().accept(replica.log.losses().skipped())).hasSize(1);
+      assertThat(replica.log.losses().skipped()).isEmpty();
       replica.log.healing().setSole(false);
       assertThat(replica.log.lostRanges()).isEqualTo(replica.log.healing().accepted()).hasSize(1);
       restoreAndCompare(replica);

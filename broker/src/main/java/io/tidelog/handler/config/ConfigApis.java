@@ -10,15 +10,12 @@ import io.tidelog.handler.common.ForwardingHandler;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.replica.CombinedNode;
-import io.tidelog.replica.Healer;
 import io.tidelog.replica.MetadataCache;
-import io.tidelog.replica.ReplicaManager;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.store.Surroundings;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -39,7 +36,6 @@ public final class ConfigApis {
       CombinedNode node, GroupSettings groupSettings, Executor background) {
     MetadataCache cache = node.cache();
     Supplier<GroupConfigs> groups = () -> new GroupConfigs(groupSettings);
-    Optional<Healer> healer = node.replicas().map(ReplicaManager::healer);
     RequestHandler configs;
     RequestHandler quotas;
     RequestHandler credentials;
@@ -47,15 +43,14 @@ public final class ConfigApis {
       RequestHandler alter =
           new AlterConfigsHandler(
               new ForwardedConfigs(node.cluster().get()), groups, node.access());
-      configs =
-          offLoop(
-              new GiveUpHandler(healer.orElseThrow(), cache.node().nodeId(), node.access(), alter),
-              background);
+      configs = offLoop(new GiveUpHandler(node, alter), background);
       quotas = new ForwardingHandler(node.cluster().get());
       credentials = quotas;
     } else {
       Controller controller = node.controller();
-      configs = new AlterConfigsHandler(writerOf(controller), groups, node.access());
+      configs =
+          new GiveUpHandler(
+              node, new AlterConfigsHandler(writerOf(controller), groups, node.access()));
       quotas =
           new AlterClientQuotasHandler(
               (request, edits, validateOnly) ->
@@ -69,7 +64,7 @@ public final class ConfigApis {
     }
     return Map.of(
         ApiKeys.DESCRIBE_CONFIGS,
-        new DescribeConfigsHandler(cache, node.access(), healer),
+        new DescribeConfigsHandler(cache, node.access(), /* hasReplicas= */ true),
         ApiKeys.ALTER_CONFIGS,
         configs,
         ApiKeys.INCREMENTAL_ALTER_CONFIGS,
@@ -145,7 +140,7 @@ public final class ConfigApis {
     RequestHandler alter = offLoop(new AlterConfigsHandler(configs, groups, access), background);
     return Map.of(
         ApiKeys.DESCRIBE_CONFIGS,
-        offLoop(new DescribeConfigsHandler(cache, access, Optional.empty()), background),
+        offLoop(new DescribeConfigsHandler(cache, access, /* hasReplicas= */ false), background),
         ApiKeys.ALTER_CONFIGS,
         alter,
         ApiKeys.INCREMENTAL_ALTER_CONFIGS,

@@ -19,7 +19,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.apache.kafka.clients.admin.ConfigEntry.ConfigSource;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.ConfigKey;
@@ -49,10 +48,10 @@ final class DescribeConfigsHandler implements RequestHandler {
   private final MetadataCache cache;
   private final ConfigDescriber describer;
   private final AccessControl access;
-  private final Optional<Healer> healer;
+  private final boolean hasReplicas;
 
-  DescribeConfigsHandler(MetadataCache cache, AccessControl access, Optional<Healer> healer) {
-    this.healer = healer;
+  DescribeConfigsHandler(MetadataCache cache, AccessControl access, boolean hasReplicas) {
+    this.hasReplicas = hasReplicas;
     this.cache = cache;
     this.describer = new ConfigDescriber(cache.configs());
     this.access = access;
@@ -179,8 +178,8 @@ final class DescribeConfigsHandler implements RequestHandler {
     }
     checkId(name, " or empty string");
     List<DescribedConfig> all = new ArrayList<>(describer.thisBroker(image.configs()));
-    if (healer.isPresent()) {
-      List<Healer.Unavailable> replicas = healer.get().unavailable();
+    if (hasReplicas) {
+      List<Healer.Unavailable> replicas = Healer.toGiveUp(cache);
       all.add(state(UnavailableConfigs.COUNT, Integer.toString(replicas.size())));
       for (Healer.Unavailable one : replicas) {
         if (access.allowsQuietly(request, Permission.DESCRIBE_TOPIC, one.partition().topic())) {

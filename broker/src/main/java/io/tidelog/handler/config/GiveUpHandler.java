@@ -5,10 +5,10 @@ import io.tidelog.producer.OffsetRange;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
+import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.Healer;
 import io.tidelog.replica.Healer.Unavailable;
 import io.tidelog.replica.UnavailableConfigs;
-import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.Permission;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -33,8 +33,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param others handles all other config changes
  */
-record GiveUpHandler(Healer healer, int nodeId, AccessControl access, RequestHandler others)
-    implements RequestHandler {
+record GiveUpHandler(CombinedNode node, RequestHandler others) implements RequestHandler {
   private static final Logger LOG = LoggerFactory.getLogger(GiveUpHandler.class);
 
   @Override
@@ -60,13 +59,13 @@ record GiveUpHandler(Healer healer, int nodeId, AccessControl access, RequestHan
   }
 
   private CompletableFuture<Void> giveUp(Request request, IncrementalAlterConfigsRequestData data) {
-    if (!access.allows(request, Permission.ALTER_CLUSTER)) {
+    if (!node.access().allows(request, Permission.ALTER_CLUSTER)) {
       throw Permission.ALTER_CLUSTER.error().exception();
     }
     AlterableConfig config = onlyConfigOf(data);
     List<OffsetRange> ranges = rangesOf(config);
     Unavailable replica =
-        healer.unavailable().stream()
+        Healer.toGiveUp(node.cache()).stream()
             .filter(one -> UnavailableConfigs.name(one.partition()).equals(config.name()))
             .filter(one -> one.isEndUnknown() ? one.ranges().equals(ranges) : covers(one, ranges))
             .findFirst()
@@ -85,7 +84,7 @@ record GiveUpHandler(Healer healer, int nodeId, AccessControl access, RequestHan
         replica.partition(),
         replica.silent());
     List<CompletableFuture<List<OffsetRange>>> orders =
-        ranges.stream().map(range -> healer.giveUp(replica.partition(), range)).toList();
+        ranges.stream().map(range -> node.healer().giveUp(replica.partition(), range)).toList();
     return CompletableFuture.allOf(orders.toArray(CompletableFuture<?>[]::new))
         .thenRun(
             () -> {
@@ -104,6 +103,7 @@ record GiveUpHandler(Healer healer, int nodeId, AccessControl access, RequestHan
   }
 
   private AlterableConfig onlyConfigOf(IncrementalAlterConfigsRequestData data) {
+    int nodeId = node.cache().node().nodeId();
     AlterConfigsResource resource = data.resources().iterator().next();
     if (data.resources().size() == 1
         && resource.resourceName().equals(Integer.toString(nodeId))

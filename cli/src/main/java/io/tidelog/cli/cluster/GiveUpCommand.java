@@ -82,7 +82,8 @@ final class GiveUpCommand implements Callable<Integer> {
           List<OffsetRange> ranges = replica.offsets().ranges();
           List<OffsetRange> givenUp = execute.isSet() ? giveUp(admin, replica) : ranges;
           givenUp.forEach(range -> rows.add(row(replica, range, execute.status())));
-          without(ranges, givenUp).forEach(range -> rows.add(row(replica, range, "restored")));
+          LostRanges.without(ranges, givenUp)
+              .forEach(range -> rows.add(row(replica, range, "restored")));
         }
       } finally {
         output.table(rows);
@@ -99,7 +100,7 @@ final class GiveUpCommand implements Callable<Integer> {
     List<OffsetRange> ofLeader = List.of();
     for (UnavailableReplica replica : reported(admin)) {
       Unavailable all = replica.offsets();
-      List<OffsetRange> own = without(all.ranges(), ofLeader);
+      List<OffsetRange> own = LostRanges.without(all.ranges(), ofLeader);
       if (!own.isEmpty()) {
         plan.add(
             new UnavailableReplica(
@@ -137,7 +138,7 @@ final class GiveUpCommand implements Callable<Integer> {
               admin.admin().describeConfigs(List.of(resource(id))).values().get(resource(id)));
       if (info.leader().id() == id && !UnavailableReplica.areReportedIn(configs)) {
         throw CommandException.failed(
-            "broker %d, the leader of %s, cannot give up offsets: it is a single node, Kafka or an earlier version of Tidelog. Nothing was changed. Stop a single node and run `tidelog repair`"
+            "broker %d, the leader of %s, cannot give up offsets: it is Kafka or an earlier version of Tidelog. Nothing was changed. If it is a single node, stop it and run `tidelog repair`"
                 .formatted(id, name()));
       }
       UnavailableReplica.in(id, configs).stream()
@@ -211,14 +212,6 @@ final class GiveUpCommand implements Callable<Integer> {
     if (all.stream().anyMatch(one -> one.ranges().size() == UnavailableConfigs.MAX_RANGES)) {
       output.note("There may be more ranges. Run this command again afterwards.");
     }
-  }
-
-  private static List<OffsetRange> without(List<OffsetRange> ranges, List<OffsetRange> others) {
-    List<OffsetRange> left = ranges;
-    for (OffsetRange other : others) {
-      left = LostRanges.without(left, other.start(), other.end());
-    }
-    return left;
   }
 
   private static ConfigResource resource(int brokerId) {

@@ -183,6 +183,8 @@ final class Lookups {
                 true,
                 this::after);
         if (batches.bytes().hasRemaining()) {
+          long first = batches.bytes().getLong(batches.bytes().position());
+          log.losses().found(first, batches.nextOffset());
           return onHeap(
               batches.bytes(),
               bound == ReadUpTo.LAST_STABLE_OFFSET
@@ -226,13 +228,15 @@ final class Lookups {
                           && Lineage.sharedTo(log, each) > each.startOffset())
               .map(each -> new Piece(each, each.startOffset(), Lineage.sharedTo(log, each)))
               .orElse(null);
+      long gapEnd = next == null ? view.localStart() : next.from();
+      log.losses().missing(offset, gapEnd);
       if (services.elapsedMs() >= nextWarningMs) {
         nextWarningMs = services.elapsedMs() + WARNING_INTERVAL_MS;
         LOG.warn(
             "{}: offsets {} to {} are neither local nor remote; consumers skip them",
             log.topicPartition(),
             offset,
-            (next == null ? view.localStart() : next.from()) - 1);
+            gapEnd - 1);
       }
       return next;
     }

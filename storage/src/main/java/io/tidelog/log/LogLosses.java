@@ -1,0 +1,131 @@
+package io.tidelog.log;
+
+import io.tidelog.disk.Internal;
+import io.tidelog.producer.OffsetRange;
+import io.tidelog.segment.Segment;
+import io.tidelog.segment.SoundWalk;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Keeps the {@link LostRanges} of a log in agreement with its segments, and has the losses that
+ * consumers pass without an error. Thread-safe.
+ */
+@Internal
+public final class LogLosses {
+  private final PartitionLog log;
+  private final LostRanges lost;
+
+  private interface Change {
+    void run() throws IOException;
+  }
+
+  LogLosses(PartitionLog log, LostRanges lost) {
+    this.log = log;
+    this.lost = lost;
+  }
+
+  /** The missing offsets of a partition's only replica that nobody has accepted as lost. */
+  public List<OffsetRange> skipped() {
+    List<OffsetRange> missing = lost.skipped(log.view().start());
+    return missing.isEmpty() ? missing : LostRanges.without(missing, log.lostRanges());
+  }
+
+  /** Durably accepts the loss of the skipped offsets within these ranges, and returns them. */
+  public List<OffsetRange> accept(List<OffsetRange> ranges) throws IOException {
+    List<OffsetRange> accepted = LostRanges.within(skipped(), ranges);
+    if (!accepted.isEmpty()) {
+      log.exclusively(() -> lost.accept(accepted));
+    }
+    return accepted;
+  }
+
+  /** Records offsets that the only replica lacks. Call it before a read skips them. */
+  public void missing(long from, long to) {
+    record(() -> lost.addMissing(Math.max(from, log.view().start()), to));
+  }
+
+  /** These offsets are in the remote store after all. */
+  public void found(long from, long to) {
+    if (!LostRanges.within(skipped(), List.of(new OffsetRange(from, to))).isEmpty()) {
+      record(() -> lost.remove(from, to));
+    }
+  }
+
+  void deletedBelow(long start) {
+    if (lost.skips()) {
+      record(() -> lost.deletedBelow(start));
+    }
+  }
+
+  /**
+   * Reads the recorded ranges in segments that were just opened, because an operator may have put
+   * files back. From then on it records what the segments find.
+   */
+  public void recheck() {
+    lost.onReport(null);
+    record(
+        () -> {
+          for (OffsetRange range : lost.corrupt()) {
+            validIn(range);
+          }
+          for (OffsetRange range : lost.skipped(log.view().start())) {
+            for (OffsetRange valid : validIn(range)) {
+              lost.remove(valid.start(), valid.end());
+            }
+          }
+        });
+    lost.onReport(this::recordDamage);
+    recordDamage();
+  }
+
+  void recordDamage() {
+    record(
+        () -> {
+          LogView view = log.view();
+          lost.saveCorrupt(view);
+        });
+  }
+
+  /** The parts of a range that can be read. The segments note the corrupt ranges on the way. */
+  private List<OffsetRange> validIn(OffsetRange range) throws IOException {
+    LogView view = log.view();
+    long from = Math.max(range.start(), view.localStart());
+    List<OffsetRange> valid = new ArrayList<>();
+    for (int i = view.floor(from); i < view.segmentCount() && from < range.end(); i++) {
+      Segment segment = view.segment(i);
+      if (!segment.pin()) {
+        throw SegmentPatch.changed(log);
+      }
+      try {
+        SoundWalk walk = segment.batches().walkFrom(from, view.extent(i));
+        while (walk.next() && walk.batch().baseOffset() < range.end()) {
+          // The gaps in a compacted segment that is back are no loss.
+          OffsetRange read =
+              log.settings().compacts() && walk.batch().nextOffset() > from
+                  ? new OffsetRange(from, view.endOf(i))
+                  : new OffsetRange(walk.batch().baseOffset(), walk.batch().nextOffset());
+          valid = LostRanges.with(valid, List.of(read));
+        }
+      } finally {
+        segment.unpin();
+      }
+      from = view.endOf(i);
+    }
+    return LostRanges.within(valid, List.of(range));
+  }
+
+  /** Reads and deletions go on if the record cannot be written. */
+  private void record(Change change) {
+    try {
+      if (!log.isClosed()) {
+        change.run();
+      }
+    } catch (IOException e) {
+      log.surroundings()
+          .host()
+          .noticed(log.topicPartition() + ": could not record its lost offsets: " + e.getMessage());
+    }
+  }
+}

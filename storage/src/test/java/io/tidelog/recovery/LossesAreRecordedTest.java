@@ -1,0 +1,169 @@
+package io.tidelog.recovery;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidelog.log.ColdCheck;
+import io.tidelog.log.PartitionLog;
+import io.tidelog.producer.OffsetRange;
+import io.tidelog.repair.Repair;
+import io.tidelog.store.Damage;
+import io.tidelog.store.Lab;
+import io.tidelog.testkit.SimClock;
+import io.tidelog.testkit.SimDisk;
+import io.tidelog.verify.VerifyOptions;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** A single node keeps a loss on record until it is restored, deleted or accepted. */
+class LossesAreRecordedTest {
+  private static final Path DATA = Path.of("/data");
+  private static final Path FOLDER = DATA.resolve("orders-0");
+
+  private final SimDisk disk = new SimDisk(1);
+
+  enum Loss {
+    FIRST_SEGMENT(0, 4),
+    LOG_FILE(4, 8),
+    /** Startup has no evidence of it. */
+    WHOLE_SEGMENT(4, 8),
+    END_OF_SEGMENT(6, 8),
+    FLUSHED_TAIL(8, 10),
+    ALL_FILES(0, 10);
+
+    private final int start;
+    private final int end;
+
+    Loss(int start, int end) {
+      this.start = start;
+      this.end = end;
+    }
+
+    OffsetRange range() {
+      return new OffsetRange(start, end);
+    }
+  }
+
+  @BeforeEach
+  void tenRecordsInThreeSegments() throws IOException {
+    try (Lab lab = lab()) {
+      for (int i = 0; i < 10; i++) {
+        Lab.append(lab.orders(), SimClock.START_MS + i, "value " + i);
+      }
+    }
+  }
+
+  private Lab lab() throws IOException {
+    return Lab.open(disk, DATA, Map.of("segment.bytes", "300", "retention.ms", "-1")).harmed();
+  }
+
+  private static Path log(long baseOffset) {
+    return FOLDER.resolve("%020d.log".formatted(baseOffset));
+  }
+
+  private void deleteFiles(String prefix) throws IOException {
+    for (String name : disk.list(FOLDER)) {
+      if (name.startsWith(prefix)) {
+        disk.delete(FOLDER.resolve(name));
+      }
+    }
+  }
+
+  /** Causes the loss, and lets a consumer pass it. */
+  private void suffer(Loss loss) throws IOException {
+    switch (loss) {
+      case FIRST_SEGMENT, WHOLE_SEGMENT -> deleteFiles("%020d".formatted(loss.start));
+      case LOG_FILE, FLUSHED_TAIL -> disk.delete(log(loss.start));
+      case END_OF_SEGMENT -> new Damage(disk).cut(log(4), disk.sizeBytes(log(4)) / 2);
+      case ALL_FILES -> deleteFiles("");
+    }
+    try (Lab lab = lab()) {
+      Lab.append(lab.orders(), SimClock.START_MS, "new");
+      assertThat(Lab.values(lab.orders())).hasSize(11 - (loss.end - loss.start));
+    }
+  }
+
+  private List<OffsetRange> skippedAfterRestart() throws IOException {
+    try (Lab lab = lab()) {
+      return lab.orders().losses().skipped();
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void a_loss_outlasts_restarts_until_it_is_accepted(Loss loss) throws IOException {
+    suffer(loss);
+    assertThat(skippedAfterRestart()).containsExactly(loss.range());
+
+    try (Lab lab = lab()) {
+      assertThat(lab.orders().losses().accept(List.of(new OffsetRange(0, 100))))
+          .containsExactly(loss.range());
+      Lab.values(lab.orders());
+    }
+    assertThat(skippedAfterRestart()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void a_repair_accepts_it(Loss loss) throws IOException {
+    suffer(loss);
+    Repair repair = new Repair(disk, DATA, VerifyOptions.batches());
+
+    assertThat(repair.plan().lostOffsets()).isEqualTo(Map.of(FOLDER, List.of(loss.range())));
+    assertThat(repair.apply(Path.of("/quarantine"), step -> {}).isSound()).isTrue();
+
+    assertThat(repair.plan().steps()).isEmpty();
+    assertThat(skippedAfterRestart()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void it_leaves_the_log_with_the_records_around_it(Loss loss) throws IOException {
+    suffer(loss);
+    try (Lab lab = lab()) {
+      PartitionLog log = lab.orders();
+      log.advanceStart(Math.max(loss.end, log.view().start() + 1));
+      assertThat(log.losses().skipped()).isEmpty();
+    }
+    assertThat(skippedAfterRestart()).isEmpty();
+  }
+
+  @Test
+  void only_the_offsets_that_were_put_back_are_restored() throws IOException {
+    byte[] records = new Damage(disk).bytes(log(4));
+    suffer(Loss.WHOLE_SEGMENT);
+    disk.create(log(4)).close();
+    new Damage(disk).append(log(4), records);
+    new Damage(disk).cut(log(4), records.length / 2);
+    assertThat(skippedAfterRestart()).containsExactly(new OffsetRange(6, 8));
+
+    new Damage(disk).write(log(4), 0, records);
+    assertThat(skippedAfterRestart()).isEmpty();
+  }
+
+  @Test
+  void what_the_scrub_finds_is_known_after_a_restart_without_a_read() throws IOException {
+    deleteFiles("%020d".formatted(4));
+    new Damage(disk).invert(log(0), 70);
+    try (Lab lab = lab()) {
+      assertThat(lab.orders().lostRanges()).isEmpty();
+      assertThat(lab.orders().losses().skipped()).isEmpty();
+      ColdCheck scrub = new ColdCheck(lab.orders());
+      assertThat(scrub.step(1000)).isPositive();
+    }
+    try (Lab lab = lab()) {
+      assertThat(lab.orders().lostRanges()).containsExactly(new OffsetRange(0, 1));
+      assertThat(lab.orders().losses().skipped()).containsExactly(new OffsetRange(4, 8));
+    }
+
+    new Damage(disk).invert(log(0), 70);
+    try (Lab lab = lab()) {
+      assertThat(lab.orders().lostRanges()).isEmpty();
+    }
+  }
+}
