@@ -146,15 +146,20 @@ public final class Healer {
   }
 
   private static Optional<Unavailable> toGiveUpIn(Partition partition) {
-    List<OffsetRange> skipped =
-        partition.isLocal() && !partition.isClosed()
-            ? partition.log().losses().skipped()
-            : List.of();
-    if (skipped.isEmpty()) {
-      return unavailableIn(partition);
+    if (!partition.isLocal() || partition.isClosed()) {
+      return Optional.empty();
     }
-    List<OffsetRange> all = LostRanges.with(skipped, partition.log().lostRanges());
-    return Optional.of(new Unavailable(partition.topicPartition(), true, all, List.of()));
+    Optional<Unavailable> unavailable = unavailableIn(partition);
+    List<OffsetRange> skipped = partition.log().losses().skipped();
+    if (skipped.isEmpty() || partition instanceof ElectedReplica) {
+      return unavailable;
+    }
+    return Optional.of(
+        new Unavailable(
+            partition.topicPartition(),
+            partition.isLeader(),
+            LostRanges.with(skipped, unavailable.map(Unavailable::ranges).orElse(List.of())),
+            unavailable.map(Unavailable::silent).orElse(List.of())));
   }
 
   private static List<Unavailable> collect(

@@ -93,7 +93,7 @@ class GiveUpTest {
   }
 
   @Test
-  void a_single_node_is_referred_to_repair() throws Exception {
+  void a_single_node_without_a_loss_has_nothing_to_give_up() throws Exception {
     port = Ports.free();
     Map<String, String> settings =
         Map.of("log.dirs", directory.toString(), "listeners", "PLAINTEXT://" + address(1));
@@ -105,8 +105,8 @@ class GiveUpTest {
           CommandRun.of(
               "cluster", "give-up", "t", "--partition=0", "--execute", "--bootstrap", address(1));
 
-      assertThat(run.err()).contains("Nothing was changed", "tidelog repair");
-      assertThat(run.exitCode()).isEqualTo(ExitCode.FAILED);
+      assertThat(run.out() + run.err()).contains("Nothing was changed");
+      assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
     }
   }
 

@@ -3,6 +3,7 @@ package io.tidelog.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tidelog.producer.OffsetRange;
 import io.tidelog.replica.Partition;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -96,6 +97,7 @@ class TieredReplicationTest {
       assertThat(partitionOn(3).offsets().end()).isEqualTo(18);
       assertThat(consumeAll())
           .isEqualTo(Stream.concat(values(0, 15).stream(), values(17, 18).stream()).toList());
+      assertThat(partitionOn(3).log().losses().skipped()).containsExactly(new OffsetRange(15, 17));
 
       cluster.admin().deleteTopics(List.of("orders")).all().get();
       until(

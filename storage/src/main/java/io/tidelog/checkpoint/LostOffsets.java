@@ -27,6 +27,9 @@ public final class LostOffsets {
   /** A file of the same format, with the corrupt ranges that startup has to look for. */
   @Internal public static final String CORRUPT_FILE_NAME = "corrupt-offsets-checkpoint";
 
+  /** A file of the same format, with what a sole replica had lost before it got another one. */
+  @Internal public static final String SKIPPED_FILE_NAME = "skipped-offsets-checkpoint";
+
   private final CheckpointLines<LostRange> lines;
 
   public LostOffsets(Disk disk, Path partitionDirectory) {

@@ -1,7 +1,6 @@
 package io.tidelog.log;
 
-import io.tidelog.segment.Extent;
-import io.tidelog.segment.LostOffsetsException;
+import io.tidelog.segment.LogPart;
 import io.tidelog.segment.Segment;
 import io.tidelog.segment.SoundWalk;
 import java.io.IOException;
@@ -35,29 +34,27 @@ public final class ColdCheck {
     try {
       SoundWalk walk = segment.batches().walkFrom(next, view.extent(index));
       int bytes = 0;
+      int lastAt = -1;
       while (bytes < maxBytes) {
         if (!walk.next()) {
-          reachEnd(segment, view.extent(index));
+          // Either call reports a gap after the segment, as it does for a read.
+          if (lastAt >= 0) {
+            segment
+                .batches()
+                .soundTo(lastAt, LogPart.AS_FOUND, Integer.MAX_VALUE, view.extent(index));
+          } else if (segment.sizeBytes() == 0) {
+            segment.maxTimestamp();
+          }
           next = view.endOf(index);
           return Math.max(bytes, 1);
         }
+        lastAt = walk.position();
         bytes += walk.batch().sizeBytes();
         next = walk.batch().nextOffset();
       }
       return bytes;
     } finally {
       segment.unpin();
-    }
-  }
-
-  /** Looks up the offset after the last batch as a read does, so that a gap there is reported. */
-  private void reachEnd(Segment segment, Extent extent) throws IOException {
-    try {
-      if (next < extent.endOffset()) {
-        segment.batches().positionOf(next, extent);
-      }
-    } catch (LostOffsetsException reportedByTheWalk) {
-      // The offsets are corrupt, not missing.
     }
   }
 }

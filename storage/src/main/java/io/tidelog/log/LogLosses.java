@@ -26,8 +26,14 @@ public final class LogLosses {
     this.lost = lost;
   }
 
-  /** The missing offsets of a partition's only replica that nobody has accepted as lost. */
+  /** What the partition lost while this was its only replica, unless somebody has accepted it. */
   public List<OffsetRange> skipped() {
+    long start = log.view().start();
+    List<OffsetRange> earlier = LostRanges.without(lost.skippedEarlier.ranges(), 0, start);
+    return LostRanges.with(skippedNow(), earlier);
+  }
+
+  private List<OffsetRange> skippedNow() {
     List<OffsetRange> missing = lost.skipped(log.view().start());
     return missing.isEmpty() ? missing : LostRanges.without(missing, log.lostRanges());
   }
@@ -36,7 +42,11 @@ public final class LogLosses {
   public List<OffsetRange> accept(List<OffsetRange> ranges) throws IOException {
     List<OffsetRange> accepted = LostRanges.within(skipped(), ranges);
     if (!accepted.isEmpty()) {
-      log.exclusively(() -> lost.accept(accepted));
+      log.exclusively(
+          () -> {
+            lost.accept(LostRanges.within(skippedNow(), accepted));
+            lost.skippedEarlier.change(known -> LostRanges.without(known, accepted));
+          });
     }
     return accepted;
   }
@@ -48,7 +58,7 @@ public final class LogLosses {
 
   /** These offsets are in the remote store after all. */
   public void found(long from, long to) {
-    if (!LostRanges.within(skipped(), List.of(new OffsetRange(from, to))).isEmpty()) {
+    if (!LostRanges.within(skippedNow(), List.of(new OffsetRange(from, to))).isEmpty()) {
       record(() -> lost.remove(from, to));
     }
   }
@@ -67,7 +77,7 @@ public final class LogLosses {
     lost.onReport(null);
     record(
         () -> {
-          for (OffsetRange range : lost.corrupt()) {
+          for (OffsetRange range : lost.corrupt.ranges()) {
             validIn(range);
           }
           for (OffsetRange range : lost.skipped(log.view().start())) {
@@ -84,7 +94,13 @@ public final class LogLosses {
     record(
         () -> {
           LogView view = log.view();
-          lost.saveCorrupt(view);
+          lost.corrupt.change(known -> LostRanges.corruptIn(view));
+          for (int i = 0; lost.skips() && i < view.segmentCount(); i++) {
+            long from = view.segment(i).takeLostTail();
+            if (from >= 0) {
+              missing(from, view.endOf(i));
+            }
+          }
         });
   }
 
@@ -99,7 +115,8 @@ public final class LogLosses {
         throw SegmentPatch.changed(log);
       }
       try {
-        SoundWalk walk = segment.batches().walkFrom(from, view.extent(i));
+        // A lookup inside a gap would log it again.
+        SoundWalk walk = segment.batches().walkFrom(from - 1, view.extent(i));
         while (walk.next() && walk.batch().baseOffset() < range.end()) {
           // The gaps in a compacted segment that is back are no loss.
           OffsetRange read =

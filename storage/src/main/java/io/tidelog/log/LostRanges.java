@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.UnaryOperator;
 
 /**
  * The durable record of the offsets that a log should have and cannot read, whatever found them. A
@@ -36,9 +37,16 @@ public final class LostRanges {
   private final AtomicLong reports = new AtomicLong();
   private volatile Path directory;
   private volatile List<OffsetRange> missing = List.of();
-  private volatile List<OffsetRange> corrupt = List.of();
 
-  /** What an operator has accepted as lost. */
+  /** Where startup looks for corrupt ranges. */
+  final Note corrupt = new Note(LostOffsets.CORRUPT_FILE_NAME);
+
+  /** What consumers skipped before the partition got another replica, and nobody has accepted. */
+  final Note skippedEarlier = new Note(LostOffsets.SKIPPED_FILE_NAME);
+
+  private final List<Note> notes = List.of(corrupt, skippedEarlier);
+
+  /** What an operator has accepted as lost, and {@link #skippedEarlier}. */
   private volatile List<OffsetRange> accepted = List.of();
 
   /** What no read may pass: the missing and accepted ranges, if another replica may have them. */
@@ -56,6 +64,30 @@ public final class LostRanges {
   private record Cached(
       long reports, Object segments, long start, Object missing, List<OffsetRange> ranges) {}
 
+  /** Durable ranges on which no read depends. */
+  final class Note {
+    private final String name;
+    private volatile List<OffsetRange> ranges = List.of();
+
+    private Note(String name) {
+      this.name = name;
+    }
+
+    List<OffsetRange> ranges() {
+      return ranges;
+    }
+
+    void change(UnaryOperator<List<OffsetRange>> change) throws IOException {
+      synchronized (LostRanges.this) {
+        List<OffsetRange> next = change.apply(ranges);
+        if (!next.equals(ranges)) {
+          write(new LostOffsets(disk, directory, name), next);
+          ranges = next;
+        }
+      }
+    }
+  }
+
   private LostRanges(Disk disk, Path directory, boolean isReplica) {
     this.disk = disk;
     this.directory = directory;
@@ -72,7 +104,9 @@ public final class LostRanges {
   public static LostRanges open(Disk disk, Path directory, List<String> names, boolean isReplica)
       throws IOException {
     LostRanges lost = new LostRanges(disk, directory, isReplica);
-    lost.corrupt = lost.read(LostOffsets.CORRUPT_FILE_NAME, names);
+    for (Note note : lost.notes) {
+      note.ranges = lost.read(note.name, names);
+    }
     lost.set(
         lost.read(LostOffsets.MISSING_FILE_NAME, names), lost.read(LostOffsets.FILE_NAME, names));
     return lost;
@@ -155,6 +189,13 @@ public final class LostRanges {
   /** Returns whether reads have begun to skip the missing ranges. */
   synchronized boolean setSole(boolean sole, long logEnd) throws IOException {
     boolean begins = sole && !skips;
+    if (skips && !sole) { // A new replica cannot have them, so consumers need not wait for it.
+      skips = false;
+      isSole = false;
+      set(missing, accepted); // If a write fails, reads stop there until an operator decides.
+      skippedEarlier.change(known -> with(known, missing));
+      accept(missing);
+    }
     if (sole != isSole || sole != skips || (sole && isEndUnknown())) {
       isSole = sole;
       skips = sole;
@@ -181,26 +222,15 @@ public final class LostRanges {
     return skips;
   }
 
-  /** Durably records that an operator has accepted the loss of these ranges. */
+  /** Durably records that healing may give up these ranges. */
   synchronized void accept(List<OffsetRange> ranges) throws IOException {
+    if (ranges.isEmpty()) {
+      return;
+    }
     List<OffsetRange> next = with(accepted, ranges);
     write(new LostOffsets(disk, directory), next);
     set(missing, next);
     save(without(missing, ranges), next);
-  }
-
-  /** The corrupt ranges on record. */
-  List<OffsetRange> corrupt() {
-    return corrupt;
-  }
-
-  /** Records the corrupt ranges that the segments of a view know now. */
-  synchronized void saveCorrupt(LogView view) throws IOException {
-    List<OffsetRange> next = corruptIn(view);
-    if (!next.equals(corrupt)) {
-      write(new LostOffsets(disk, directory, LostOffsets.CORRUPT_FILE_NAME), next);
-      corrupt = next;
-    }
   }
 
   private void save(List<OffsetRange> nextMissing, List<OffsetRange> nextAccepted)
@@ -247,7 +277,9 @@ public final class LostRanges {
   synchronized void moveTo(Path other) throws IOException {
     copy(LostOffsets.FILE_NAME, accepted, other);
     copy(LostOffsets.MISSING_FILE_NAME, missing, other);
-    copy(LostOffsets.CORRUPT_FILE_NAME, corrupt, other);
+    for (Note note : notes) {
+      copy(note.name, note.ranges, other);
+    }
     directory = other;
   }
 
@@ -288,7 +320,7 @@ public final class LostRanges {
     return ranges;
   }
 
-  private static List<OffsetRange> corruptIn(LogView view) {
+  static List<OffsetRange> corruptIn(LogView view) {
     List<OffsetRange> all = new ArrayList<>();
     for (int i = 0; i < view.segmentCount(); i++) {
       for (DamagedStretch corrupt : view.segment(i).batches().damage()) {

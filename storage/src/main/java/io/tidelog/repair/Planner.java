@@ -188,7 +188,10 @@ final class Planner {
     for (RepairStep step : steps) {
       List<OffsetRange> lost = new ArrayList<>();
       step.lost().forEach(range -> lost.addAll(LossLedger.subtract(range, deleted)));
-      clipped.add(step.withLost(lost));
+      // The start moves up when a single node loses its first segments.
+      boolean notesLoss =
+          step.kind() == RepairStep.Kind.NOTE_LOSS && start.firstLog() == start.saved();
+      clipped.add(notesLoss ? step : step.withLost(lost));
     }
     return clipped;
   }

@@ -68,7 +68,7 @@ class LossesAreRecordedTest {
 
   private void deleteFiles(String prefix) throws IOException {
     for (String name : disk.list(FOLDER)) {
-      if (name.startsWith(prefix)) {
+      if (name.startsWith(prefix) && !name.equals("partition.metadata")) {
         disk.delete(FOLDER.resolve(name));
       }
     }

@@ -204,9 +204,11 @@ class RangeRestoreTest {
       replica.log.healing().setSole(true);
       assertThat(replica.log.lostRanges()).isEmpty();
       assertThat(replica.log.healing().accepted()).isEmpty();
-      assertThat(replica.log.losses().accept(replica.log.losses().skipped())).hasSize(1);
-      assertThat(replica.log.losses().skipped()).isEmpty();
+      List<OffsetRange> skipped = replica.log.losses().skipped();
       replica.log.healing().setSole(false);
+      assertThat(replica.log.losses().skipped()).isEqualTo(skipped).hasSize(1);
+      assertThat(replica.log.losses().accept(skipped)).isEqualTo(skipped);
+      assertThat(replica.log.losses().skipped()).isEmpty();
       assertThat(replica.log.lostRanges()).isEqualTo(replica.log.healing().accepted()).hasSize(1);
       restoreAndCompare(replica);
       assertThat(replica.log.healing().accepted()).isEmpty();

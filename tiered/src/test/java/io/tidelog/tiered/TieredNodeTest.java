@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.tidelog.producer.OffsetRange;
 import io.tidelog.checkpoint.TieredMarker;
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.ReadUpTo;
@@ -207,6 +208,24 @@ class TieredNodeTest {
     node.tierAll(topic);
     assertThat(node.read(topic, 0)).isEqualTo(numbers(0, 10));
     assertThat(node.objects(topic, "")).containsAll(objects);
+    assertThat(node.partition(topic).log().losses().skipped())
+        .isEmpty();
+  }
+
+  @Test
+  void offsets_that_are_neither_local_nor_remote_stay_on_record() throws Exception {
+    tiered("gap", 6);
+    node.alter(TOPIC, "gap", "remote.log.copy.disable", "true", "local.retention.ms", "-2");
+    node.write("gap", 6, 13);
+    node.close();
+    for (String suffix : List.of("log", "index", "timeindex")) {
+      Files.delete(node.data.resolve("gap-0").resolve("%020d.%s".formatted(6, suffix)));
+    }
+    node.start();
+    assertThat(node.read("gap", 0)).hasSize(10);
+    node.restart();
+
+    assertThat(node.partition("gap").log().losses().skipped()).containsExactly(new OffsetRange(6, 9));
   }
 
   @Test
