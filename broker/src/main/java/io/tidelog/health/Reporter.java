@@ -1,6 +1,7 @@
 package io.tidelog.health;
 
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.config.ClusterSettings;
 import io.tidelog.controller.ClusterControl;
 import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.health.FeatureReport.Problem;
@@ -33,6 +34,7 @@ import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.DescribeTransactionsResponseData.TransactionState;
 import org.apache.kafka.common.message.ListTransactionsRequestData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.utils.Utils;
 
 /** Writes this broker's report. It asks no other node, and may wait for a disk. Thread-safe. */
 public final class Reporter {
@@ -45,6 +47,8 @@ public final class Reporter {
   static final String OFFSETS_FACTOR = "offsets.topic.replication.factor";
   static final String TRANSACTIONS_FACTOR = "transaction.state.log.replication.factor";
   static final String DEFAULT_FACTOR = "default.replication.factor";
+
+  private static final String BOOTSTRAP_SERVERS = "controller.quorum.bootstrap.servers";
 
   private static final List<String> OPEN_STATES =
       List.of("Ongoing", "PrepareCommit", "PrepareAbort", "PrepareEpochFence");
@@ -96,19 +100,59 @@ public final class Reporter {
   }
 
   private List<Problem> problems() {
-    return replicas().flatMap(Reporter::lossesOf).limit(MAX_ENTRIES).toList();
+    List<Problem> all = new ArrayList<>();
+    node.cluster().flatMap(this::loneBootstrapServer).ifPresent(all::add);
+    replicas().forEach(replica -> addLosses(replica, all));
+    return all.stream().limit(MAX_ENTRIES).toList();
   }
 
-  private static Stream<Problem> lossesOf(Partition replica) {
+  /** A controller with an empty disk starts a quorum if it has no other address to ask. */
+  private Optional<Problem> loneBootstrapServer(ClusterControl cluster) {
+    Map<String, String> settings = node.cache().settings().explicit();
+    List<String> servers =
+        ClusterSettings.items(settings.getOrDefault(BOOTSTRAP_SERVERS, "")).stream()
+            .distinct()
+            .toList();
+    boolean isStatic = !settings.getOrDefault("controller.quorum.voters", "").isBlank();
+    // Any other address may be a name for all controllers, and no node takes that for its own.
+    if (isStatic
+        || servers.size() != 1
+        || cluster.voters().size() < 2
+        || node.cache().image().cluster().controllers().values().stream()
+            .flatMap(controller -> controller.listeners().values().stream())
+            .noneMatch(
+                at -> Utils.formatAddress(at.host(), at.port()).equalsIgnoreCase(servers.get(0)))) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Problem(
+            Kind.SECOND_QUORUM_POSSIBLE,
+            "",
+            "%s lists only %s, one of %d voters"
+                .formatted(BOOTSTRAP_SERVERS, servers.get(0), cluster.voters().size()),
+            "If that controller has the same setting and loses its disk, it starts a second, empty quorum. List all controllers in %s on every node, and restart the nodes one at a time."
+                .formatted(BOOTSTRAP_SERVERS)));
+  }
+
+  private static void addLosses(Partition replica, List<Problem> all) {
     TopicPartition name = replica.topicPartition();
     List<OffsetRange> skipped = replica.log().losses().skipped();
-    if (skipped.isEmpty()) {
-      return Stream.empty();
+    if (!skipped.isEmpty()) {
+      String detail =
+          "%s has lost %s, and consumers skip them".formatted(name, Healer.describe(skipped));
+      all.add(new Problem(Kind.OFFSETS_LOST, name.topic(), detail, Healer.advice(name, List.of())));
     }
-    String detail =
-        "%s has lost %s, and consumers skip them".formatted(name, Healer.describe(skipped));
-    return Stream.of(
-        new Problem(Kind.OFFSETS_LOST, name.topic(), detail, Healer.advice(name, List.of())));
+    List<OffsetRange> reused = replica.log().losses().reused();
+    if (!reused.isEmpty()) {
+      all.add(
+          new Problem(
+              Kind.OFFSETS_REUSED,
+              name.topic(),
+              "%s assigns %s again after a crash, and a group that had committed them skips the new records"
+                  .formatted(name, Healer.describe(reused)),
+              "The broker's log names the group. Set its offset back with `tidelog groups reset`, and then run `tidelog cluster give-up %s --partition %d`."
+                  .formatted(name.topic(), name.partition())));
+    }
   }
 
   /** The broker decides if an internal topic exists, because a user may not be able to see it. */

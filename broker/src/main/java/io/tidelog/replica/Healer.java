@@ -11,6 +11,7 @@ import io.tidelog.producer.OffsetRange;
 import io.tidelog.replication.EndSearch;
 import io.tidelog.replication.HealingRound;
 import io.tidelog.replication.ReplicaReader;
+import io.tidelog.replication.RestoreSource;
 import io.tidelog.store.Scheduler;
 import io.tidelog.store.Surroundings;
 import java.io.IOException;
@@ -150,7 +151,7 @@ public final class Healer {
       return Optional.empty();
     }
     Optional<Unavailable> unavailable = unavailableIn(partition);
-    List<OffsetRange> skipped = partition.log().losses().skipped();
+    List<OffsetRange> skipped = partition.log().losses().all();
     if (skipped.isEmpty() || partition instanceof ElectedReplica) {
       return unavailable;
     }
@@ -398,7 +399,8 @@ public final class Healer {
     // A range that a read finds during the round may not be asked of every replica.
     List<OffsetRange> asked = healing.ranges();
     List<OffsetRange> doomed = new ArrayList<>();
-    HealingRound round = new HealingRound(partition.log(), reader, sourcesOf(partition.state()));
+    List<RestoreSource> sources = sourcesOf(partition.state()).stream().map(reader::of).toList();
+    HealingRound round = new HealingRound(partition.log(), sources);
     return round
         .restore()
         .thenCompose(

@@ -269,6 +269,13 @@ public sealed interface Partition
     return epoch == leaderEpoch() ? new EpochEnd(epoch, offsets().end()) : log().endOfEpoch(epoch);
   }
 
+  /** The offset from which all records have a later epoch than this one, which is in the past. */
+  default long endOfEarlierEpoch(int epoch) {
+    long logEnd = offsets().end(); // Read first: an append may begin the current epoch.
+    long end = log().endOfEpoch(epoch).endOffset();
+    return end < 0 ? logEnd : Math.min(end, logEnd);
+  }
+
   /**
    * The last epoch that a reader's log may share with this one, and its end offset.
    *

@@ -22,21 +22,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks each other replica once for the lost ranges of a log, and restores what they have. The
- * replica keeps its role meanwhile. A round has no clock, so no timer gives up records: only the
- * ranges that the caller names are given up. One round at a time may run on a log.
+ * Asks each source once for the lost ranges of a log, and restores what they have. The replica
+ * keeps its role meanwhile. A round has no clock, so no timer gives up records: only the ranges
+ * that the caller names are given up. One round at a time may run on a log.
  */
 public final class HealingRound {
   private static final Logger LOG = LoggerFactory.getLogger(HealingRound.class);
   private static final OffsetRange ALL = new OffsetRange(0, Long.MAX_VALUE);
 
   /** Tries one method with one source on the lost ranges within some offsets. */
-  private record Pass(Method method, int source, OffsetRange within) {}
+  private record Pass(Method method, RestoreSource source, OffsetRange within) {}
 
   private final PartitionLog log;
   private final LogHealing healing;
-  private final ReplicaReader reader;
-  private final List<Integer> sources;
+  private final List<RestoreSource> sources;
   private final List<Integer> silent = new ArrayList<>();
   private final Set<Integer> unproven = new TreeSet<>();
   private final Queue<Pass> passes = new ArrayDeque<>();
@@ -51,12 +50,11 @@ public final class HealingRound {
   private CompletableFuture<Void> done;
 
   /**
-   * @param sources the other replicas, in the order in which to ask them
+   * @param sources in the order in which to ask them
    */
-  public HealingRound(PartitionLog log, ReplicaReader reader, List<Integer> sources) {
+  public HealingRound(PartitionLog log, List<RestoreSource> sources) {
     this.log = log;
     this.healing = log.healing();
-    this.reader = reader;
     this.sources = sources;
   }
 
@@ -67,7 +65,10 @@ public final class HealingRound {
 
   /** The sources that may still have lost records: the silent ones, and those without a proof. */
   public List<Integer> undecided() {
-    return sources.stream().filter(id -> silent.contains(id) || unproven.contains(id)).toList();
+    return sources.stream()
+        .map(RestoreSource::id)
+        .filter(id -> silent.contains(id) || unproven.contains(id))
+        .toList();
   }
 
   /** Restores what a source can prove to be the lost records. Call it first. */
@@ -121,7 +122,7 @@ public final class HealingRound {
 
   private CompletableFuture<Void> run(List<Method> methods, List<OffsetRange> ranges) {
     for (Method method : methods) {
-      for (int source : sources) {
+      for (RestoreSource source : sources) {
         ranges.forEach(range -> passes.add(new Pass(method, source, range)));
       }
     }
@@ -144,7 +145,7 @@ public final class HealingRound {
         followDeletion();
         done.complete(null);
       } else {
-        reader.fetch(passes.element().source, restore.fetchOffset()).thenAccept(this::proceed);
+        passes.element().source.fetch(restore.fetchOffset()).thenAccept(this::proceed);
       }
     } catch (IOException | RuntimeException e) {
       try {
@@ -157,7 +158,7 @@ public final class HealingRound {
   }
 
   private void beginAttempt(Pass pass) throws IOException {
-    OffsetRange lost = silent.contains(pass.source) ? null : next(pass.within, cursor);
+    OffsetRange lost = silent.contains(pass.source.id()) ? null : next(pass.within, cursor);
     if (lost == null) {
       passes.remove();
       cursor = 0;
@@ -179,7 +180,7 @@ public final class HealingRound {
       return lacking != null && restore.skipTo(lacking.end());
     }
     if (error != Errors.NONE || response.preferredReadReplica() >= 0) {
-      silent.add(passes.element().source);
+      silent.add(passes.element().source.id());
       return false;
     }
     try {
@@ -192,14 +193,14 @@ public final class HealingRound {
 
   private void endAttempt() throws IOException {
     if (restore.hasMetUnproven()) {
-      unproven.add(passes.element().source);
+      unproven.add(passes.element().source.id());
     }
     List<OffsetRange> restored = restore.end();
     for (OffsetRange range : restored) {
       LOG.info(
           restore.hasCopiedFiller()
-              ? "{}: copied {} from broker {}, including offsets that were given up"
-              : "{}: restored {} from broker {}",
+              ? "{}: copied {} from {}, including offsets that were given up"
+              : "{}: restored {} from {}",
           log.topicPartition(),
           range.describe(),
           passes.element().source);

@@ -12,4 +12,24 @@ public interface ReplicaReader {
 
   /** Gets the replica's last leader epoch up to the given one as the diverging epoch. */
   CompletableFuture<PartitionData> endOfEpoch(int replicaId, int leaderEpoch);
+
+  /** One replica as a source of lost batches. */
+  default RestoreSource of(int replicaId) {
+    return new RestoreSource() {
+      @Override
+      public int id() {
+        return replicaId;
+      }
+
+      @Override
+      public CompletableFuture<PartitionData> fetch(long offset) {
+        return ReplicaReader.this.fetch(replicaId, offset);
+      }
+
+      @Override
+      public String toString() {
+        return "broker " + replicaId;
+      }
+    };
+  }
 }

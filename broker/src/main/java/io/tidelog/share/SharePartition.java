@@ -140,6 +140,7 @@ public final class SharePartition implements PartitionListener {
    */
   void load() {
     boolean expectsBatches;
+    boolean isFirst;
     long minStart;
     synchronized (this) {
       if (isClosed || isLoading) {
@@ -148,13 +149,23 @@ public final class SharePartition implements PartitionListener {
       isLoading = true;
       expectsBatches = state != null && state.hasWaitingRecords();
       minStart = storedStart;
-      if (state == null) {
+      isFirst = state == null;
+      if (isFirst) {
         source.addListener(this);
       }
     }
+    CompletableFuture<Errors> checked =
+        isFirst
+            ? host.services().dropTruncatedState(group, id.topicId(), source)
+            : CompletableFuture.completedFuture(Errors.NONE);
     CompletableFuture<?> unused =
-        host.services()
-            .readState(group, id.topicId(), id.index(), source.leaderEpoch())
+        checked
+            .thenCompose(
+                error -> {
+                  forClient(error).maybeThrow();
+                  return host.services()
+                      .readState(group, id.topicId(), id.index(), source.leaderEpoch());
+                })
             .thenCompose(
                 stored ->
                     startOf(stored)

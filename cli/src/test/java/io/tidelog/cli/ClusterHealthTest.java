@@ -36,6 +36,7 @@ class ClusterHealthTest {
   private int port;
   private final List<Broker> nodes = new ArrayList<>();
   private Console console;
+  private boolean listsOneController;
 
   private String address(int number) {
     return "127.0.0.1:" + (port + number - 1);
@@ -52,6 +53,11 @@ class ClusterHealthTest {
     settings.put("controller.listener.names", "CONTROLLER");
     settings.put(
         "controller.quorum.voters", "1@%s,2@%s,3@%s".formatted(address(4), address(5), address(6)));
+    if (listsOneController) {
+      settings.remove("controller.quorum.voters");
+      settings.put("controller.quorum.bootstrap.servers", address(4));
+      settings.put("tidelog.cluster.enable", "true");
+    }
     settings.put("log.dirs", directory.resolve("node-" + id).toString());
     settings.put(ConsoleSettings.ADDRESS, address(7));
     return BrokerSettings.of(settings);
@@ -90,6 +96,15 @@ class ClusterHealthTest {
   private static NewTopic topic(String name, int minIsr, Integer... replicas) {
     return new NewTopic(name, Map.of(0, List.of(replicas)))
         .configs(Map.of("min.insync.replicas", "" + minIsr));
+  }
+
+  @Test
+  void a_quorum_whose_nodes_list_one_voter_is_warned_of_a_second_one() throws Exception {
+    listsOneController = true;
+    HealthViews views = start(3);
+
+    assertThat(views.show(ExitCode.OK, "second-quorum-possible"))
+        .contains("controller.quorum.bootstrap.servers lists only " + address(4));
   }
 
   @Test

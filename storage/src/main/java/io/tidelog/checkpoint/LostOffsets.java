@@ -30,6 +30,11 @@ public final class LostOffsets {
   /** A file of the same format, with what a sole replica had lost before it got another one. */
   @Internal public static final String SKIPPED_FILE_NAME = "skipped-offsets-checkpoint";
 
+  /**
+   * A file of the same format, with offsets that are reused although a group has committed them.
+   */
+  @Internal public static final String REUSED_FILE_NAME = "reused-offsets-checkpoint";
+
   private final CheckpointLines<LostRange> lines;
 
   public LostOffsets(Disk disk, Path partitionDirectory) {

@@ -38,13 +38,29 @@ public final class LogLosses {
     return missing.isEmpty() ? missing : LostRanges.without(missing, log.lostRanges());
   }
 
-  /** Durably accepts the loss of the skipped offsets within these ranges, and returns them. */
+  /** The offsets that other records get after a truncation, and that a consumer group skips. */
+  public List<OffsetRange> reused() {
+    return LostRanges.without(lost.reused.ranges(), 0, log.view().start());
+  }
+
+  /** Adds to {@link #reused}. */
+  public void reuses(OffsetRange range) {
+    record(() -> lost.reused.change(known -> LostRanges.with(known, List.of(range))));
+  }
+
+  /** The skipped and the reused offsets. */
+  public List<OffsetRange> all() {
+    return LostRanges.with(skipped(), reused());
+  }
+
+  /** Durably accepts the losses within these ranges, and returns them. */
   public List<OffsetRange> accept(List<OffsetRange> ranges) throws IOException {
-    List<OffsetRange> accepted = LostRanges.within(skipped(), ranges);
+    List<OffsetRange> accepted = LostRanges.within(all(), ranges);
     if (!accepted.isEmpty()) {
       log.exclusively(
           () -> {
             lost.accept(LostRanges.within(skippedNow(), accepted));
+            lost.reused.change(known -> LostRanges.without(known, accepted));
             lost.skippedEarlier.change(known -> LostRanges.without(known, accepted));
           });
     }

@@ -44,7 +44,10 @@ public final class LostRanges {
   /** What consumers skipped before the partition got another replica, and nobody has accepted. */
   final Note skippedEarlier = new Note(LostOffsets.SKIPPED_FILE_NAME);
 
-  private final List<Note> notes = List.of(corrupt, skippedEarlier);
+  /** See {@link LogLosses#reused}. */
+  final Note reused = new Note(LostOffsets.REUSED_FILE_NAME);
+
+  private final List<Note> notes = List.of(corrupt, skippedEarlier, reused);
 
   /** What an operator has accepted as lost, and {@link #skippedEarlier}. */
   private volatile List<OffsetRange> accepted = List.of();

@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.tidelog.producer.OffsetRange;
 import io.tidelog.checkpoint.TieredMarker;
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.metrics.RemoteProbe;
+import io.tidelog.producer.OffsetRange;
 import io.tidelog.segment.CorruptLogException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -208,8 +208,7 @@ class TieredNodeTest {
     node.tierAll(topic);
     assertThat(node.read(topic, 0)).isEqualTo(numbers(0, 10));
     assertThat(node.objects(topic, "")).containsAll(objects);
-    assertThat(node.partition(topic).log().losses().skipped())
-        .isEmpty();
+    assertThat(node.partition(topic).log().losses().skipped()).isEmpty();
   }
 
   @Test
@@ -225,7 +224,8 @@ class TieredNodeTest {
     assertThat(node.read("gap", 0)).hasSize(10);
     node.restart();
 
-    assertThat(node.partition("gap").log().losses().skipped()).containsExactly(new OffsetRange(6, 9));
+    assertThat(node.partition("gap").log().losses().skipped())
+        .containsExactly(new OffsetRange(6, 9));
   }
 
   @Test

@@ -1,5 +1,7 @@
 package io.tidelog.coordinator.group;
 
+import static org.apache.kafka.common.internals.Topic.GROUP_METADATA_TOPIC_NAME;
+
 import com.yammer.metrics.core.MetricsRegistry;
 import io.tidelog.coordinator.ClockTime;
 import io.tidelog.coordinator.ClockTimer;
@@ -22,6 +24,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.metrics.Metrics;
@@ -138,12 +141,27 @@ final class RunningGroups implements LazyCoordinator.Hosted {
     Deserializer<CoordinatorRecord> records =
         missed == null ? new GroupCoordinatorRecordSerde() : missed;
     GroupLedger ledger = limits.loading(partition);
+    CommitsPastTheEnd past = missed == null ? null : pastTheEnd(partition);
     return (key, value) -> {
       CoordinatorRecord record =
           records.deserialize(key.duplicate(), value == null ? null : value.duplicate());
       ledger.count(key, value);
+      if (past != null) {
+        past.note(record);
+      }
       return record;
     };
+  }
+
+  /** Null if the partition has been given up meanwhile. */
+  private CommitsPastTheEnd pastTheEnd(int partition) {
+    var loading = led.find(new TopicPartition(GROUP_METADATA_TOPIC_NAME, partition)).orElse(null);
+    if (loading == null) {
+      return null;
+    }
+    CommitsPastTheEnd past = new CommitsPastTheEnd(topics, loading.partition());
+    CompletableFuture<?> unused = loading.settled().thenRun(past::record);
+    return past;
   }
 
   GroupLimits limits() {

@@ -14,14 +14,18 @@ import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
 import io.tidelog.store.Surroundings;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.stream.IntStream;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.DeleteShareGroupStateRequestData;
 import org.apache.kafka.common.message.InitializeShareGroupStateRequestData;
+import org.apache.kafka.common.message.InitializeShareGroupStateResponseData;
 import org.apache.kafka.common.message.ReadShareGroupStateRequestData;
 import org.apache.kafka.common.message.ReadShareGroupStateResponseData;
 import org.apache.kafka.common.message.ReadShareGroupStateSummaryRequestData;
@@ -41,6 +45,7 @@ import org.apache.kafka.coordinator.share.ShareCoordinatorConfig;
 import org.apache.kafka.coordinator.share.ShareCoordinatorRecordSerde;
 import org.apache.kafka.coordinator.share.ShareCoordinatorService;
 import org.apache.kafka.coordinator.share.ShareCoordinatorShard;
+import org.apache.kafka.coordinator.share.generated.ShareSnapshotValue;
 import org.apache.kafka.coordinator.share.metrics.ShareCoordinatorMetrics;
 import org.apache.kafka.server.share.SharePartitionKey;
 
@@ -52,6 +57,7 @@ final class RunningShareState implements LazyCoordinator.Hosted {
   private static final int QUICK_BATCH_BYTES = 64 << 10;
 
   private final MetadataCache topics;
+  private final String stateTopic;
   private final int partitionCount;
   private final LedPartitions led = new LedPartitions();
   private final Metrics metrics = new Metrics();
@@ -73,6 +79,7 @@ final class RunningShareState implements LazyCoordinator.Hosted {
       Surroundings around,
       Executor executor) {
     this.topics = topics;
+    stateTopic = state.name();
     partitionCount = state.partitionCount();
     ledger = new StateLedger(topics.limits().committedOffsetBytes());
     ClockTime time = new ClockTime(around.clock(), around.platform());
@@ -141,13 +148,67 @@ final class RunningShareState implements LazyCoordinator.Hosted {
       return write(write);
     } else if (request instanceof InitializeShareGroupStateRequestData initialize) {
       ledger.check(initialize);
-      return coordinator.initializeState(null, initialize);
+      return coordinator
+          .initializeState(null, initialize)
+          .thenCompose(done -> stamp(initialize, done));
     } else if (request instanceof ReadShareGroupStateRequestData read) {
       return read(read);
     } else if (request instanceof DeleteShareGroupStateRequestData delete) {
       return coordinator.deleteState(null, delete);
     }
     return coordinator.readStateSummary(null, (ReadShareGroupStateSummaryRequestData) request);
+  }
+
+  /**
+   * Kafka stores a reset with leader epoch 0. This stores it again with the current one, so that
+   * {@link TruncatedState} does not take it for older state. The group has no members meanwhile.
+   */
+  private CompletableFuture<InitializeShareGroupStateResponseData> stamp(
+      InitializeShareGroupStateRequestData request,
+      InitializeShareGroupStateResponseData response) {
+    List<CompletableFuture<InitializeShareGroupStateResponseData>> writes = new ArrayList<>();
+    for (var topic : request.topics()) {
+      for (var partition : topic.partitions()) {
+        int index = partition.partition();
+        int epoch =
+            topics
+                .find(topic.topicId())
+                .flatMap(found -> found.partition(index))
+                .map(Partition::leaderEpoch)
+                .orElse(0);
+        if (epoch > 0 && partition.startOffset() >= 0) {
+          var one =
+              new InitializeShareGroupStateRequestData.InitializeStateData()
+                  .setTopicId(topic.topicId())
+                  .setPartitions(List.of(partition));
+          var again =
+              new InitializeShareGroupStateRequestData()
+                  .setGroupId(request.groupId())
+                  .setTopics(List.of(one));
+          var stored =
+              new TopicPartition(
+                  stateTopic, partitionFor(request.groupId(), topic.topicId(), index));
+          writes.add(
+              runtime.scheduleWriteOperation(
+                  "stamp", stored, shard -> withEpoch(shard.initializeState(again), epoch)));
+        }
+      }
+    }
+    return StateClient.allOf(writes).thenApply(all -> response);
+  }
+
+  private static <T> CoordinatorResult<T, CoordinatorRecord> withEpoch(
+      CoordinatorResult<T, CoordinatorRecord> reset, int leaderEpoch) {
+    reset
+        .records()
+        .forEach(
+            record -> ((ShareSnapshotValue) record.value().message()).setLeaderEpoch(leaderEpoch));
+    return reset;
+  }
+
+  private int partitionFor(String group, Uuid topicId, int index) {
+    return LazyCoordinator.partitionFor(
+        SharePartitionKey.asCoordinatorKey(group, topicId, index), partitionCount);
   }
 
   /** Any client can fetch for a group without state, and Kafka's shard logs that as an error. */
@@ -200,11 +261,7 @@ final class RunningShareState implements LazyCoordinator.Hosted {
         || first.stateBatches().size() > MAX_QUICK_RANGES) {
       return coordinator.writeState(null, request);
     }
-    int partition =
-        LazyCoordinator.partitionFor(
-            SharePartitionKey.asCoordinatorKey(
-                request.groupId(), topic.topicId(), first.partition()),
-            partitionCount);
+    int partition = partitionFor(request.groupId(), topic.topicId(), first.partition());
     return events.runOnCaller(
         partition,
         () -> led.canAppendAtOnce(partition, QUICK_BATCH_BYTES),

@@ -6,6 +6,7 @@ import io.tidelog.config.ConfigLookup;
 import io.tidelog.coordinator.LazyCoordinator;
 import io.tidelog.coordinator.MetadataFeed;
 import io.tidelog.replica.CombinedNode;
+import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
 import io.tidelog.replica.TopicsListener;
 import io.tidelog.store.Surroundings;
@@ -109,6 +110,12 @@ public final class ShareCoordination implements ShareServices, TopicsListener, C
       }
     }
     return client;
+  }
+
+  @Override
+  public CompletableFuture<Errors> dropTruncatedState(
+      String group, Uuid topicId, Partition leader) {
+    return new TruncatedState(client(), around, group, topicId, leader).drop();
   }
 
   @Override

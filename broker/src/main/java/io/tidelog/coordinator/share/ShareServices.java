@@ -1,5 +1,6 @@
 package io.tidelog.coordinator.share;
 
+import io.tidelog.replica.Partition;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -16,6 +17,12 @@ public interface ShareServices {
 
   /** A topic that may take dead letters. */
   record DeadLetterTopic(String name, int partitions, int maxMessageBytes) {}
+
+  /**
+   * Drops the stored state of offsets that the leader's log has lost since. Call it before the
+   * first {@link #readState} of a leader epoch. It retries like that method.
+   */
+  CompletableFuture<Errors> dropTruncatedState(String group, Uuid topicId, Partition leader);
 
   /**
    * Reads the stored state, and fences the writes of earlier leader epochs. The future never fails:

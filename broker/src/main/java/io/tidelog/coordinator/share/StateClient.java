@@ -82,6 +82,25 @@ final class StateClient {
         .thenApply(result -> Errors.forCode(result.errorCode()));
   }
 
+  CompletableFuture<ReadShareGroupStateSummaryResponseData.PartitionResult> summary(
+      String group, Uuid topicId, int partition) {
+    var wanted = new ReadShareGroupStateSummaryRequestData.PartitionData().setPartition(partition);
+    return summaries.call(group, topicId, partition, wanted);
+  }
+
+  /** Replaces the state with a start offset. */
+  CompletableFuture<Errors> reset(
+      String group, Uuid topicId, int partition, int stateEpoch, long start) {
+    var state =
+        new InitializeShareGroupStateRequestData.PartitionData()
+            .setPartition(partition)
+            .setStateEpoch(stateEpoch)
+            .setStartOffset(start);
+    return initializations
+        .call(group, topicId, partition, state)
+        .thenApply(result -> Errors.forCode(result.errorCode()));
+  }
+
   CompletableFuture<InitializeShareGroupStateResult> initialize(
       InitializeShareGroupStateParameters wanted) {
     return callAll(
@@ -146,7 +165,7 @@ final class StateClient {
     return allOf(topics);
   }
 
-  private static <T> CompletableFuture<List<T>> allOf(List<CompletableFuture<T>> futures) {
+  static <T> CompletableFuture<List<T>> allOf(List<CompletableFuture<T>> futures) {
     return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new))
         .thenApply(done -> futures.stream().map(CompletableFuture::join).toList());
   }

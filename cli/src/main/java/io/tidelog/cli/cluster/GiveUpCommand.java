@@ -203,7 +203,11 @@ final class GiveUpCommand implements Callable<Integer> {
           silent.isEmpty()
               ? "No other replica can supply these offsets."
               : "The brokers %s did not respond and may still have these offsets. Start them first if you can.%s"
-                  .formatted(silent, all.stream().anyMatch(Unavailable::isEndUnknown) ? "" : " Otherwise they keep any such records, and serve them whenever they lead."));
+                  .formatted(
+                      silent,
+                      all.stream().anyMatch(Unavailable::isEndUnknown)
+                          ? ""
+                          : " Otherwise they keep any such records, and serve them whenever they lead."));
     }
     output.note(
         all.stream().anyMatch(Unavailable::isEndUnknown)

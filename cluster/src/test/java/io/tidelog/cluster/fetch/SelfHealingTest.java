@@ -419,7 +419,8 @@ class SelfHealingTest {
 
     OffsetRange lost = new OffsetRange(20, 30);
     var cache = cluster.broker(2).internals().node().cache();
-    Healer.Unavailable reported = new Healer.Unavailable(name("sole"), true, List.of(lost), List.of());
+    Healer.Unavailable reported =
+        new Healer.Unavailable(name("sole"), true, List.of(lost), List.of());
     eventually(() -> assertThat(Healer.toGiveUp(cache)).contains(reported));
     assertThat(healer(2).giveUp(name("sole"), lost).get()).containsExactly(lost);
     assertThat(Healer.toGiveUp(cache)).doesNotContain(reported);
