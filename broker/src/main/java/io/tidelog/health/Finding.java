@@ -65,6 +65,7 @@ public record Finding(
     DISK_FAILED(Check.DISK, Status.FAILED),
     DISK_FULL(Check.DISK, Status.FAILED),
     DISK_NEARLY_FULL(Check.DISK, Status.WARNING),
+    RETENTION_WAITS(Check.DISK, Status.WARNING),
     OFFSETS_UNAVAILABLE(Check.OFFSETS, Status.FAILED),
     CORRUPT_DATA(Check.OFFSETS, Status.FAILED),
     OFFSETS_LOST(Check.OFFSETS, Status.WARNING),

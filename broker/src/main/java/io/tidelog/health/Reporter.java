@@ -102,6 +102,11 @@ public final class Reporter {
   private List<Problem> problems() {
     List<Problem> all = new ArrayList<>();
     node.cluster().flatMap(this::loneBootstrapServer).ifPresent(all::add);
+    for (String why : node.cache().whyRetentionWaits()) {
+      String advice =
+          "Give the node its earlier settings, or choose a value with `tidelog configs set --broker-defaults NAME=VALUE`.";
+      all.add(new Problem(Kind.RETENTION_WAITS, "", "retention waits: " + why, advice));
+    }
     replicas().forEach(replica -> addLosses(replica, all));
     return all.stream().limit(MAX_ENTRIES).toList();
   }
@@ -169,9 +174,9 @@ public final class Reporter {
     return factors;
   }
 
-  /** A broker that is neither ready nor fenced has had no heartbeat for a session, or stops. */
+  /** Null while the controller still counts on a broker that stops, or whose heartbeats fail. */
   private static Integer controller(ClusterControl cluster) {
-    return cluster.whyNotReady().isEmpty() || cluster.isFenced()
+    return (cluster.whyNotReady().isEmpty() && !cluster.missesHeartbeats()) || cluster.isFenced()
         ? cluster.activeController().stream().boxed().findFirst().orElse(null)
         : null;
   }

@@ -202,6 +202,19 @@ class NodeHealthTest {
     start(Map.of()).show(ExitCode.OK);
   }
 
+  @Test
+  void retention_that_waits_for_a_setting_is_a_warning_until_the_advice_is_followed()
+      throws Exception {
+    start(Map.of("log.retention.ms", "-1"));
+    produce("one");
+    stop();
+    HealthViews views = start(Map.of());
+
+    assertThat(views.show(ExitCode.OK, "retention-waits")).contains("log.retention.ms is not set");
+    views.run("configs", "set", "--broker-defaults", "log.retention.ms=-1");
+    views.show(ExitCode.OK);
+  }
+
   private void produce(String... values) {
     for (String value : values) {
       byte[] line = (value + "\n").getBytes(UTF_8);
