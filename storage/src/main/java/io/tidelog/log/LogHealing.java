@@ -14,9 +14,11 @@ import io.tidelog.segment.SegmentFiles;
 import io.tidelog.segment.SoundWalk;
 import java.io.IOException;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -305,6 +307,28 @@ public final class LogHealing {
   }
 
   // ---- For restores
+
+  /** Those of some producers whose first marker from an offset on is a commit. */
+  Set<Long> committingNext(Set<Long> producerIds, long offset) throws IOException {
+    LogView view = log.view();
+    Set<Long> left = new HashSet<>(producerIds);
+    Set<Long> committing = new HashSet<>();
+    for (int i = view.floor(offset); i < view.segmentCount() && !left.isEmpty(); i++) {
+      walk(
+          view,
+          i,
+          offset,
+          walk -> {
+            long producerId = walk.batch().producerId();
+            if (walk.batch().isControl()
+                && left.remove(producerId)
+                && TransactionReplay.isCommit(walk.soundBatch())) {
+              committing.add(producerId);
+            }
+          });
+    }
+    return committing;
+  }
 
   /** Whether compaction may have run on this log, or on one that it has copied. */
   boolean mayHaveGaps() {

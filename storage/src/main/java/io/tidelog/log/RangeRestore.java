@@ -17,7 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -223,16 +222,18 @@ public final class RangeRestore implements Closeable {
                 abort.lastOffset()));
       }
     }
+    // The range may have only as many offsets as it had markers.
+    producers.values().removeIf(producer -> producer.transactionStart().isEmpty());
+    producers.keySet().removeAll(log.healing().committingNext(producers.keySet(), range.end()));
     long free = range.start();
     for (ProducerState producer : producers.values()) {
-      OptionalLong start = producer.transactionStart();
+      long start = producer.transactionStart().orElseThrow();
       while (markers.containsKey(free)) {
         free++;
       }
-      if (start.isPresent()
-          && free < range.end()
+      if (free < range.end()
           && !log.hasMissed(producer, range)
-          && isCommitted(log, producer.producerId(), start.getAsLong())) {
+          && isCommitted(log, producer.producerId(), start)) {
         markers.put(
             free,
             marker(

@@ -367,6 +367,16 @@ public final class TransactionReplay {
     }
   }
 
+  static boolean isCommit(RecordBatch control) {
+    try (Codecs codecs = KafkaCodecs.create()) {
+      RecordCursor marker = new RecordCursor(codecs);
+      marker.open(control, UnpackLimits.DEFAULT);
+      return marker.next() && ControlType.ofKey(marker.key()) == ControlType.COMMIT;
+    } catch (InvalidBatchException noMarker) {
+      return false;
+    }
+  }
+
   private static AbortedTransaction aborted(EndedTransaction ended) {
     return new AbortedTransaction(
         ended.producerId(), ended.firstOffset(), ended.markerOffset(), ended.lastStableOffset());

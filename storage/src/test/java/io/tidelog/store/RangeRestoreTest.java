@@ -244,6 +244,37 @@ class RangeRestoreTest {
   }
 
   @Test
+  void the_only_offset_that_is_given_up_goes_to_the_transaction_whose_marker_it_was()
+      throws IOException {
+    SimDisk disk = new SimDisk(1);
+    Map<Long, String> committed;
+    try (Replica replica = Replica.open(disk, DATA, Map.of())) {
+      replica.log.replica().becomeLeader(1);
+      Writers writers = new Writers();
+      writers.transactional(0, 1, START_MS).to(replica.log, 1);
+      writers.transactional(1, 1, START_MS).to(replica.log, 1);
+      replica.log.appendMarker(writers.end(1, Outcome.COMMIT, TransactionProtocol.V1), 1);
+      replica.log.appendMarker(writers.end(0, Outcome.COMMIT, TransactionProtocol.V1), 1);
+      writers.transactional(1, 1, START_MS).to(replica.log, 1);
+      replica.log.appendMarker(writers.end(1, Outcome.ABORT, TransactionProtocol.V1), 1);
+      replica.commitAll(1);
+      committed = CommittedReader.all(replica.log);
+    }
+    FullScan.Batch marker = FullScan.of(disk, FOLDER).batches().get(2);
+    Loss.flip(disk, marker.file(), marker.end() - 1);
+
+    try (Replica replica = Replica.open(disk, DATA, Map.of());
+        Replica follower = Replica.open(new SimDisk(2), DATA, Map.of())) {
+      Lab.values(replica.log);
+      RangeRestore.giveUp(replica.log, new OffsetRange(2, 3));
+      follower.log.replica().becomeFollower(1);
+      follower.copy(replica, 1);
+
+      assertThat(CommittedReader.all(follower.log)).containsOnlyKeys(0L, 1L).isEqualTo(committed);
+    }
+  }
+
+  @Test
   void producers_wait_for_the_last_batches_while_a_replica_may_have_them() throws IOException {
     try (Replica replica =
         Replica.open(damagedCopy(new SimDisk(1), Loss.LAST_SEGMENT, SMALL), DATA, SMALL)) {
