@@ -16,6 +16,7 @@ import io.tidelog.log.ReadUpTo;
 import io.tidelog.producer.ActiveProducer;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.FirstBatch;
+import io.tidelog.producer.OffsetRange;
 import io.tidelog.producer.TransactionGuard;
 import io.tidelog.replication.FollowerProgress;
 import io.tidelog.replication.Leader;
@@ -262,6 +263,15 @@ public sealed interface Partition
 
   default int epochAt(long offset) {
     return log().epochAt(offset);
+  }
+
+  default int latestEpoch() {
+    return log().latestEpoch();
+  }
+
+  /** Records for health that a group will skip the new records at these offsets. */
+  default void reuses(OffsetRange range) {
+    log().losses().reuses(range);
   }
 
   /** The end offset of an epoch. The current epoch ends at the log end, even if it is empty. */

@@ -31,7 +31,7 @@ final class CommitsPastTheEnd {
 
   CommitsPastTheEnd(MetadataCache topics, Partition loaded) {
     this.topics = topics;
-    this.crashes = loaded.leaderEpoch() - loaded.log().latestEpoch();
+    this.crashes = loaded.leaderEpoch() - loaded.latestEpoch();
   }
 
   void note(CoordinatorRecord record) {
@@ -70,7 +70,7 @@ final class CommitsPastTheEnd {
               each.reused.end(),
               each.partition.topicPartition(),
               each.reused.start());
-          each.partition.log().losses().reuses(each.reused);
+          each.partition.reuses(each.reused);
         });
     found.clear();
   }

@@ -115,7 +115,7 @@ public final class ShareCoordination implements ShareServices, TopicsListener, C
   @Override
   public CompletableFuture<Errors> dropTruncatedState(
       String group, Uuid topicId, Partition leader) {
-    return new TruncatedState(client(), around, group, topicId, leader).drop();
+    return new TruncatedState(client(), around, host.isInCluster(), group, topicId, leader).drop();
   }
 
   @Override

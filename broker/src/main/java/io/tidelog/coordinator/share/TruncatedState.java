@@ -3,7 +3,6 @@ package io.tidelog.coordinator.share;
 import io.tidelog.config.Printable;
 import io.tidelog.disk.Disk;
 import io.tidelog.replica.Partition;
-import io.tidelog.replica.SoleReplica;
 import io.tidelog.store.Surroundings;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,7 +23,12 @@ import org.slf4j.LoggerFactory;
  * read in a later epoch makes the coordinator forget the earlier one, so this check comes first.
  */
 record TruncatedState(
-    StateClient client, Surroundings around, String group, Uuid topicId, Partition source) {
+    StateClient client,
+    Surroundings around,
+    boolean isInCluster,
+    String group,
+    Uuid topicId,
+    Partition source) {
   private static final Logger LOG = LoggerFactory.getLogger(TruncatedState.class);
   private static final CompletableFuture<Errors> DONE =
       CompletableFuture.completedFuture(Errors.NONE);
@@ -67,7 +71,7 @@ record TruncatedState(
     int epoch = storedEpoch;
     if (epoch <= 0 && !around.disk().exists(source.directory().resolve(MARKER))) {
       // In a cluster the current epoch has begun since startup, and so under this version.
-      epoch = source instanceof SoleReplica ? source.leaderEpoch() : source.leaderEpoch() - 1;
+      epoch = isInCluster ? source.leaderEpoch() - 1 : source.leaderEpoch();
     }
     if (epoch >= source.leaderEpoch()) {
       return DONE;
