@@ -84,6 +84,7 @@ final class Roles implements LeaderHost {
     try {
       if (state.leader == nodeId) {
         if (!isSettled && mayLackLastRecords(old, state, log)) {
+          log.replica().limitEpochs(epoch);
           return new ElectedReplica(index, state, log, new AtomicBoolean(), cache.remote());
         }
         return new LeaderReplica(

@@ -3,9 +3,11 @@ package io.tidelog.log;
 import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.checkpoint.LeaderEpochCheckpoint;
 import io.tidelog.disk.Internal;
+import io.tidelog.record.RecordBatch;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * The start offset of each leader epoch, in ascending order. Batches also carry their epoch, so
@@ -21,6 +23,12 @@ public final class LeaderEpochs {
 
   /** What {@link #writeTemporary} has written; null if nothing. */
   private List<EpochEntry> temporary;
+
+  /** The last batch that {@link #learn} saw, if the next one has to confirm its epoch. */
+  private Doubt doubt;
+
+  /** The entries without and with the epoch of a batch. */
+  private record Doubt(EpochEntry batch, List<EpochEntry> before, List<EpochEntry> after) {}
 
   private LeaderEpochs(
       LeaderEpochCheckpoint file, List<EpochEntry> entries, List<EpochEntry> saved) {
@@ -62,6 +70,61 @@ public final class LeaderEpochs {
     entries = List.copyOf(kept);
   }
 
+  /**
+   * Like {@link #note}, for batches from a disk or a leader, in offset order. One of them may have a
+   * corrupt epoch, so a lower epoch counts only if the next batch confirms it, and a higher one is
+   * undone if the next batch contradicts it.
+   */
+  @Internal
+  public void learn(int epoch, long offset) {
+    List<EpochEntry> undone = null;
+    if (doubt != null && doubt.batch.startOffset() < offset && doubt.after.equals(entries)) {
+      EpochEntry last = doubt.batch;
+      if (isImpossible(last.epoch(), at(doubt.before, last.startOffset() - 1), epoch)) {
+        undone = last.epoch() > epoch ? entries : null; // This batch may be the corrupt one.
+        entries = doubt.before;
+        noteLikeliest(last, epoch);
+      } else if (epoch >= last.epoch() && last.epoch() != at(last.startOffset())) {
+        note(last.epoch(), last.startOffset());
+      }
+    }
+    doubt = null;
+    if (epoch != at(offset) || undone != null) {
+      List<EpochEntry> before = undone != null ? undone : entries;
+      if (epoch != at(offset) && epoch >= at(offset - 1)) {
+        note(epoch, offset);
+      }
+      doubt = new Doubt(new EpochEntry(epoch, offset), before, entries);
+    }
+  }
+
+  /** Whether a batch cannot have an epoch between batches with two others. */
+  static boolean isImpossible(int epoch, int before, int after) {
+    int lowest = Math.max(0, before);
+    return epoch != RecordBatch.NO_LEADER_EPOCH
+        && lowest <= after
+        && (epoch < lowest || epoch > after);
+  }
+
+  /**
+   * Records an epoch for a batch with an impossible one, unless an entry begins there. It is the
+   * lowest possible epoch that differs in one bit, or else that of the preceding batch. A follower
+   * then compares it with its leader's, and fetches the batch again if they have diverged.
+   */
+  void noteLikeliest(EpochEntry batch, int highest) {
+    int known = at(batch.startOffset());
+    int lowest = Math.max(0, known);
+    int epoch =
+        IntStream.range(0, Integer.SIZE)
+            .map(bit -> batch.epoch() ^ (1 << bit))
+            .filter(each -> lowest <= each && each <= highest)
+            .min()
+            .orElse(lowest);
+    if (epoch != known && known == at(batch.startOffset() - 1)) {
+      note(epoch, batch.startOffset());
+    }
+  }
+
   /** The start offset of the earliest epoch; {@code Long.MAX_VALUE} if there is none. */
   public long begin() {
     List<EpochEntry> now = entries;
@@ -76,14 +139,16 @@ public final class LeaderEpochs {
 
   /** The epoch of an offset, or -1. */
   public int at(long offset) {
-    int found = -1;
-    for (EpochEntry entry : entries) {
-      if (entry.startOffset() > offset) {
-        break;
+    return at(entries, offset);
+  }
+
+  private static int at(List<EpochEntry> entries, long offset) {
+    for (int i = entries.size() - 1; i >= 0; i--) {
+      if (entries.get(i).startOffset() <= offset) {
+        return entries.get(i).epoch();
       }
-      found = entry.epoch();
     }
-    return found;
+    return -1;
   }
 
   /** Where an epoch ends, given the log's end offset. */

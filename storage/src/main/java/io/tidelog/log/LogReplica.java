@@ -23,6 +23,7 @@ public final class LogReplica {
   private final LogSurroundings around;
   private final ReplicaHost host;
   private final CompactedCopy compactedCopy;
+  private final BatchEpochs batchEpochs;
   private final AtomicReference<Raise> deferredRaise = new AtomicReference<>();
 
   /** Changed under the log's lock. */
@@ -33,6 +34,7 @@ public final class LogReplica {
     this.around = around;
     this.host = host;
     this.compactedCopy = new CompactedCopy(log, around.clock());
+    this.batchEpochs = new BatchEpochs(log);
   }
 
   // ---- Roles
@@ -99,6 +101,25 @@ public final class LogReplica {
                   role.epoch()));
     }
     role = role.become(kind, leaderEpoch, log.view().highWatermark());
+    limitEpochs(leaderEpoch);
+  }
+
+  /** Takes the partition's current leader epoch, which no batch can exceed. */
+  public void limitEpochs(int leaderEpoch) {
+    log.betweenAppends(
+        true,
+        () -> {
+          try {
+            batchEpochs.limitTo(leaderEpoch);
+          } catch (IOException e) {
+            around.host().noticed(log.topicPartition() + ": " + e.getMessage());
+          }
+        });
+  }
+
+  /** Makes reads correct impossible leader epochs in the segments of a view. */
+  void checkEpochsIn(LogView view) {
+    view.segmentList().forEach(segment -> segment.batches().checkEpochsWith(batchEpochs));
   }
 
   /** Ends the current role: no append is accepted until the next one. */

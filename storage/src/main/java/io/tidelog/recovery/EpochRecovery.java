@@ -82,7 +82,7 @@ final class EpochRecovery {
       SoundWalk walk =
           segment.batches().walkFrom(segment.baseOffset(), new Extent(segment.sizeBytes(), next));
       while (walk.next()) {
-        epochs.note(walk.batch().leaderEpoch(), walk.batch().baseOffset());
+        epochs.learn(walk.batch().leaderEpoch(), walk.batch().baseOffset());
       }
     }
     epochs.reachBackTo(log.start());

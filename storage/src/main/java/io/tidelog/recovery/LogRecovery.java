@@ -174,8 +174,8 @@ final class LogRecovery {
   private void visit(RecordBatch batch) {
     // The epochs begin at the log start offset, and an earlier entry would replace all of them.
     boolean isDeleted = batch.baseOffset() < epochs.begin() && epochs.begin() <= known.start();
-    if (!isDeleted && batch.leaderEpoch() != epochs.at(batch.baseOffset())) {
-      epochs.note(batch.leaderEpoch(), batch.baseOffset());
+    if (!isDeleted) {
+      epochs.learn(batch.leaderEpoch(), batch.baseOffset());
     }
     aborted.seen(batch);
   }

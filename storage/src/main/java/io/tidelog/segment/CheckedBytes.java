@@ -22,7 +22,7 @@ final class CheckedBytes implements SoundWalk.Trust {
   private static final int[] NONE = {};
 
   private final Consumer<String> told;
-  private final OffsetNames names;
+  private final Segment segment;
 
   /** Bytes from here on were written by this process. */
   private volatile int foundBytes;
@@ -35,18 +35,12 @@ final class CheckedBytes implements SoundWalk.Trust {
   /**
    * @param foundBytes the size of the file before this process wrote to it
    * @param told notified once of each corrupt range
-   * @param names consulted about preexisting batches next to an offset gap
+   * @param segment consulted about the fields that the CRC does not cover
    */
-  CheckedBytes(int foundBytes, Consumer<String> told, OffsetNames names) {
+  CheckedBytes(int foundBytes, Consumer<String> told, Segment segment) {
     this.foundBytes = foundBytes;
     this.told = told;
-    this.names = names;
-  }
-
-  /** A source that may overrule the last offset in a batch header. */
-  @FunctionalInterface
-  interface OffsetNames {
-    long lastOffset(int position, RecordBatch header) throws IOException;
+    this.segment = segment;
   }
 
   /** The end of the bytes known to be valid from a position on; that position if there are none. */
@@ -88,10 +82,15 @@ final class CheckedBytes implements SoundWalk.Trust {
   @Override
   public long lastOffset(int position, RecordBatch header) {
     try {
-      return names.lastOffset(position, header);
+      return segment.indexes().lastOffset(position, header);
     } catch (IOException toldByWhoeverReliesOnThem) {
       return header.lastOffset();
     }
+  }
+
+  @Override
+  public void checkEpoch(int position, RecordBatch header) throws IOException {
+    segment.batches().checkEpoch(position, header);
   }
 
   @Override

@@ -67,9 +67,7 @@ public final class Segment implements TimedSegment {
     this.baseOffset = baseOffset;
     this.log = new LogFile(FileLocation.of(setting, baseOffset, SegmentFiles.LOG), sizeBytes);
     this.aborted = new TxnIndex(FileLocation.of(setting, baseOffset, SegmentFiles.TXN_INDEX));
-    this.checked =
-        new CheckedBytes(
-            sizeBytes, setting.repairs(), (at, header) -> indexes().lastOffset(at, header));
+    this.checked = new CheckedBytes(sizeBytes, setting.repairs(), this);
     this.batches = new SegmentBatches(this, checked);
     this.sizeBytes = sizeBytes;
   }
@@ -239,6 +237,26 @@ public final class Segment implements TimedSegment {
     sizeBytes = position;
     checked.cutTo(position);
     rebuildIndexes();
+  }
+
+  /**
+   * Overwrites the leader epoch of a batch, unless its position may now belong to other bytes. The
+   * field is outside the CRC, so a crash cannot corrupt the batch.
+   */
+  synchronized void correctEpoch(int position, RecordBatch header, int epoch) throws IOException {
+    if (isRetired || batchAt(position).leaderEpoch() != header.leaderEpoch()) {
+      return;
+    }
+    try (DiskFile file = setting.disk().open(log.path())) {
+      ByteBuffer field = ByteBuffer.allocate(Integer.BYTES).putInt(0, epoch);
+      file.write(field, (long) position + RecordBatch.PARTITION_LEADER_EPOCH_AT);
+      file.sync();
+    }
+    setting
+        .repairs()
+        .accept(
+            "%s at byte %d: the batch at offset %d had the impossible leader epoch %d, which was corrected to %d; no record is lost"
+                .formatted(this, position, header.baseOffset(), header.leaderEpoch(), epoch));
   }
 
   /** Header of the batch that starts at a position. */
@@ -450,7 +468,7 @@ public final class Segment implements TimedSegment {
     return LostTail.lastIndexed(setting, baseOffset);
   }
 
-  private SegmentIndexes indexes() throws IOException {
+  SegmentIndexes indexes() throws IOException {
     SegmentIndexes known = indexes;
     if (known != null) {
       return known;

@@ -18,6 +18,15 @@ public final class SegmentBatches {
   private final Segment segment;
   private final CheckedBytes checked;
   private final AtomicReference<ExpectedEnd> expectedEnd = new AtomicReference<>();
+  private volatile EpochCheck epochCheck;
+
+  /** Knows the leader epochs of the segment's log. */
+  @Internal
+  @FunctionalInterface
+  public interface EpochCheck {
+    /** The batch's own epoch, unless that is impossible and the right one is known. */
+    int rightEpoch(RecordBatch header) throws IOException;
+  }
 
   /** Where the segment should end, and whom to notify if it ends earlier. */
   record ExpectedEnd(long offset, LongConsumer onGap) {}
@@ -202,6 +211,31 @@ public final class SegmentBatches {
   @Internal
   public void distrust(int position) {
     checked.distrust(position);
+  }
+
+  /** Makes the check of a batch's CRC also correct its leader epoch. */
+  @Internal
+  public void checkEpochsWith(EpochCheck check) {
+    epochCheck = check;
+  }
+
+  void checkEpoch(int position, RecordBatch header) throws IOException {
+    EpochCheck check = epochCheck;
+    int epoch = check == null ? header.leaderEpoch() : check.rightEpoch(header);
+    if (epoch != header.leaderEpoch()) {
+      segment.correctEpoch(position, header, epoch);
+      header.stampLeaderEpoch(epoch);
+    }
+  }
+
+  /** A walk that checks only headers, from an indexed batch at or before an offset. */
+  @Internal
+  public SoundWalk headersFrom(long offset, Extent extent) throws IOException {
+    try (WalkWindow window = WalkWindow.borrow()) {
+      int start = segment.search(SegmentIndexes::startFor, offset, window);
+      LogPart part = part(Math.min(start, extent.bytes()), extent);
+      return SoundWalk.ofFew(segment.file(), new SoundWalk.Reading(part, SoundWalk.Trust.ALL, skipped -> {}));
+    }
   }
 
   /** Records and reports a corrupt range that was found elsewhere. */

@@ -1,6 +1,7 @@
 package io.tidelog.segment;
 
 import io.tidelog.disk.DiskFile;
+import io.tidelog.disk.Internal;
 import io.tidelog.record.RecordBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -28,6 +29,7 @@ public final class SoundWalk {
   private int end;
   private long expected;
   private int knownToBeSound = -1;
+  private int checkedEpoch = RecordBatch.NO_LEADER_EPOCH;
 
   /** Not a lambda: an AOT cache cannot hold a lambda whose interface has an initializer. */
   private record FixedTrust(boolean coversAll) implements Trust {
@@ -52,6 +54,10 @@ public final class SoundWalk {
     default long lastOffset(int position, RecordBatch header) throws IOException {
       return header.lastOffset();
     }
+
+    /** May correct the leader epoch of an otherwise valid batch, in the file and in the header. */
+    @Internal
+    default void checkEpoch(int position, RecordBatch header) throws IOException {}
 
     /** A batch matched its CRC, and its offsets are in order. */
     default void verified(int from, int to) {}
@@ -195,6 +201,10 @@ public final class SoundWalk {
       requireNoOtherWith();
     }
     if (!isTrusted) {
+      if (batch.leaderEpoch() != checkedEpoch) {
+        trust.checkEpoch(at, batch);
+        checkedEpoch = batch.leaderEpoch();
+      }
       trust.verified(at, end);
     }
   }

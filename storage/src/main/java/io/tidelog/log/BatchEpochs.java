@@ -1,0 +1,85 @@
+package io.tidelog.log;
+
+import io.tidelog.checkpoint.EpochEntry;
+import io.tidelog.disk.NonBlocking;
+import io.tidelog.record.RecordBatch;
+import io.tidelog.segment.Segment;
+import io.tidelog.segment.SegmentBatches;
+import io.tidelog.segment.SoundWalk;
+import java.io.IOException;
+
+/**
+ * Corrects the impossible leader epochs of a replica's batches, which the CRC does not cover. A
+ * follower could not copy such a batch. Thread-safe.
+ *
+ * <p>Its invariant: <b>the checkpoint alone never changes a batch</b>, because it may be what is
+ * wrong. The batch must also break the order of its neighbours, or exceed the current leader epoch.
+ */
+final class BatchEpochs implements SegmentBatches.EpochCheck {
+  private final PartitionLog log;
+  private volatile int currentEpoch = Integer.MAX_VALUE;
+
+  /** The epochs of the batches before and after the one at an offset. */
+  private record Neighbours(int before, int after) {}
+
+  BatchEpochs(PartitionLog log) {
+    this.log = log;
+  }
+
+  @Override
+  public int rightEpoch(RecordBatch batch) throws IOException {
+    int recorded = log.epochAt(batch.baseOffset());
+    if (recorded == batch.leaderEpoch() || recorded < 0) {
+      return batch.leaderEpoch();
+    }
+    NonBlocking.check();
+    Neighbours near = neighbours(batch.baseOffset());
+    int highest = Math.min(near.after, currentEpoch);
+    return LeaderEpochs.isImpossible(batch.leaderEpoch(), near.before, highest)
+            && !LeaderEpochs.isImpossible(recorded, near.before, highest)
+        ? recorded
+        : batch.leaderEpoch();
+  }
+
+  /**
+   * Takes the partition's leader epoch. Recovery does not know it, and so may have learned a later
+   * one from the last batch. Call it between appends.
+   */
+  void limitTo(int leaderEpoch) throws IOException {
+    currentEpoch = leaderEpoch;
+    int latest = log.latestEpoch();
+    if (latest <= leaderEpoch || log.isClosed()) {
+      return;
+    }
+    long start = log.endOfEpoch(latest - 1).endOffset();
+    Neighbours near = neighbours(start);
+    if (start < log.view().end() && near.after == Integer.MAX_VALUE && near.before <= leaderEpoch) {
+      log.epochs().truncateTo(start);
+      log.epochs().noteLikeliest(new EpochEntry(latest, start), leaderEpoch);
+      log.healing().distrust();
+    }
+  }
+
+  private Neighbours neighbours(long offset) throws IOException {
+    LogView view = log.view();
+    int before = 0;
+    for (int i = view.floor(Math.max(view.localStart(), offset - 1)); i < view.segmentCount(); i++) {
+      Segment segment = view.segment(i);
+      if (!segment.pin()) {
+        return new Neighbours(Integer.MAX_VALUE, -1); // Proves nothing.
+      }
+      try {
+        SoundWalk walk = segment.batches().headersFrom(offset - 1, view.extent(i));
+        while (walk.next()) {
+          if (walk.batch().baseOffset() > offset) {
+            return new Neighbours(before, walk.batch().leaderEpoch());
+          }
+          before = walk.batch().lastOffset() < offset ? walk.batch().leaderEpoch() : before;
+        }
+      } finally {
+        segment.unpin();
+      }
+    }
+    return new Neighbours(before, Integer.MAX_VALUE);
+  }
+}
