@@ -12,7 +12,7 @@ import io.tidelog.segment.BatchWalk;
 import io.tidelog.segment.CorruptLogException;
 import io.tidelog.segment.LegacyBatch;
 import io.tidelog.segment.LogPart;
-import io.tidelog.segment.SoundBatches;
+import io.tidelog.segment.SegmentInspector;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -32,37 +32,31 @@ final class LogBytes {
   }
 
   static Meaning at(DiskFile file, int position) throws IOException {
-    return new LogBytes(file, position).meaning(0);
+    return new LogBytes(file, position).meaning();
   }
 
-  /** Walks on from the start of a batch. */
-  private Meaning meaning(int from) throws IOException {
-    BatchWalk walk = BatchWalk.headers(file, from, sizeBytes);
-    int last = from;
+  private Meaning meaning() throws IOException {
+    SegmentInspector segment =
+        new SegmentInspector(file, new LogPart(0, sizeBytes, 0, LogPart.OPEN), null);
+    SegmentInspector.Item item = segment.at(0);
+    while (item.end() <= position && item.end() < sizeBytes) {
+      item = segment.at(item.end());
+    }
+    int start = item.position();
+    if (item.kind() == SegmentInspector.Kind.LEGACY) {
+      return inLegacy(LegacyBatch.at(file, start, sizeBytes), start);
+    }
+    BatchWalk walk = BatchWalk.headers(file, start, item.end());
     try {
-      while (walk.next()) {
+      while (walk.next()) { // A corrupt batch still has fields.
         if (position < walk.end()) {
           return inBatch(walk);
         }
-        last = walk.end();
       }
-    } catch (CorruptLogException damage) {
-      int legacyFrom = last;
-      for (LegacyBatch message = LegacyBatch.at(file, last, sizeBytes);
-          message != null;
-          message = LegacyBatch.at(file, last, sizeBytes)) {
-        if (position < last + message.sizeBytes()) {
-          return inLegacy(message, last);
-        }
-        last += message.sizeBytes();
-      }
-      if (last > legacyFrom) {
-        return meaning(last);
-      }
-      int goesOnAt = SoundBatches.next(file, new LogPart(last + 1, sizeBytes, 0, LogPart.OPEN));
-      return position < goesOnAt ? inDamage(damage, last, goesOnAt) : meaning(goesOnAt);
+    } catch (CorruptLogException noHeader) {
+      return inDamage(new CorruptLogException(file.path(), start, item.problem()), start, item.end());
     }
-    throw new CorruptLogException(file.path(), last, "the file was truncated while it was read");
+    throw new CorruptLogException(file.path(), start, "the file was truncated while it was read");
   }
 
   private Meaning inLegacy(LegacyBatch message, int start) {

@@ -108,7 +108,7 @@ public record SegmentScan(
       if (message == null
           || !BaseOffsetRule.fits(message.offset(), 0, expected, part.endOffset())) {
         int next =
-            LegacyBatch.next(log, new LogPart(at + 1, part.to(), expected, part.endOffset()));
+            LegacyBatch.after(log, new LogPart(at, part.to(), expected, part.endOffset()));
         message = LegacyBatch.at(log, next, part.to());
         long end = message == null ? part.endOffset() : message.offset();
         String finding = at == part.from() ? skipped.finding() : "no valid batch starts here";

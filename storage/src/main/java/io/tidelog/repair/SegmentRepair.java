@@ -90,7 +90,7 @@ final class SegmentRepair {
         LogPart any =
             new LogPart(stretch.part().from(), stretch.part().to(), base, base + Integer.MAX_VALUE);
         if (LegacyBatch.at(file, any.from(), any.to()) != null
-            || LegacyBatch.next(file, any) < any.to()) {
+            || LegacyBatch.after(file, any) < any.to()) {
           return true;
         }
       }

@@ -3,6 +3,7 @@ package io.tidelog.segment;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.disk.Internal;
 import io.tidelog.record.Layout;
+import io.tidelog.record.RecordBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32;
@@ -61,13 +62,18 @@ public record LegacyBatch(int sizeBytes, long offset, int magic, boolean isCompr
   }
 
   /**
-   * Searches every byte of a part for a valid message with an offset that the part may hold.
+   * Searches a corrupt range, from its second byte, for a valid message with an offset that it may
+   * hold. A range that is one batch has none: such bytes are a record's value.
    *
    * @return the position of the first one, or the end of the part
    */
-  public static int next(DiskFile log, LogPart part) throws IOException {
+  public static int after(DiskFile log, LogPart part) throws IOException {
+    RecordBatch batch = SoundBatches.headerAt(log, part.from());
+    if (batch.magic() == RecordBatch.MAGIC && batch.sizeBytes() == part.to() - part.from()) {
+      return part.to();
+    }
     ByteBuffer chunk = ByteBuffer.allocate(Math.min(CHUNK_BYTES, part.to() - part.from()));
-    int start = part.from();
+    int start = part.from() + 1;
     while (part.to() - start >= HEADER_BYTES) {
       int bytes = Math.min(CHUNK_BYTES, part.to() - start);
       TruncatedFileException.readFully(log, chunk.clear().limit(bytes), start);

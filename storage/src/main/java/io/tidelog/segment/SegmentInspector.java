@@ -214,15 +214,8 @@ public final class SegmentInspector {
     return finding[0];
   }
 
-  /** Prefers the declared end, because the records may hold bytes that look like a batch. */
   private int corruptEnd(int position) throws IOException {
-    RecordBatch header = headerAt(position);
-    int declared = header == null ? whole.to() : position + header.sizeBytes();
-    if (declared < whole.to() && isWholeBatchAt(declared)) {
-      return declared;
-    }
     int limit = (int) Math.min(whole.to(), (long) position + MAX_CORRUPT_BYTES);
-    int batch = SoundBatches.next(file, new LogPart(position + 1, limit, expected, LogPart.OPEN));
-    return LegacyBatch.next(file, new LogPart(position + 1, batch, expected, LogPart.OPEN));
+    return SoundBatches.afterOrLegacy(file, new LogPart(position, limit, expected, whole.endOffset()));
   }
 }

@@ -1,16 +1,21 @@
 package io.tidelog.segment;
 
 import io.tidelog.disk.DiskFile;
+import io.tidelog.disk.Internal;
 import io.tidelog.record.RecordBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.zip.CRC32C;
 
 /**
- * Searches every byte position after corruption for a valid batch. This distinguishes a torn tail,
- * which holds none, from corruption in the middle of a segment.
+ * Decides where a segment continues after a corrupt batch. Brokers and tools all use {@link #after},
+ * for local and remote segments.
  */
 public final class SoundBatches {
   private static final int PIECE_BYTES = 1 << 16;
+
+  /** How far the end of a batch with a wrong length is searched, if no valid batch is farther. */
+  private static final int MOST_SEARCHED_BYTES = 16 << 20;
 
   private SoundBatches() {}
 
@@ -41,6 +46,81 @@ public final class SoundBatches {
       }
     }
     return part.to();
+  }
+
+  /**
+   * The first valid batch after the corrupt one with which a range begins. A record's value may be a
+   * valid batch too, so the search skips the bytes that are known to belong to a corrupt batch.
+   *
+   * @return the end of the range if there is none
+   */
+  @Internal
+  public static int after(DiskFile log, LogPart part) throws IOException {
+    int found = next(log, part.rest(part.from() + 1, part.firstOffset()));
+    for (int at = part.from(); at < found && found < part.to(); ) {
+      at = endOf(log, part.rest(at, part.firstOffset()), found);
+      found = at > found ? next(log, part.rest(at, part.firstOffset())) : found;
+    }
+    return found;
+  }
+
+  /** Like {@link #after}, but also stops at a valid message in format 0 or 1. */
+  @Internal
+  public static int afterOrLegacy(DiskFile log, LogPart part) throws IOException {
+    return LegacyBatch.after(
+        log, new LogPart(part.from(), after(log, part), part.firstOffset(), part.endOffset()));
+  }
+
+  /**
+   * Where the first batch of a range ends: where its CRC matches, or else at its declared end if a
+   * header, zeros or the end of the range are there. A batch that was torn ends with the range.
+   *
+   * @param found the next bytes that are a valid batch, and the result if nothing shows the end
+   */
+  private static int endOf(DiskFile log, LogPart part, int found) throws IOException {
+    RecordBatch header = headerAt(log, part.from());
+    long declared = (long) part.from() + RecordBatch.LOG_OVERHEAD_BYTES + header.batchLength();
+    boolean isConfirmed =
+        declared >= (long) part.from() + RecordBatch.HEADER_BYTES
+            && isBoundary(log, declared, part.to());
+    if (header.magic() != RecordBatch.MAGIC || (isConfirmed && declared <= found)) {
+      return isConfirmed ? (int) declared : found;
+    }
+    long limit = isConfirmed ? declared : Math.max(found, (long) part.from() + MOST_SEARCHED_BYTES);
+    CRC32C crc = new CRC32C();
+    ByteBuffer piece = ByteBuffer.allocate(PIECE_BYTES).limit(0);
+    for (int at = part.from() + RecordBatch.ATTRIBUTES_AT; at < Math.min(limit, part.to()); at++) {
+      if (!piece.hasRemaining()) {
+        int bytes = Math.min(PIECE_BYTES, part.to() - at);
+        TruncatedFileException.readFully(log, piece.clear().limit(bytes), at);
+        piece.rewind();
+      }
+      crc.update(piece.get());
+      if (crc.getValue() == header.crc() && (at + 1 == declared || isBoundary(log, at + 1L, part.to()))) {
+        return at + 1;
+      }
+    }
+    boolean isTorn =
+        declared > part.to()
+            && BaseOffsetRule.fits(header, part)
+            && header.recordCount() == header.lastOffsetDelta() + 1
+            && headerAt(log, found).baseOffset() != header.nextOffset();
+    return isConfirmed ? (int) declared : isTorn ? part.to() : found;
+  }
+
+  private static boolean isBoundary(DiskFile log, long at, int to) throws IOException {
+    if (at > to - RecordBatch.HEADER_BYTES) {
+      return at <= to;
+    }
+    RecordBatch next = headerAt(log, (int) at);
+    return next.magic() == RecordBatch.MAGIC || next.buffer().equals(ByteBuffer.allocate(RecordBatch.HEADER_BYTES));
+  }
+
+  /** The bytes at a position, whatever they are. Those past the end of the file are zeros. */
+  static RecordBatch headerAt(DiskFile log, int at) throws IOException {
+    ByteBuffer header = ByteBuffer.allocate(RecordBatch.HEADER_BYTES);
+    log.read(header, at);
+    return RecordBatch.at(header.clear(), 0);
   }
 
   private static boolean isSound(DiskFile log, int at, int to) throws IOException {

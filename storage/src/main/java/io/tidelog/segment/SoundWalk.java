@@ -130,7 +130,7 @@ public final class SoundWalk {
       } catch (CorruptLogException found) {
         DamagedStretch known = first == null ? trust.knownAt(at) : null;
         first = first == null ? found : first;
-        at = known == null ? candidateAfter(at) : known.part().to();
+        at = known == null ? SoundBatches.after(file, part.rest(at, expected)) : known.part().to();
       }
     }
     report(first, part.to(), part.endOffset());
@@ -294,7 +294,7 @@ public final class SoundWalk {
       return;
     }
     // No end offset here: a walk that knows the log's end must decide as recovery did.
-    int other = SoundBatches.next(file, new LogPart(end, part.to(), expected, LogPart.OPEN));
+    int other = SoundBatches.after(file, new LogPart(position, part.to(), expected, LogPart.OPEN));
     if (other < part.to()) {
       BatchWalk there = BatchWalk.oneHeader(file, other, part.to());
       there.next();
@@ -318,31 +318,6 @@ public final class SoundWalk {
       knownToBeSound = end;
       return true;
     } catch (CorruptLogException damaged) {
-      return false;
-    }
-  }
-
-  /**
-   * Where the next valid batch may begin. Prefers the corrupt batch's declared end if a valid batch
-   * begins there, because its records may hold bytes that look like a batch. Otherwise searches
-   * from its second byte.
-   */
-  private int candidateAfter(int at) throws IOException {
-    if (end > at && position == at && isSoundAt(end)) {
-      return end;
-    }
-    return SoundBatches.next(file, part.rest(at + 1, expected));
-  }
-
-  private boolean isSoundAt(int at) throws IOException {
-    try {
-      walk.seek(at);
-      if (!walk.next() || !fits(walk.batch(), expected)) {
-        return false;
-      }
-      walk.checkCrc();
-      return true;
-    } catch (CorruptLogException notHere) {
       return false;
     }
   }

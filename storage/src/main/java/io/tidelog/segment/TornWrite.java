@@ -1,5 +1,7 @@
 package io.tidelog.segment;
 
+import static io.tidelog.segment.SoundBatches.headerAt;
+
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.record.RecordBatch;
@@ -85,12 +87,6 @@ public final class TornWrite {
       most = count / MOST_RECORDS_PER_BYTE <= bytes ? Math.max(most, count) : most;
     }
     return most;
-  }
-
-  private static RecordBatch headerAt(DiskFile log, int from) throws IOException {
-    ByteBuffer header = ByteBuffer.allocate(RecordBatch.HEADER_BYTES);
-    log.read(header, from);
-    return RecordBatch.at(header.clear(), 0);
   }
 
   /** The XOR of a header's CRC and the CRC computed over it and the records up to a position. */

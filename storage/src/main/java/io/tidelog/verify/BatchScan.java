@@ -89,10 +89,7 @@ final class BatchScan {
   }
 
   private void skipCorruptRange(long expectedOffset) throws IOException {
-    int batch =
-        SoundBatches.next(file, new LogPart(position + 1, to, expectedOffset, limits.end()));
-    int end =
-        LegacyBatch.next(file, new LogPart(position + 1, batch, expectedOffset, limits.end()));
+    int end = SoundBatches.afterOrLegacy(file, new LogPart(position, to, expectedOffset, limits.end()));
     long nextOffset = Stretch.NONE;
     if (end < to) {
       ByteBuffer offset = ByteBuffer.allocate(Long.BYTES);

@@ -31,6 +31,7 @@ final class FolderCheck {
           TieredMarker.FILE_NAME,
           LossTimes.FILE_NAME,
           "corrupt-offsets-checkpoint",
+          "skipped-offsets-checkpoint",
           "reused-offsets-checkpoint",
           "share-epochs");
   private static final List<String> CACHES =

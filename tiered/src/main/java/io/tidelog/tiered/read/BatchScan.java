@@ -3,9 +3,12 @@ package io.tidelog.tiered.read;
 import static io.tidelog.record.RecordBatch.ATTRIBUTES_AT;
 import static io.tidelog.record.RecordBatch.HEADER_BYTES;
 
+import io.tidelog.disk.DiskFile;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.segment.BaseOffsetRule;
 import io.tidelog.segment.CorruptLogException;
+import io.tidelog.segment.LogPart;
+import io.tidelog.segment.SoundBatches;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
@@ -19,6 +22,7 @@ final class BatchScan {
   static final int MAX_BYTES = 4 << 20;
 
   private static final int SEEK_BYTES = 64 << 10;
+  private static final String ENDS_EARLY = "the object ends early";
 
   /** Fills a heap buffer from a position of the segment, unless the object ends first. */
   @FunctionalInterface
@@ -27,8 +31,16 @@ final class BatchScan {
         throws IOException;
   }
 
+  /** The last offset of a batch: its own, unless both indexes give another one. */
+  @FunctionalInterface
+  interface Indexes {
+    long lastOffset(RemoteLogSegmentMetadata segment, long position, RecordBatch batch)
+        throws IOException;
+  }
+
   private final RemoteLogSegmentMetadata segment;
   private final Source source;
+  private final Indexes indexes;
   private ByteBuffer window = ByteBuffer.allocate(0);
   private long windowStart;
   private long position;
@@ -38,7 +50,8 @@ final class BatchScan {
    * @param position where a batch starts
    * @param firstOffset the least base offset that this batch can have
    */
-  BatchScan(RemoteLogSegmentMetadata segment, Source source, long position, long firstOffset) {
+  BatchScan(RemoteLogSegmentMetadata segment, Source source, Indexes indexes, long position, long firstOffset) {
+    this.indexes = indexes;
     this.segment = segment;
     this.source = source;
     this.position = position;
@@ -61,14 +74,18 @@ final class BatchScan {
     }
     int sizeBytes = Math.max(first.sizeBytes(), (int) Math.min(maxBytes, leftBytes()));
     long start = position;
-    if (!holds(start, sizeBytes) || window.capacity() > sizeBytes + SEEK_BYTES) {
+    if (!holds(start, sizeBytes) || window.capacity() > sizeBytes + SEEK_BYTES + Long.BYTES) {
       // The new bytes are checked again below.
       load(sizeBytes);
-      first = batchHere(sizeBytes);
+      String fault = faultHere(sizeBytes);
+      if (fault != null) {
+        throw corrupt(fault);
+      }
+      first = batchHere();
     }
     pass(first);
     while (position + HEADER_BYTES <= start + sizeBytes && holds(position, HEADER_BYTES)) {
-      RecordBatch batch = RecordBatch.at(window, (int) (position - windowStart));
+      RecordBatch batch = batchHere();
       if (!batch.isComplete()
           || position + batch.sizeBytes() > start + sizeBytes
           || batch.baseOffset() >= endOffset
@@ -86,18 +103,23 @@ final class BatchScan {
     CorruptLogException skipped = null;
     boolean isFromIndex = position > 0 && nextOffset < offset;
     boolean followsIndexed = false;
+    DiskFile file = new RemoteFile(source, segment);
     while (leftBytes() > 0) {
-      RecordBatch batch = batchHere(windowBytes, skipped);
-      String fault = faultOf(batch);
+      String fault = faultHere(windowBytes);
+      if (ENDS_EARLY.equals(fault)) {
+        throw skipped != null ? skipped : corrupt(fault);
+      }
       if (fault != null && isFromIndex) {
         return seekFromStart(offset);
       }
       if (fault != null) {
         // The wanted offset may still be in a later batch.
         skipped = skipped != null ? skipped : corrupt(fault);
-        position += batch.sizeBytes();
+        LogPart rest = new LogPart((int) position, segment.segmentSizeInBytes(), nextOffset, segment.endOffset() + 1);
+        position = SoundBatches.after(file, rest);
         continue;
       }
+      RecordBatch batch = batchHere();
       if (batch.baseOffset() > offset && (skipped != null || isFromIndex)) {
         throw skipped != null
             ? skipped
@@ -135,34 +157,21 @@ final class BatchScan {
     nextOffset = batch.nextOffset();
   }
 
-  /** The valid batch at the position. */
-  private RecordBatch batchHere(int windowBytes) throws IOException {
-    RecordBatch batch = batchHere(windowBytes, null);
-    String fault = faultOf(batch);
-    if (fault != null) {
-      throw corrupt(fault);
-    }
-    return batch;
-  }
-
-  /**
-   * Loads the whole batch at the position. Only its length and format are checked.
-   *
-   * @param earlier the error to report instead, since it may have led here; or null
-   */
-  private RecordBatch batchHere(int windowBytes, CorruptLogException earlier) throws IOException {
-    if (!holds(position, HEADER_BYTES)) {
-      load(Math.max(windowBytes, HEADER_BYTES));
-    }
-    String fault = holds(position, HEADER_BYTES) ? loadRest(windowBytes) : "the object ends early";
-    if (fault != null) {
-      throw earlier != null ? earlier : corrupt(fault);
-    }
+  private RecordBatch batchHere() {
     return RecordBatch.at(window, (int) (position - windowStart));
   }
 
+  /** Loads the whole batch at the position, and returns what is wrong with it, or null. */
+  private String faultHere(int windowBytes) throws IOException {
+    if (!holds(position, HEADER_BYTES)) {
+      load(Math.max(windowBytes, HEADER_BYTES));
+    }
+    String fault = holds(position, HEADER_BYTES) ? loadRest(windowBytes) : ENDS_EARLY;
+    return fault != null ? fault : faultOf(batchHere());
+  }
+
   private String loadRest(int windowBytes) throws IOException {
-    RecordBatch header = RecordBatch.at(window, (int) (position - windowStart));
+    RecordBatch header = batchHere();
     int sizeBytes = header.sizeBytes();
     if (header.magic() != RecordBatch.MAGIC) {
       return "the batch has format version " + header.magic() + ", expected " + RecordBatch.MAGIC;
@@ -179,9 +188,9 @@ final class BatchScan {
       load(Math.max(windowBytes, sizeBytes));
     }
     return holds(position, sizeBytes)
-            && RecordBatch.at(window, (int) (position - windowStart)).sizeBytes() == sizeBytes
+            && batchHere().sizeBytes() == sizeBytes
         ? null
-        : "the object ends early";
+        : ENDS_EARLY;
   }
 
   private long streamedCrc(int sizeBytes) throws IOException {
@@ -200,15 +209,27 @@ final class BatchScan {
     if (batch.magic() != RecordBatch.MAGIC || batch.computeCrc() != batch.crc()) {
       return "the batch has the wrong CRC";
     }
-    // The CRC does not cover the base offset. After a gap, the next batch must confirm it.
+    // The CRC does not cover the base offset. Beside a gap, the next batch and the indexes check it.
+    long base = batch.baseOffset();
+    int delta = batch.lastOffsetDelta();
     long end = segment.endOffset() + 1;
-    if (batch.baseOffset() > nextOffset && leftBytes() >= batch.sizeBytes() + Long.BYTES) {
-      end = Math.min(end, longAt(position + batch.sizeBytes()));
+    long next =
+        leftBytes() >= batch.sizeBytes() + Long.BYTES
+            ? Math.min(end, longAt(position + batch.sizeBytes()))
+            : end;
+    end = base > nextOffset ? next : end;
+    if (!BaseOffsetRule.fits(base, delta, nextOffset, end)) {
+      return "the batch has offsets %d to %d, expected offsets within %d to %d"
+          .formatted(base, batch.lastOffset(), nextOffset, end - 1);
     }
-    return BaseOffsetRule.fits(batch.baseOffset(), batch.lastOffsetDelta(), nextOffset, end)
-        ? null
-        : "the batch has offsets %d to %d, expected offsets within %d to %d"
-            .formatted(batch.baseOffset(), batch.lastOffset(), nextOffset, end - 1);
+    long named =
+        BaseOffsetRule.isContiguous(base, delta, nextOffset, next)
+            ? batch.lastOffset()
+            : indexes.lastOffset(segment, position, batch);
+    return BaseOffsetRule.isOverruled(base, delta, named, nextOffset, next)
+        ? "the batch ends at offset %d, expected %d according to both indexes"
+            .formatted(batch.lastOffset(), named)
+        : null;
   }
 
   private long longAt(long at) throws IOException {
@@ -221,7 +242,8 @@ final class BatchScan {
   }
 
   private void load(int sizeBytes) throws IOException {
-    window = ByteBuffer.allocate((int) Math.min(sizeBytes, leftBytes()));
+    // With the base offset of the next batch.
+    window = ByteBuffer.allocate((int) Math.min((long) sizeBytes + Long.BYTES, leftBytes()));
     windowStart = position;
     source.read(segment, window, position);
     window.flip();

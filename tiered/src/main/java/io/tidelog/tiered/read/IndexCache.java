@@ -1,5 +1,6 @@
 package io.tidelog.tiered.read;
 
+import io.tidelog.record.RecordBatch;
 import io.tidelog.segment.AbortedTransaction;
 import io.tidelog.segment.CorruptLogException;
 import io.tidelog.segment.TxnIndexWalk;
@@ -76,6 +77,25 @@ final class IndexCache {
           Downloads.nameOf(segment, ".index"), at, "position " + position + " is outside the log");
     }
     return position;
+  }
+
+  /** See {@link io.tidelog.segment.OffsetWitness}. */
+  long lastOffset(RemoteLogSegmentMetadata segment, long position, RecordBatch batch)
+      throws IOException {
+    ByteBuffer offsets = get(segment, IndexType.OFFSET);
+    int at = lastEntry(offsets, OFFSET_ENTRY_BYTES, e -> offsets.getInt(e + Integer.BYTES) <= position);
+    if (at < 0
+        || offsets.getInt(at + Integer.BYTES) != position
+        || segment.startOffset() + offsets.getInt(at) == batch.lastOffset()) {
+      return batch.lastOffset();
+    }
+    ByteBuffer times = get(segment, IndexType.TIMESTAMP);
+    int latest = lastEntry(times, TIME_ENTRY_BYTES, e -> times.getLong(e) <= batch.maxTimestamp());
+    return latest >= 0
+            && times.getLong(latest) == batch.maxTimestamp()
+            && times.getInt(latest + Long.BYTES) == offsets.getInt(at)
+        ? segment.startOffset() + offsets.getInt(at)
+        : batch.lastOffset();
   }
 
   /** An offset before which all records of the segment are older than the timestamp. */

@@ -9,22 +9,22 @@ import java.nio.file.Path;
 import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentMetadata;
 import org.apache.kafka.server.log.remote.storage.RemoteStorageManager;
 
-/** A remote segment as a read-only file, for tools. It keeps the last two ranges in memory. */
+/** A remote segment as a read-only file. It keeps the last two ranges in memory. */
 public final class RemoteFile implements DiskFile {
   private static final int RANGE_BYTES = 4 << 20;
 
-  private final Downloads downloads;
+  private final BatchScan.Source source;
   private final RemoteLogSegmentMetadata segment;
   private final ByteBuffer[] ranges = new ByteBuffer[2];
   private final long[] starts = {-1, -1};
 
-  private RemoteFile(RemoteStorageManager manager, RemoteLogSegmentMetadata segment) {
-    this.downloads = new Downloads(manager);
+  RemoteFile(BatchScan.Source source, RemoteLogSegmentMetadata segment) {
+    this.source = source;
     this.segment = segment;
   }
 
   public static DiskFile of(RemoteStorageManager manager, RemoteLogSegmentMetadata segment) {
-    return new RemoteFile(manager, segment);
+    return new RemoteFile(new Downloads(manager)::read, segment);
   }
 
   @Override
@@ -57,7 +57,7 @@ public final class RemoteFile implements DiskFile {
     int slot = (int) (start / RANGE_BYTES % ranges.length);
     if (starts[slot] != start) {
       ByteBuffer range = ByteBuffer.allocate((int) Math.min(RANGE_BYTES, sizeBytes() - start));
-      downloads.read(segment, range, start);
+      source.read(segment, range, start);
       ranges[slot] = range.flip();
       starts[slot] = start;
     }
@@ -77,7 +77,7 @@ public final class RemoteFile implements DiskFile {
   }
 
   @Override
-  public void write(ByteBuffer source, long position) {
+  public void write(ByteBuffer bytes, long position) {
     throw new NonWritableChannelException();
   }
 

@@ -138,12 +138,12 @@ public final class RemoteReader implements Closeable {
     readAhead(segment, position, ahead, next);
 
     int limit = Math.min(maxBytes, BatchScan.MAX_BYTES);
-    BatchScan scan = new BatchScan(segment, chunks::read, position, firstOffset);
+    BatchScan scan = new BatchScan(segment, chunks::read, indexes::lastOffset, position, firstOffset);
     Batches batches;
     try {
       batches = scan.read(offset, endOffset, limit, atLeastOne);
     } catch (CorruptLogException maybeOnlyInTheCache) {
-      scan = new BatchScan(segment, downloads::read, position, firstOffset);
+      scan = new BatchScan(segment, downloads::read, indexes::lastOffset, position, firstOffset);
       batches = scan.read(offset, endOffset, limit, atLeastOne);
       chunks.forget(id);
     }

@@ -55,16 +55,24 @@ public final class StoredSegments implements ObjectStore {
   public RemoteLogSegmentMetadata upload(
       long start, int batches, int valueBytes, AbortedTransaction... aborted)
       throws IOException, RemoteStorageException {
+    return uploadWithGaps(start, batches, 0, valueBytes, aborted);
+  }
+
+  /** The same with this many unused offsets after each batch. */
+  public RemoteLogSegmentMetadata uploadWithGaps(
+      long start, int batches, int gap, int valueBytes, AbortedTransaction... aborted)
+      throws IOException, RemoteStorageException {
+    int step = 2 + gap;
     ByteArrayOutputStream log = new ByteArrayOutputStream();
     ByteBuffer offsets = ByteBuffer.allocate(batches / 4 * 8);
     ByteBuffer times = ByteBuffer.allocate(batches / 4 * 12);
     try (Codecs codecs = KafkaCodecs.create()) {
       RecordBatchWriter writer = new RecordBatchWriter(codecs);
       for (int i = 0; i < batches; i++) {
-        long offset = start + 2L * i;
+        long offset = start + (long) step * i;
         if (i % 4 == 3) {
-          offsets.putInt(2 * i + 1).putInt(log.size());
-          times.putLong(10 * offset + 10).putInt(2 * i + 1);
+          offsets.putInt(step * i + 1).putInt(log.size());
+          times.putLong(10 * offset + 10).putInt(step * i + 1);
         }
         writer.begin().baseOffset(offset).leaderEpoch(7).append(10 * offset, null, null);
         RecordBatch batch =
@@ -83,7 +91,7 @@ public final class StoredSegments implements ObjectStore {
       entries.writeLong(each.lastOffset());
       entries.writeLong(each.lastStableOffset());
     }
-    long end = start + 2L * batches - 1;
+    long end = start + (long) step * batches - 1;
     RemoteLogSegmentMetadata segment =
         new RemoteLogSegmentMetadata(
             new RemoteLogSegmentId(PARTITION, new Uuid(9, files)),

@@ -173,16 +173,30 @@ class RemoteReaderTest {
     assertThat(local.list(CACHE)).isEmpty();
   }
 
-  @Test
-  void a_corrupt_batch_fails_only_its_own_offsets() throws Exception {
+  @ParameterizedTest
+  @ValueSource(ints = {2, 4})
+  void both_indexes_expose_a_wrong_base_offset_between_gaps(int bit) throws Exception {
+    RemoteLogSegmentMetadata segment = store.uploadWithGaps(0, 6, 10, 25);
+    store.flip(logOf(segment), 3 * BATCH_BYTES + Long.BYTES - 1, bit); // 36 becomes 38 or 32
+
+    assertThat(baseOffsets(read(segment, 0, MIB))).containsExactly(0L, 12L, 24L);
+    for (long offset : List.of(26L, 36L, 37L, 38L)) {
+      assertThatThrownBy(() -> read(segment, offset, MIB)).hasMessageContaining("both indexes");
+    }
+    assertThat(baseOffsets(read(segment, 48, MIB))).containsExactly(48L, 60L);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {RecordBatch.BATCH_LENGTH_AT + 3, RecordBatch.MAGIC_AT, 90})
+  void a_corrupt_batch_fails_only_its_own_offsets(int at) throws Exception {
     RemoteLogSegmentMetadata segment = store.upload(0, 8, 25);
-    store.flip(logOf(segment), 4 * BATCH_BYTES + 90, 1);
+    store.flip(logOf(segment), 4 * BATCH_BYTES + at, 1);
 
     assertThat(baseOffsets(read(segment, 4, MIB))).containsExactly(4L, 6L);
     for (long offset : List.of(8L, 9L)) {
       assertThatThrownBy(() -> read(segment, offset, MIB))
           .isInstanceOf(CorruptLogException.class)
-          .hasMessageContainingAll("a-b.c-3", "at byte 400", "CRC");
+          .hasMessageContainingAll("a-b.c-3", "at byte 400", at == RecordBatch.MAGIC_AT ? "format" : "CRC");
     }
     assertThat(baseOffsets(read(segment, 10, MIB))).containsExactly(10L, 12L, 14L);
   }
