@@ -54,7 +54,8 @@ final class LogBytes {
         }
       }
     } catch (CorruptLogException noHeader) {
-      return inDamage(new CorruptLogException(file.path(), start, item.problem()), start, item.end());
+      return inDamage(
+          new CorruptLogException(file.path(), start, item.problem()), start, item.end());
     }
     throw new CorruptLogException(file.path(), start, "the file was truncated while it was read");
   }

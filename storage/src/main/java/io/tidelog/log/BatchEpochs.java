@@ -63,7 +63,9 @@ final class BatchEpochs implements SegmentBatches.EpochCheck {
   private Neighbours neighbours(long offset) throws IOException {
     LogView view = log.view();
     int before = 0;
-    for (int i = view.floor(Math.max(view.localStart(), offset - 1)); i < view.segmentCount(); i++) {
+    for (int i = view.floor(Math.max(view.localStart(), offset - 1));
+        i < view.segmentCount();
+        i++) {
       Segment segment = view.segment(i);
       if (!segment.pin()) {
         return new Neighbours(Integer.MAX_VALUE, -1); // Proves nothing.

@@ -71,9 +71,9 @@ public final class LeaderEpochs {
   }
 
   /**
-   * Like {@link #note}, for batches from a disk or a leader, in offset order. One of them may have a
-   * corrupt epoch, so a lower epoch counts only if the next batch confirms it, and a higher one is
-   * undone if the next batch contradicts it.
+   * Like {@link #note}, for batches from a disk or a leader, in offset order. One of them may have
+   * a corrupt epoch, so a lower epoch counts only if the next batch confirms it, and a higher one
+   * is undone if the next batch contradicts it.
    */
   @Internal
   public void learn(int epoch, long offset) {

@@ -107,8 +107,7 @@ public record SegmentScan(
       LegacyBatch message = LegacyBatch.at(log, at, part.to());
       if (message == null
           || !BaseOffsetRule.fits(message.offset(), 0, expected, part.endOffset())) {
-        int next =
-            LegacyBatch.after(log, new LogPart(at, part.to(), expected, part.endOffset()));
+        int next = LegacyBatch.after(log, new LogPart(at, part.to(), expected, part.endOffset()));
         message = LegacyBatch.at(log, next, part.to());
         long end = message == null ? part.endOffset() : message.offset();
         String finding = at == part.from() ? skipped.finding() : "no valid batch starts here";

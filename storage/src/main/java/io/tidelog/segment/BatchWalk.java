@@ -7,9 +7,9 @@ import java.io.IOException;
 import java.util.zip.CRC32C;
 
 /**
- * Walks the batches of a {@code .log} file between two positions. It defines what a valid batch
- * in a local file is: reads, recovery, index rebuilds and the tools all use it.
- * It holds one window in memory, which grows only for a batch that the file really contains.
+ * Walks the batches of a {@code .log} file between two positions. It defines what a valid batch in
+ * a local file is: reads, recovery, index rebuilds and the tools all use it. It holds one window in
+ * memory, which grows only for a batch that the file really contains.
  *
  * <p>For one thread.
  */

@@ -234,7 +234,8 @@ public final class SegmentBatches {
     try (WalkWindow window = WalkWindow.borrow()) {
       int start = segment.search(SegmentIndexes::startFor, offset, window);
       LogPart part = part(Math.min(start, extent.bytes()), extent);
-      return SoundWalk.ofFew(segment.file(), new SoundWalk.Reading(part, SoundWalk.Trust.ALL, skipped -> {}));
+      return SoundWalk.ofFew(
+          segment.file(), new SoundWalk.Reading(part, SoundWalk.Trust.ALL, skipped -> {}));
     }
   }
 

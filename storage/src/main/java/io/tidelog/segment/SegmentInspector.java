@@ -216,6 +216,7 @@ public final class SegmentInspector {
 
   private int corruptEnd(int position) throws IOException {
     int limit = (int) Math.min(whole.to(), (long) position + MAX_CORRUPT_BYTES);
-    return SoundBatches.afterOrLegacy(file, new LogPart(position, limit, expected, whole.endOffset()));
+    return SoundBatches.afterOrLegacy(
+        file, new LogPart(position, limit, expected, whole.endOffset()));
   }
 }

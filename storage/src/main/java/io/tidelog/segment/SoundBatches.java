@@ -8,8 +8,8 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * Decides where a segment continues after a corrupt batch. Brokers and tools all use {@link #after},
- * for local and remote segments.
+ * Decides where a segment continues after a corrupt batch. Brokers and tools all use {@link
+ * #after}, for local and remote segments.
  */
 public final class SoundBatches {
   private static final int PIECE_BYTES = 1 << 16;
@@ -49,8 +49,8 @@ public final class SoundBatches {
   }
 
   /**
-   * The first valid batch after the corrupt one with which a range begins. A record's value may be a
-   * valid batch too, so the search skips the bytes that are known to belong to a corrupt batch.
+   * The first valid batch after the corrupt one with which a range begins. A record's value may be
+   * a valid batch too, so the search skips the bytes that are known to belong to a corrupt batch.
    *
    * @return the end of the range if there is none
    */
@@ -96,7 +96,8 @@ public final class SoundBatches {
         piece.rewind();
       }
       crc.update(piece.get());
-      if (crc.getValue() == header.crc() && (at + 1 == declared || isBoundary(log, at + 1L, part.to()))) {
+      if (crc.getValue() == header.crc()
+          && (at + 1 == declared || isBoundary(log, at + 1L, part.to()))) {
         return at + 1;
       }
     }
@@ -113,7 +114,8 @@ public final class SoundBatches {
       return at <= to;
     }
     RecordBatch next = headerAt(log, (int) at);
-    return next.magic() == RecordBatch.MAGIC || next.buffer().equals(ByteBuffer.allocate(RecordBatch.HEADER_BYTES));
+    return next.magic() == RecordBatch.MAGIC
+        || next.buffer().equals(ByteBuffer.allocate(RecordBatch.HEADER_BYTES));
   }
 
   /** The bytes at a position, whatever they are. Those past the end of the file are zeros. */

@@ -89,7 +89,8 @@ final class BatchScan {
   }
 
   private void skipCorruptRange(long expectedOffset) throws IOException {
-    int end = SoundBatches.afterOrLegacy(file, new LogPart(position, to, expectedOffset, limits.end()));
+    int end =
+        SoundBatches.afterOrLegacy(file, new LogPart(position, to, expectedOffset, limits.end()));
     long nextOffset = Stretch.NONE;
     if (end < to) {
       ByteBuffer offset = ByteBuffer.allocate(Long.BYTES);

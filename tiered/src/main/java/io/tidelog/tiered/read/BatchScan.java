@@ -50,7 +50,12 @@ final class BatchScan {
    * @param position where a batch starts
    * @param firstOffset the least base offset that this batch can have
    */
-  BatchScan(RemoteLogSegmentMetadata segment, Source source, Indexes indexes, long position, long firstOffset) {
+  BatchScan(
+      RemoteLogSegmentMetadata segment,
+      Source source,
+      Indexes indexes,
+      long position,
+      long firstOffset) {
     this.indexes = indexes;
     this.segment = segment;
     this.source = source;
@@ -115,7 +120,9 @@ final class BatchScan {
       if (fault != null) {
         // The wanted offset may still be in a later batch.
         skipped = skipped != null ? skipped : corrupt(fault);
-        LogPart rest = new LogPart((int) position, segment.segmentSizeInBytes(), nextOffset, segment.endOffset() + 1);
+        LogPart rest =
+            new LogPart(
+                (int) position, segment.segmentSizeInBytes(), nextOffset, segment.endOffset() + 1);
         position = SoundBatches.after(file, rest);
         continue;
       }
@@ -187,10 +194,7 @@ final class BatchScan {
     if (!header.isComplete()) {
       load(Math.max(windowBytes, sizeBytes));
     }
-    return holds(position, sizeBytes)
-            && batchHere().sizeBytes() == sizeBytes
-        ? null
-        : ENDS_EARLY;
+    return holds(position, sizeBytes) && batchHere().sizeBytes() == sizeBytes ? null : ENDS_EARLY;
   }
 
   private long streamedCrc(int sizeBytes) throws IOException {
@@ -209,7 +213,8 @@ final class BatchScan {
     if (batch.magic() != RecordBatch.MAGIC || batch.computeCrc() != batch.crc()) {
       return "the batch has the wrong CRC";
     }
-    // The CRC does not cover the base offset. Beside a gap, the next batch and the indexes check it.
+    // The CRC does not cover the base offset. Beside a gap, the next batch and the indexes check
+    // it.
     long base = batch.baseOffset();
     int delta = batch.lastOffsetDelta();
     long end = segment.endOffset() + 1;

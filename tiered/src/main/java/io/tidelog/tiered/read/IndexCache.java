@@ -83,7 +83,8 @@ final class IndexCache {
   long lastOffset(RemoteLogSegmentMetadata segment, long position, RecordBatch batch)
       throws IOException {
     ByteBuffer offsets = get(segment, IndexType.OFFSET);
-    int at = lastEntry(offsets, OFFSET_ENTRY_BYTES, e -> offsets.getInt(e + Integer.BYTES) <= position);
+    int at =
+        lastEntry(offsets, OFFSET_ENTRY_BYTES, e -> offsets.getInt(e + Integer.BYTES) <= position);
     if (at < 0
         || offsets.getInt(at + Integer.BYTES) != position
         || segment.startOffset() + offsets.getInt(at) == batch.lastOffset()) {

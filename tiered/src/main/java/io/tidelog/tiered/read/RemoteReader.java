@@ -138,7 +138,8 @@ public final class RemoteReader implements Closeable {
     readAhead(segment, position, ahead, next);
 
     int limit = Math.min(maxBytes, BatchScan.MAX_BYTES);
-    BatchScan scan = new BatchScan(segment, chunks::read, indexes::lastOffset, position, firstOffset);
+    BatchScan scan =
+        new BatchScan(segment, chunks::read, indexes::lastOffset, position, firstOffset);
     Batches batches;
     try {
       batches = scan.read(offset, endOffset, limit, atLeastOne);

@@ -61,7 +61,12 @@ class BatchScanTest {
                     .formatted(corrupt, shift, record, indexed);
             try {
               ByteBuffer read =
-                  new BatchScan(segment, source, (any, at, batch) -> batch.lastOffset(), indexed * batchBytes, START)
+                  new BatchScan(
+                          segment,
+                          source,
+                          (any, at, batch) -> batch.lastOffset(),
+                          indexed * batchBytes,
+                          START)
                       .read(START + record, Long.MAX_VALUE, log.limit(), true)
                       .bytes();
               assertThat(read)

@@ -196,7 +196,8 @@ class RemoteReaderTest {
     for (long offset : List.of(8L, 9L)) {
       assertThatThrownBy(() -> read(segment, offset, MIB))
           .isInstanceOf(CorruptLogException.class)
-          .hasMessageContainingAll("a-b.c-3", "at byte 400", at == RecordBatch.MAGIC_AT ? "format" : "CRC");
+          .hasMessageContainingAll(
+              "a-b.c-3", "at byte 400", at == RecordBatch.MAGIC_AT ? "format" : "CRC");
     }
     assertThat(baseOffsets(read(segment, 10, MIB))).containsExactly(10L, 12L, 14L);
   }
