@@ -174,35 +174,37 @@ final class LocalLogs {
   }
 
   /**
-   * Removes the logs that a cluster took from this broker while it was down. Records of an unknown
-   * topic are only set aside, because a quorum that has lost its metadata knows no topic either.
+   * Removes the logs that a cluster took from this broker while it was down. Their records are only
+   * set aside: no other replica could heal from them meanwhile, and a quorum that has lost its
+   * metadata knows no topic either.
    */
   void removeUnassigned(MetadataImage image, int nodeId) throws IOException {
-    List<PartitionLog> reassigned = new ArrayList<>();
     for (PartitionLog log : store.partitions()) {
       TopicImage topic = image.topics().getTopic(Ids.uuid(log.topicId()));
       PartitionRegistration state =
           topic == null || !topic.name().equals(log.topicPartition().topic())
               ? null
               : topic.partitions().get(log.topicPartition().partition());
-      if (state != null) {
-        if (!Replicas.contains(state.replicas, nodeId)) {
-          reassigned.add(log);
-        }
-      } else if (log.view().end() == 0 && hasOnlyNewFiles(log)) {
-        LOG.info("Deleting {}, which is empty and not in the metadata", log.directory());
+      if (state != null && Replicas.contains(state.replicas, nodeId)) {
+        continue;
+      }
+      Path directory = log.directory();
+      if (log.view().end() == 0 && hasOnlyNewFiles(log)) {
+        LOG.info("Deleting {}, which is empty and not in the metadata", directory);
         store.delete(log.topicPartition());
+      } else if (state != null) {
+        LOG.warn(
+            "{} is no longer assigned to this broker. It was renamed to {}. Delete it if `tidelog health` reports no lost offsets in that partition.",
+            directory,
+            store.setAside(log));
       } else {
-        Path directory = log.directory();
-        Path stray = store.setAside(log);
         LOG.warn(
             "{} has topic id {}, which is not in the cluster's metadata. It was renamed to {}. Delete it if its topic was deleted.",
             directory,
             log.topicId(),
-            stray);
+            store.setAside(log));
       }
     }
-    deleteReassigned(reassigned);
   }
 
   /**

@@ -129,8 +129,7 @@ class ReplicaManagerTest {
   }
 
   @Test
-  void startup_deletes_reassigned_replicas_and_sets_those_of_unknown_topics_aside()
-      throws IOException {
+  void startup_sets_reassigned_replicas_and_those_of_unknown_topics_aside() throws IOException {
     Topic kept = cluster.create("kept", 1);
     Topic moved = cluster.create("moved", 1);
     Topic deleted = cluster.create("deleted", 1);
@@ -142,7 +141,7 @@ class ReplicaManagerTest {
     cluster.start();
 
     assertThat(directories())
-        .anyMatch(name -> name.matches("moved-0\\..*-delete"))
+        .anyMatch(name -> name.matches("moved-0\\..*-stray"))
         .anyMatch(name -> name.matches("deleted-0\\..*-stray"));
     assertThat(Batches.values(cluster.client().fetch(kept, 0, 0))).containsExactly("a");
   }
