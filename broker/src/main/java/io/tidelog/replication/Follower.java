@@ -1,6 +1,7 @@
 package io.tidelog.replication;
 
 import io.tidelog.disk.DiskFullException;
+import io.tidelog.log.CompactedCopy;
 import io.tidelog.log.EpochEnd;
 import io.tidelog.log.FencedLogException;
 import io.tidelog.log.LogChangedException;
@@ -40,6 +41,12 @@ public final class Follower {
 
   /** What {@link #fetchOffset} returned, until the log is changed; then -1. */
   private long requestedOffset = -1;
+
+  /**
+   * How far the leader has shown that it can read the offsets of a stale compacted log, or -1 if
+   * the log is not stale. The log may have their last valid copy, so it is deleted only afterwards.
+   */
+  private long checkedTo = -1;
 
   private String problem;
   private volatile long leaderHighWatermark = -1;
@@ -106,7 +113,16 @@ public final class Follower {
 
   private long position() {
     OffsetRange awaited = awaitedRange();
-    return awaited == null ? log.durableEnd() : Math.min(awaited.start(), log.durableEnd());
+    long end = Math.min(unchecked(), log.durableEnd());
+    return awaited == null ? end : Math.min(awaited.start(), end);
+  }
+
+  private long unchecked() {
+    return checkedTo < 0 ? Long.MAX_VALUE : Math.max(checkedTo, log.view().start());
+  }
+
+  private boolean isChecking() {
+    return position() == unchecked() && unchecked() < log.view().end();
   }
 
   /**
@@ -201,14 +217,28 @@ public final class Follower {
     leaderHighWatermark = response.highWatermark();
     ByteBuffer records =
         response.records() instanceof MemoryRecords memory ? memory.buffer() : null;
+    if (isChecking()) {
+      if (records != null && records.hasRemaining()) {
+        checkedTo = Math.max(fetchOffset, CompactedCopy.validEnd(records));
+        return checkedTo > fetchOffset ? Next.FETCH : noBatchAt(fetchOffset);
+      }
+      return Next.FETCH;
+    }
     if (fetchOffset != log.view().end()) {
       return backOff("it waits until its own lost offsets are restored");
     }
     if (records != null && records.hasRemaining()) {
+      boolean isChecked = checkedTo >= 0;
+      checkedTo = -1;
       if (log.replica().compactedCopy().isStale(records, response.highWatermark())) {
-        return LostRangeTag.of(response) == null
-            ? copyAgain(response.logStartOffset())
-            : backOff("its log is stale, but may have offsets that the leader has lost");
+        if (LostRangeTag.of(response) != null) {
+          return backOff("its log is stale, but may have offsets that the leader has lost");
+        }
+        if (isChecked) {
+          return copyAgain(response.logStartOffset());
+        }
+        checkedTo = Math.max(0, response.logStartOffset());
+        return Next.FETCH;
       }
       if (divergedBelow(response.logStartOffset(), records)) {
         return restartAt(response.logStartOffset(), "the leader's first batch overlaps it");
@@ -218,7 +248,7 @@ public final class Follower {
       }
       log.replica().appendAsFollower(leaderEpoch, records);
       if (log.view().end() == fetchOffset) {
-        return backOff("the leader sent no complete batch at offset " + fetchOffset);
+        return noBatchAt(fetchOffset);
       }
     }
     isOutOfSpace = false;
@@ -233,6 +263,10 @@ public final class Follower {
     log.replica().raiseHighWatermark(leaderEpoch, response.highWatermark());
     followStart(response.logStartOffset());
     return Next.FETCH;
+  }
+
+  private Next noBatchAt(long offset) {
+    return backOff("the leader sent no complete batch at offset " + offset);
   }
 
   /**
@@ -291,6 +325,13 @@ public final class Follower {
     }
     if (error == Errors.OFFSET_MOVED_TO_TIERED_STORAGE) {
       return Next.ASK_REMOTE;
+    }
+    if (error == Errors.CORRUPT_MESSAGE
+        && lacking != null
+        && isChecking()
+        && lacking.end() > position()) {
+      checkedTo = lacking.end();
+      return Next.FETCH;
     }
     long end = log.view().end();
     if (error == Errors.CORRUPT_MESSAGE

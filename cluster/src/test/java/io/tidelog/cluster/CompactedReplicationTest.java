@@ -1,6 +1,7 @@
 package io.tidelog.cluster;
 
 import static io.tidelog.cluster.Clients.eventually;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.apache.kafka.common.internals.Topic.GROUP_METADATA_TOPIC_NAME;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -31,6 +32,7 @@ import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -78,6 +80,34 @@ class CompactedReplicationTest {
           assertThat(replica(id, partition).log().lostRanges()).isEmpty();
         }
       }
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void a_stale_follower_keeps_its_log_until_the_leader_has_read_its_own() throws Exception {
+    try (TestCluster started = TestCluster.start(root, 1, SETTINGS)) {
+      cluster = started;
+      NewTopic topic = new NewTopic("t", 1, (short) 1).configs(Map.of("cleanup.policy", "compact"));
+      cluster.admin().createTopics(List.of(topic)).all().get();
+      writeWhileNode2GoesAway();
+      cluster.stop(1);
+      try (Stream<Path> files = Files.list(cluster.directory(1).resolve(DATA.toString()))) {
+        for (Path segment : files.filter(file -> file.toString().endsWith(".log")).toList()) {
+          String bytes = Files.readString(segment, ISO_8859_1);
+          Files.writeString(segment, bytes.replace("kept", "lost"), ISO_8859_1);
+        }
+      }
+      Map<String, String> withoutCleaner = cluster.settingsOf(1);
+      withoutCleaner.put("log.cleaner.enable", "false"); // It would find the corrupt batch first.
+      cluster.start(1, withoutCleaner);
+      assertThat(replica(1, DATA).log().lostRanges()).isEmpty();
+
+      cluster.start(2);
+
+      moveTo(2, 1);
+      assertThat(replica(1, DATA).log().lostRanges()).isEmpty();
+      assertState();
     }
   }
 

@@ -48,6 +48,14 @@ public final class CompactedCopy {
         && clock.millis() - lastTimestamp(view) >= log.settings().compaction().deleteRetentionMs();
   }
 
+  /** The offset after the valid batches at the start of fetched records; -1 if there are none. */
+  public static long validEnd(ByteBuffer records) {
+    return FetchedBatches.of(records, Integer.MAX_VALUE).stream()
+        .mapToLong(RecordBatch::nextOffset)
+        .max()
+        .orElse(-1);
+  }
+
   /** The log has reached the leader's high watermark. */
   public void caughtUp() {
     if (isNew) {

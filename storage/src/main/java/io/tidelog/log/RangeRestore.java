@@ -346,7 +346,10 @@ public final class RangeRestore implements Closeable {
       if (method != Method.IDENTICAL || matchesRemains(patch, next)) {
         write(patch, next);
       }
-      advance(next.nextOffset(), true);
+      // Once all corrupt bytes are matched, the rest of the range is a gap. The source may end in
+      // it.
+      boolean isMatched = matchedBytes > 0 && matchedBytes == patch.replacedBytes();
+      advance(isMatched ? end : next.nextOffset(), true);
     }
     boolean isSplit =
         (method == Method.COMPLETE || method == Method.SPLICE) && patches.get(0).isFull();
