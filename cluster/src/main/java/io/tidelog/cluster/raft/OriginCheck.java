@@ -42,8 +42,10 @@ record OriginCheck(OffsetAndEpoch committed, int nextEpoch, long nextCrc) {
     }
     if (last != null) {
       long start = log.endOffsetForEpoch(last.partitionLeaderEpoch() - 1).offset();
-      RecordBatch first = start == 0 || start > log.startOffset() ? batchAt(log, start) : null;
-      if (first != null && first.nextOffset() > committed.offset()) {
+      boolean isAfterSnapshot =
+          start >= committed.offset() && (start == 0 || start > log.startOffset());
+      RecordBatch first = isAfterSnapshot ? batchAt(log, start) : null;
+      if (first != null) {
         committed = new OffsetAndEpoch(first.nextOffset(), first.partitionLeaderEpoch());
       }
     }
