@@ -140,6 +140,9 @@ public final class PartitionLog implements Appender {
     this.cached = new CachedData(around.clock());
     Segment[] segments = contents.segments().toArray(Segment[]::new);
     this.view = viewOf(segments, contents.start(), contents.highWatermark(), contents.end());
+    if (replica != null) {
+      replica.checkEpochsIn(view);
+    }
     rollRule.drawJitter(settings);
   }
 
@@ -284,6 +287,9 @@ public final class PartitionLog implements Appender {
     BrokenInvariant.check(lock.isHeldByCurrentThread(), "a view is published under the log's lock");
     if (next.segmentCount() != view.segmentCount()) {
       segmentBudget.recount(next);
+    }
+    if (replica != null && !next.hasSegmentsOf(view)) {
+      replica.checkEpochsIn(next);
     }
     view = next;
   }
@@ -647,7 +653,14 @@ public final class PartitionLog implements Appender {
         "base offset of an appended batch == end offset",
         batch.baseOffset(),
         before.end());
-    epochs.note(batch.leaderEpoch(), batch.baseOffset());
+    if (replica != null && replica.role().kind() == Kind.FOLLOWER) {
+      // The first epoch also records the log start offset.
+      epochs.learn(
+          batch.leaderEpoch(),
+          before.start() == before.end() ? before.start() : batch.baseOffset());
+    } else {
+      epochs.note(batch.leaderEpoch(), batch.baseOffset());
+    }
     Optional<AbortedTransaction> aborted = producers.apply(batch, client);
     if (aborted.isPresent()) {
       try {
@@ -1330,9 +1343,6 @@ public final class PartitionLog implements Appender {
     cached.appending(view.end(), around.clock().millis());
     try {
       active.writeAhead(FetchedBatches.bytes(run.get(0), run.get(run.size() - 1)));
-      if (view.start() == view.end()) { // The first epoch also records the log start offset.
-        epochs.note(run.get(0).leaderEpoch(), view.start());
-      }
       for (RecordBatch batch : run) {
         active.note(batch);
         publishBatch(batch, null);
