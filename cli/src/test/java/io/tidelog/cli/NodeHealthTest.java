@@ -215,6 +215,26 @@ class NodeHealthTest {
     views.show(ExitCode.OK);
   }
 
+  @Test
+  void consume_commits_the_leader_epoch_that_protects_its_group_from_reused_offsets()
+      throws Exception {
+    HealthViews views =
+        start(Map.of("group.initial.rebalance.delay.ms", "0", "offsets.topic.num.partitions", "1"));
+    produce("one");
+    views.run("consume", "orders", "--group", "readers", "--count", "1");
+
+    try (Admin admin = Admin.create(Map.of("bootstrap.servers", address))) {
+      assertThat(
+              admin
+                  .listConsumerGroupOffsets("readers")
+                  .partitionsToOffsetAndMetadata()
+                  .get()
+                  .values())
+          .singleElement()
+          .satisfies(commit -> assertThat(commit.leaderEpoch()).contains(0));
+    }
+  }
+
   private void produce(String... values) {
     for (String value : values) {
       byte[] line = (value + "\n").getBytes(UTF_8);

@@ -219,7 +219,7 @@ final class Reading {
   private void write(
       TopicPartition partition, List<ConsumerRecord<byte[], byte[]>> records, Printing printing) {
     long limit = limitOf(partition);
-    long next = -1;
+    ConsumerRecord<byte[], byte[]> last = null;
     for (ConsumerRecord<byte[], byte[]> record : records) {
       if (record.offset() >= limit) {
         consumer.pause(List.of(partition));
@@ -227,10 +227,10 @@ final class Reading {
       } else if (!printing.offer(record)) {
         break;
       }
-      next = record.offset() + 1;
+      last = record;
     }
-    if (next >= 0) {
-      written.put(partition, new OffsetAndMetadata(next));
+    if (last != null) { // With the epoch, the group's next consumer detects a truncation.
+      written.put(partition, new OffsetAndMetadata(last.offset() + 1, last.leaderEpoch(), ""));
     }
   }
 
