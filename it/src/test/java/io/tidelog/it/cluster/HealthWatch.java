@@ -14,7 +14,6 @@ import io.tidelog.cli.terminal.Streams;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -148,11 +147,12 @@ final class HealthWatch implements AutoCloseable {
   /** Runs the command. A cluster that cannot be reached is the finding {@code no-broker}. */
   static List<Finding> findingsOf(String bootstrap) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    ByteArrayOutputStream errors = new ByteArrayOutputStream();
     Streams streams =
         new Streams(
             InputStream.nullInputStream(),
             new PrintStream(bytes, true, UTF_8),
-            new PrintStream(OutputStream.nullOutputStream(), true, UTF_8),
+            new PrintStream(errors, true, UTF_8),
             Streams.ErrorOutput.REDIRECTED);
     int exitCode =
         Tidelog.run(streams, null, "health", "--json", "--timeout", "5", "-b", bootstrap);
@@ -167,7 +167,9 @@ final class HealthWatch implements AutoCloseable {
       throw new UncheckedIOException(e);
     }
     if (rows.isEmpty()) {
-      throw new IllegalStateException("tidelog health printed nothing, and returned " + exitCode);
+      throw new IllegalStateException(
+          "tidelog health returned %d without a row: %s"
+              .formatted(exitCode, errors.toString(UTF_8)));
     }
     return rows.stream()
         .filter(row -> row.has("finding") || row.path("status").asText().equals("failed"))

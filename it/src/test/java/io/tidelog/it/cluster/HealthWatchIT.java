@@ -1,13 +1,19 @@
 package io.tidelog.it.cluster;
 
 import static io.tidelog.it.cluster.ClusterPartition.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tidelog.it.cluster.HealthWatch.Finding;
 import io.tidelog.it.cluster.ProcessCluster.Program;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -17,6 +23,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** A {@link HealthWatch} with the real command and a single node. */
 @Tag("long")
 class HealthWatchIT {
+  private static final int RECORDS = 20;
+
   private ProcessCluster node;
   private ClusterPartition partition;
 
@@ -44,5 +52,28 @@ class HealthWatchIT {
     assertThatThrownBy(health::close)
         .hasMessageContaining("The canary made no progress")
         .hasMessageContaining("skipped records of t-0");
+  }
+
+  @Test
+  void health_names_a_node_that_is_down_and_the_records_that_it_has_lost() throws Exception {
+    try (var producer =
+        new KafkaProducer<>(
+            Map.<String, Object>of("bootstrap.servers", node.bootstrap()),
+            new StringSerializer(),
+            new StringSerializer())) {
+      for (int i = 0; i < RECORDS; i++) {
+        producer.send(new ProducerRecord<>("t", "x".repeat(200))).get();
+      }
+    }
+    try (HealthWatch health = HealthWatch.start(node.bootstrap())) {
+      assertThat(node.stop(1)).isZero();
+      assertThat(health.remaining()).map(Finding::kind).containsExactly("no-broker");
+
+      Files.delete(partition.segmentsOn(1).get(1));
+      node.start(Program.TIDELOG, 1);
+
+      assertThat(partition.values()).hasSizeBetween(1, RECORDS - 1);
+      health.skipped(partition.id());
+    }
   }
 }
