@@ -123,7 +123,7 @@ public final class SoundWalk {
     CorruptLogException first = null;
     while (at < part.to()) {
       try {
-        require(at);
+        require(at, first != null);
         report(first, at, batch.baseOffset());
         expected = batch.nextOffset();
         return true;
@@ -179,7 +179,7 @@ public final class SoundWalk {
   }
 
   /** Checks that a valid batch in offset order begins here, and makes it the current one. */
-  private void require(int at) throws IOException {
+  private void require(int at, boolean followsDamage) throws IOException {
     walk.seek(at);
     walk.next();
     keepHead(walk.batch().buffer(), walk.batch().position());
@@ -197,7 +197,7 @@ public final class SoundWalk {
     if (!isTrusted || !isFollowed()) {
       requireCrc(at);
     }
-    if (batch.baseOffset() > expected) {
+    if (batch.baseOffset() > expected && !(followsDamage && isConfirmedBySecondNext())) {
       requireNoOtherWith();
     }
     if (!isTrusted) {
@@ -304,6 +304,23 @@ public final class SoundWalk {
             "at least %d and below %d, the base offset of the batch at byte %d"
                 .formatted(expected, there.batch().baseOffset(), other));
       }
+    }
+  }
+
+  /**
+   * Whether the next batch fills exactly the offsets up to the one after it, whatever its own base
+   * offset says. It then cannot contradict the current batch.
+   */
+  private boolean isConfirmedBySecondNext() throws IOException {
+    try {
+      walk.seek(end);
+      if (!walk.next()) {
+        return false;
+      }
+      long after = batch.nextOffset() + walk.batch().lastOffsetDelta() + 1;
+      return after == (walk.next() ? walk.batch().baseOffset() : part.endOffset());
+    } catch (CorruptLogException damaged) {
+      return false;
     }
   }
 

@@ -124,6 +124,18 @@ class SoundWalkTest {
     }
   }
 
+  @ParameterizedTest
+  @EnumSource
+  void a_batch_between_two_wrong_base_offsets_keeps_its_own(End end) throws IOException {
+    ByteBuffer bytes =
+        copy()
+            .putLong(starts.get(1), offsets.get(1) + 256)
+            .putLong(starts.get(3), offsets.get(3) - 1);
+
+    assertThat(walk(bytes, Trust.NONE, end))
+        .containsExactly(original(0), original(2), original(4), original(5));
+  }
+
   private ByteBuffer flipped(int at, int bit) {
     ByteBuffer bytes = copy();
     return bytes.put(at, (byte) (bytes.get(at) ^ 1 << bit));
