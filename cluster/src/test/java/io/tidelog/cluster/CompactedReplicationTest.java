@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -23,6 +24,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -35,6 +37,8 @@ import org.apache.kafka.common.record.internal.RecordBatch;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Node 1 leads and compacts a topic and {@code __consumer_offsets}. Node 2 is away while tombstones
@@ -83,31 +87,43 @@ class CompactedReplicationTest {
     }
   }
 
-  @Test
+  /** The follower's log ends in the gap after the batch with the key "kept". */
+  @ParameterizedTest
+  @ValueSource(strings = {"distant", "kept"})
   @Tag("long")
-  void a_stale_follower_keeps_its_log_until_the_leader_has_read_its_own() throws Exception {
+  void a_stale_follower_supplies_a_corrupt_batch_before_it_deletes_its_log(String key)
+      throws Exception {
     try (TestCluster started = TestCluster.start(root, 1, SETTINGS)) {
       cluster = started;
       NewTopic topic = new NewTopic("t", 1, (short) 1).configs(Map.of("cleanup.policy", "compact"));
       cluster.admin().createTopics(List.of(topic)).all().get();
+      try (KafkaProducer<String, String> producer =
+          Clients.producer(cluster.address(1), Map.of())) {
+        // A fetch at the follower's end does not come near the second of these.
+        for (String each : List.of("a", "distant", "b", "c", "d")) {
+          producer.send(new ProducerRecord<>("t", each, "x".repeat(10_000))).get();
+        }
+      }
       writeWhileNode2GoesAway();
       cluster.stop(1);
       try (Stream<Path> files = Files.list(cluster.directory(1).resolve(DATA.toString()))) {
         for (Path segment : files.filter(file -> file.toString().endsWith(".log")).toList()) {
           String bytes = Files.readString(segment, ISO_8859_1);
-          Files.writeString(segment, bytes.replace("kept", "lost"), ISO_8859_1);
+          Files.writeString(segment, bytes.replace(key, key.toUpperCase(Locale.ROOT)), ISO_8859_1);
         }
       }
       Map<String, String> withoutCleaner = cluster.settingsOf(1);
       withoutCleaner.put("log.cleaner.enable", "false"); // It would find the corrupt batch first.
       cluster.start(1, withoutCleaner);
-      assertThat(replica(1, DATA).log().lostRanges()).isEmpty();
 
       cluster.start(2);
 
       moveTo(2, 1);
       assertThat(replica(1, DATA).log().lostRanges()).isEmpty();
-      assertState();
+      assertThat(Clients.read(cluster.bootstrap(), DATA))
+          .map(ConsumerRecord::key)
+          .contains("distant", "kept")
+          .doesNotContain("deleted", "aborted");
     }
   }
 
