@@ -216,6 +216,9 @@ public final class SegmentBatches {
   /** Makes the check of a batch's CRC also correct its leader epoch. */
   @Internal
   public void checkEpochsWith(EpochCheck check) {
+    if (epochCheck == null) {
+      checked.distrust(0); // Recovery has checked bytes without their epochs.
+    }
     epochCheck = check;
   }
 
