@@ -153,7 +153,7 @@ final class Operator {
   }
 
   private void giveUp(Machine machine, History partition) {
-    for (Healer.Unavailable report : machine.healer().unavailable()) {
+    for (Healer.Unavailable report : Healer.toGiveUp(machine.components.node().cache())) {
       if (partition.name.equals(report.partition())
           && (report.silent().isEmpty() || sim.events.nowMs() > patientUntilMs)) {
         for (OffsetRange range : report.ranges()) {

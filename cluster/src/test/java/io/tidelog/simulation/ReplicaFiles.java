@@ -27,6 +27,10 @@ final class ReplicaFiles {
   /** Whether a segment has bytes that belong to no valid batch. */
   boolean hasCorruption;
 
+/** Whether one of those is a batch with a flipped base offset or leader epoch. */
+boolean hasFlippedHeader;
+
+
   private final History partition;
 
   /** The fields of a batch that its CRC does not cover, and the CRC. */
@@ -94,6 +98,7 @@ final class ReplicaFiles {
       RecordBatch batch = validBatchAt(bytes, position);
       if (batch == null || partition.flipped.contains(Header.of(batch))) {
         hasCorruption = true;
+hasFlippedHeader |= batch != null;
         position++;
       } else {
         batches.add(new Stored(segment, position, batch));

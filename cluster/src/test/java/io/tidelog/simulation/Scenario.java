@@ -97,7 +97,7 @@ record Scenario(
     int percent = random.nextInt(25, 90);
     Set<Fault> faults = EnumSet.noneOf(Fault.class);
     for (Fault fault : Fault.values()) {
-      if (random.nextInt(100) < percent && isOn(fault)) {
+      if (random.nextInt(100) < percent ) {
         faults.add(fault);
       }
     }
@@ -116,7 +116,7 @@ record Scenario(
     if (plain.hasTransactions && random.nextBoolean()) {
       extras.add(Extra.GROUP_OFFSETS);
     }
-    if (random.nextInt(3) == 0 && isOn(Extra.SOLE_REPLICA)) {
+    if (random.nextInt(3) == 0 ) {
       extras.add(Extra.SOLE_REPLICA);
     }
     if (random.nextInt(12) == 0) {
@@ -124,13 +124,6 @@ record Scenario(
       faults.removeAll(ShareWorkload.DESTRUCTIVE);
     }
     return plain.with(faults, extras);
-  }
-
-  /** Seeds have these only if the system property sim.with names them. */
-  private static boolean isOn(Enum<?> kind) {
-    return !Set.of("HEADER_DAMAGE", "LOST_MARKER", "LOST_TAIL", "SOLE_REPLICA")
-            .contains(kind.name())
-        || System.getProperty("sim.with", "").contains(kind.name());
   }
 
   Scenario withFaults(Set<Fault> others) {

@@ -43,7 +43,7 @@ class SimulationTest {
             "KILL",
             "kill of all brokers",
             "five batches in flight",
-            "epoch bump",
+            "epoch bump", "lost marker", "lost tail", "flipped bit outside the CRC",
             "fetched group offset",
             "POWER_CUT",
             "FAILING_DISK",

@@ -267,7 +267,8 @@ final class TransactionalProducer extends Producer {
    */
   @Override
   void sent(Network.Call call) {
-    if (isVersion1() || call.request instanceof InitProducerIdRequestData) {
+    if (call.request instanceof InitProducerIdRequestData) { attempts.forEach(attempt -> attempt.isDropped = true); }
+if (isVersion1() || call.request instanceof InitProducerIdRequestData) {
       attempts.add(call);
     }
   }
