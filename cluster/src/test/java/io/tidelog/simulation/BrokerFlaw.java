@@ -1,7 +1,5 @@
 package io.tidelog.simulation;
 
-import org.apache.kafka.common.message.ReadShareGroupStateSummaryRequestData;
-
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.RangeRestore;
 import io.tidelog.producer.ActiveProducer;
@@ -22,6 +20,7 @@ import org.apache.kafka.common.message.AssignReplicasToDirsRequestData;
 import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ReadShareGroupStateSummaryRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
@@ -186,25 +185,34 @@ enum BrokerFlaw implements Flaw {
   },
 
   /** A share group's state stays as it is when its partition reuses offsets. */
-KEEPS_SHARE_STATE_OF_A_LOST_TAIL(Fault.LOST_TAIL) {
-  @Override
-  public ApiMessage onRequest(BrokerProcess sender, ApiMessage request) {
-    return request instanceof ReadShareGroupStateSummaryRequestData summary ? summary.duplicate().setGroupId("without-state") : request;
-  }
+  KEEPS_SHARE_STATE_OF_A_LOST_TAIL(Fault.LOST_TAIL) {
+    @Override
+    public ApiMessage onRequest(BrokerProcess sender, ApiMessage request) {
+      return request instanceof ReadShareGroupStateSummaryRequestData summary
+          ? summary.duplicate().setGroupId("without-state")
+          : request;
+    }
 
-  @Override
-  Scenario scenario(long seed) { return withSoleReplica(super.scenario(seed), false); }
-},
+    @Override
+    Scenario scenario(long seed) {
+      return withSoleReplica(super.scenario(seed), false);
+    }
+  },
 
-/** No leader epoch of a batch counts as impossible. */
-TRUSTS_A_FLIPPED_EPOCH(Fault.DAMAGE, Fault.HEADER_DAMAGE) {
-  @Override
-  public void afterEvent(Simulation sim, Machine machine) {
-    machine.replicas().forEach(partition -> Fields.set(Fields.get(partition.log().replica(), "batchEpochs"), "currentEpoch", -1));
-  }
-},
+  /** No leader epoch of a batch counts as impossible. */
+  TRUSTS_A_FLIPPED_EPOCH(Fault.DAMAGE, Fault.HEADER_DAMAGE) {
+    @Override
+    public void afterEvent(Simulation sim, Machine machine) {
+      machine
+          .replicas()
+          .forEach(
+              partition ->
+                  Fields.set(
+                      Fields.get(partition.log().replica(), "batchEpochs"), "currentEpoch", -1));
+    }
+  },
 
-/** The controller never hears of a directory that has failed. */
+  /** The controller never hears of a directory that has failed. */
   HIDES_A_FAILED_DIRECTORY(Fault.FAILING_DISK) {
     @Override
     public ApiMessage onRequest(BrokerProcess sender, ApiMessage request) {

@@ -17,9 +17,8 @@ import org.apache.kafka.metadata.Replicas;
  * which records lose their last valid copy.
  */
 final class Damage {
-  
 
-private final Simulation sim;
+  private final Simulation sim;
   private final Events events;
   private final Machine machine;
   private final History partition;
@@ -191,7 +190,10 @@ private final Simulation sim;
   private void flipBit(ReplicaFiles.Stored target) throws IOException {
     int from = Records.MAGIC_OFFSET;
     int to = target.batch().sizeInBytes();
-    if (sim.scenario.has(Fault.HEADER_DAMAGE) && isAfterShutdown && !files.hasFlippedHeader && events.percent(50)) {
+    if (sim.scenario.has(Fault.HEADER_DAMAGE)
+        && isAfterShutdown
+        && !files.hasFlippedHeader
+        && events.percent(50)) {
       boolean isEpoch = partition.topic.isCompacted() || events.percent(60);
       to = isEpoch ? Records.MAGIC_OFFSET : Records.SIZE_OFFSET;
       from = to - (events.percent(50) ? 1 : isEpoch ? Integer.BYTES : Long.BYTES);
@@ -200,17 +202,16 @@ private final Simulation sim;
       to = Records.LOG_OVERHEAD;
     }
     int position = target.position() + events.random.nextInt(from, to);
-int bit = events.random.nextInt(Byte.SIZE);
-if (isNoticeable(target, position - target.position()) && mayDestroy(
-        stored ->
-            stored.segment().equals(target.segment()) && stored.position() == target.position(),
-        "has a flipped bit at byte " + position + " of " + target.segment())) {
+    int bit = events.random.nextInt(Byte.SIZE);
+    if (isNoticeable(target, position - target.position())
+        && mayDestroy(
+            stored ->
+                stored.segment().equals(target.segment()) && stored.position() == target.position(),
+            "has a flipped bit at byte " + position + " of " + target.segment())) {
       try (DiskFile file = machine.disks.open(target.segment())) {
         ByteBuffer one = ByteBuffer.allocate(1);
         file.read(one, position);
-        file.write(
-            ByteBuffer.wrap(new byte[] {(byte) (one.get(0) ^ (1 << bit))}),
-            position);
+        file.write(ByteBuffer.wrap(new byte[] {(byte) (one.get(0) ^ (1 << bit))}), position);
         if (position < target.position() + Records.MAGIC_OFFSET) {
           ByteBuffer start = ByteBuffer.allocate(Records.MAGIC_OFFSET);
           file.read(start, target.position());
@@ -227,14 +228,16 @@ if (isNoticeable(target, position - target.position()) && mayDestroy(
   }
 
   /** A low bit of an epoch can flip to another one that is possible beside a change of leader. */
-private boolean isNoticeable(ReplicaFiles.Stored target, int position) {
-int index = files.batches.indexOf(target);
-return position != Records.MAGIC_OFFSET - 1
-  || (index >= 2 && index + 2 < files.batches.size()
-     && files.batches.get(index - 2).batch().partitionLeaderEpoch() == files.batches.get(index + 2).batch().partitionLeaderEpoch());
-}
+  private boolean isNoticeable(ReplicaFiles.Stored target, int position) {
+    int index = files.batches.indexOf(target);
+    return position != Records.MAGIC_OFFSET - 1
+        || (index >= 2
+            && index + 2 < files.batches.size()
+            && files.batches.get(index - 2).batch().partitionLeaderEpoch()
+                == files.batches.get(index + 2).batch().partitionLeaderEpoch());
+  }
 
-private void erase(ReplicaFiles.Stored target) throws IOException {
+  private void erase(ReplicaFiles.Stored target) throws IOException {
     if (mayDestroy(
         stored ->
             stored.segment().equals(target.segment()) && stored.position() == target.position(),

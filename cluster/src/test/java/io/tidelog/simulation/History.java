@@ -362,11 +362,11 @@ final class History {
   }
 
   /** Giving up a range puts new markers into it. {@link #filtered} checks the outcomes. */
-private boolean isRewrittenMarker(Entry entry) {
-return entry.marker() != null && wasGivenUp(entry.offset());
-}
+  private boolean isRewrittenMarker(Entry entry) {
+    return entry.marker() != null && wasGivenUp(entry.offset());
+  }
 
-/** A read_committed consumer has returned or dropped a record of a transaction. */
+  /** A read_committed consumer has returned or dropped a record of a transaction. */
   void filtered(int brokerId, Entry entry, boolean isReturned) {
     // After a restart the marker may still be above the high watermark, as in Kafka.
     outcomes.marked(

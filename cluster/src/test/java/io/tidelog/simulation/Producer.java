@@ -84,6 +84,7 @@ abstract class Producer extends Client {
     final List<Attempt> attempts = new ArrayList<>();
 
     int nextSequence;
+    int sentBatches;
     boolean isBackingOff;
     boolean needsEpochBump;
 
@@ -100,6 +101,9 @@ abstract class Producer extends Client {
 
     /** Negative until it is first sent in this epoch. */
     int sequence = -1;
+
+    /** How many batches were sent before it got its sequence number. */
+    int index;
 
     boolean isInFlight;
 
@@ -240,6 +244,7 @@ abstract class Producer extends Client {
   private void send(Connection connection, Lane lane, Batch batch) {
     if (batch.sequence < 0) {
       batch.sequence = lane.nextSequence;
+      batch.index = lane.sentBatches++;
       lane.nextSequence += batch.records.size();
     }
     MemoryRecordsBuilder builder =
@@ -296,10 +301,18 @@ abstract class Producer extends Client {
     History partition = lane.partition;
     Errors error = errorOf(result.errorCode(), ApiKeys.PRODUCE);
     lane.attempts.add(new Attempt(events.nowMs(), batch.sequence, error));
-    if (error == Errors.NONE) {
+    // A partition remembers five batches. The acknowledgements of later ones let more follow.
+    boolean isForgotten =
+        error == Errors.OUT_OF_ORDER_SEQUENCE_NUMBER
+            && !batch.mayBeOvertaken
+            && lane.sentBatches - batch.index > MAX_IN_FLIGHT;
+    if (isForgotten) {
+      events.count("retry behind five later batches");
+    }
+    if (error == Errors.NONE || isForgotten) {
       lane.batches.remove(batch);
       knownTo.add(partition);
-      for (int i = 0; acks == -1 && i < batch.records.size(); i++) {
+      for (int i = 0; acks == -1 && !isForgotten && i < batch.records.size(); i++) {
         SimpleRecord record = batch.records.get(i);
         partition.acknowledged(
             result.baseOffset() + i,

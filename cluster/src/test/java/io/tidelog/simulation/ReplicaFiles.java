@@ -27,9 +27,8 @@ final class ReplicaFiles {
   /** Whether a segment has bytes that belong to no valid batch. */
   boolean hasCorruption;
 
-/** Whether one of those is a batch with a flipped base offset or leader epoch. */
-boolean hasFlippedHeader;
-
+  /** Whether one of those is a batch with a flipped base offset or leader epoch. */
+  boolean hasFlippedHeader;
 
   private final History partition;
 
@@ -98,7 +97,7 @@ boolean hasFlippedHeader;
       RecordBatch batch = validBatchAt(bytes, position);
       if (batch == null || partition.flipped.contains(Header.of(batch))) {
         hasCorruption = true;
-hasFlippedHeader |= batch != null;
+        hasFlippedHeader |= batch != null;
         position++;
       } else {
         batches.add(new Stored(segment, position, batch));

@@ -97,7 +97,7 @@ record Scenario(
     int percent = random.nextInt(25, 90);
     Set<Fault> faults = EnumSet.noneOf(Fault.class);
     for (Fault fault : Fault.values()) {
-      if (random.nextInt(100) < percent ) {
+      if (random.nextInt(100) < percent) {
         faults.add(fault);
       }
     }
@@ -116,7 +116,7 @@ record Scenario(
     if (plain.hasTransactions && random.nextBoolean()) {
       extras.add(Extra.GROUP_OFFSETS);
     }
-    if (random.nextInt(3) == 0 ) {
+    if (random.nextInt(3) == 0) {
       extras.add(Extra.SOLE_REPLICA);
     }
     if (random.nextInt(12) == 0) {

@@ -267,8 +267,10 @@ final class TransactionalProducer extends Producer {
    */
   @Override
   void sent(Network.Call call) {
-    if (call.request instanceof InitProducerIdRequestData) { attempts.forEach(attempt -> attempt.isDropped = true); }
-if (isVersion1() || call.request instanceof InitProducerIdRequestData) {
+    if (call.request instanceof InitProducerIdRequestData) {
+      attempts.forEach(attempt -> attempt.isDropped = true);
+    }
+    if (isVersion1() || call.request instanceof InitProducerIdRequestData) {
       attempts.add(call);
     }
   }
