@@ -9,11 +9,13 @@ import io.tidelog.producer.ActiveProducer;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
 import io.tidelog.producer.TransactionProtocol;
+import io.tidelog.record.RecordBatch;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -215,6 +217,54 @@ class DamagedTransactionTest {
     assertThat(transact("new", version, producer -> completed(producer.commit(), producer)))
         .isEqualTo(
             outcome == Outcome.COMMIT ? List.of("first", "lost", "new") : List.of("first", "new"));
+  }
+
+  /** The power cut also takes the coordinator back, to before the open transaction. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void another_transaction_of_the_same_epoch_decides_nothing(boolean isEarlierOnePrepared)
+      throws IOException {
+    long producerId;
+    short epoch;
+    try (TestBroker broker = start();
+        TransactionClient producer = new TransactionClient(broker.connect(), "id", 3)) {
+      Topic topic = broker.topics().find("orders").orElseThrow();
+      assertThat(producer.start()).isEqualTo(Errors.NONE);
+      write(producer, topic, 0, "first");
+      end(broker, producer, true);
+      write(producer, topic, 1, "aborted");
+      end(broker, producer, false);
+      producerId = producer.producerId();
+      epoch = producer.epoch();
+    }
+    cutMarkerOf("orders-0");
+    // Empty, Ongoing, PrepareCommit and CompleteCommit come first.
+    keepBatchesOf(STATES, isEarlierOnePrepared ? 3 : 4);
+
+    try (TestBroker broker = start();
+        TransactionClient producer = new TransactionClient(broker.connect(), "id", 3)) {
+      if (!isEarlierOnePrepared) {
+        producer.goOnAs(producerId, epoch);
+        clock.advanceMs(1);
+        assertThat(producer.add(new TopicPartition("orders", 0))).isEqualTo(Errors.NONE);
+        assertThat(producer.commit()).isEqualTo(Errors.NONE);
+      }
+    }
+    clock.advanceMs(1);
+    decide(Outcome.ABORT);
+
+    assertThat(transact("new", 3, producer -> completed(producer.commit(), producer)))
+        .containsExactly("first", "new");
+  }
+
+  private void keepBatchesOf(String folder, int count) throws IOException {
+    Path log = SimBroker.DIRECTORY.resolve(folder).resolve(SEGMENT);
+    ByteBuffer bytes = disk.readFirst(log, 1 << 16);
+    int end = 0;
+    for (int i = 0; i < count; i++) {
+      end += RecordBatch.at(bytes, end).sizeBytes();
+    }
+    new SweepCase(How.CUT, log, end, Stop.UNSYNCED).doTo(disk);
   }
 
   private void write(TransactionClient producer, Topic topic, int sequence, String value)

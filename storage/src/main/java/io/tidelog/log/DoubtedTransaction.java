@@ -1,5 +1,8 @@
 package io.tidelog.log;
 
+import io.tidelog.checkpoint.LostOffsets;
+import io.tidelog.checkpoint.LostRange;
+import io.tidelog.checkpoint.MalformedFileException;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Internal;
 import io.tidelog.producer.ActiveProducer;
@@ -20,6 +23,9 @@ import java.util.Optional;
 @Internal
 public final class DoubtedTransaction {
   public static final long UNKNOWN_TIME = -1;
+
+  /** Every startup may search this far for each open transaction, while its producer waits. */
+  private static final long MAX_MARKER_SEARCH_BYTES = 64 << 20;
 
   private final PartitionLog log;
   private final ActiveProducer producer;
@@ -75,6 +81,36 @@ public final class DoubtedTransaction {
     log.confirmOpen(producer.producerId(), start());
   }
 
+  /** Whether this replica has found, perhaps before a restart, that no coordinator knows it. */
+  public boolean wasUndecided() throws IOException {
+    return undecided().stream().anyMatch(range -> range.start() == start());
+  }
+
+  /** Sets that, durably. The producer's later transactions would otherwise pass for this one. */
+  public void setUndecided(boolean isUndecided) throws IOException {
+    synchronized (log) {
+      List<LostRange> all = new ArrayList<>(undecided());
+      all.removeIf(range -> range.start() == start() || range.start() < log.view().stable());
+      if (isUndecided) {
+        all.add(new LostRange(start(), start() + 1));
+      }
+      file().write(all);
+    }
+  }
+
+  private List<LostRange> undecided() throws IOException {
+    try {
+      return file().read();
+    } catch (MalformedFileException corrupt) {
+      return List.of();
+    }
+  }
+
+  private LostOffsets file() {
+    return new LostOffsets(
+        log.surroundings().disk(), log.directory(), LostOffsets.UNDECIDED_FILE_NAME);
+  }
+
   /** Whether offsets after its start are lost, and not given up. */
   public boolean hasLostOffsets() {
     return log.lostRanges().stream().anyMatch(range -> range.end() > start());
@@ -95,9 +131,10 @@ public final class DoubtedTransaction {
     long from = Math.max(start, view.localStart());
     long afterMs = UNKNOWN_TIME;
     if (needsTime && start == from) {
-      List<RecordBatch> earlier = ProducerSearch.before(view, producerId, start, 1);
+      List<RecordBatch> earlier =
+          ProducerSearch.before(view, producerId, start, 1, MAX_MARKER_SEARCH_BYTES);
       if (earlier.isEmpty()) {
-        if (view.localStart() == 0 && view.sizeBytes() < ProducerSearch.MAX_BYTES) {
+        if (view.localStart() == 0 && view.sizeBytes() < MAX_MARKER_SEARCH_BYTES) {
           from = 0;
           afterMs = 0;
         }

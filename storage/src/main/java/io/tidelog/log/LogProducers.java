@@ -128,7 +128,9 @@ public final class LogProducers {
         && !recalled.contains(state.producerId())) {
       NonBlocking.check();
       int count = ProducerState.REMEMBERED_BATCHES - 1;
-      state.recall(ProducerSearch.before(view, state.producerId(), state.lastOffset(), count));
+      state.recall(
+          ProducerSearch.before(
+              view, state.producerId(), state.lastOffset(), count, ProducerSearch.MAX_BYTES));
       recalled.add(state.producerId());
     }
     return state.hasPassed(batch);

@@ -12,7 +12,7 @@ import java.util.List;
 
 /** Searches a log backwards for the batches of one producer. It reads the disk. */
 final class ProducerSearch {
-  /** A search begins no further step after it has passed this much of the log. */
+  /** How much of a log is read for one producer. */
   static final long MAX_BYTES = 1L << 30;
 
   private static final long FIRST_STEP_OFFSETS = 256;
@@ -21,16 +21,18 @@ final class ProducerSearch {
 
   /**
    * The headers of a producer's last valid batches that end before an offset, newest first. There
-   * are fewer than {@code count} if the search reaches the first segment or its limit.
+   * are fewer than {@code count} if the search reaches the first batch of an epoch, the first
+   * segment or its limit.
    *
+   * @param maxBytes it begins no further step after it has passed this much
    * @throws LogChangedException a segment of the view was deleted or replaced
    */
-  static List<RecordBatch> before(LogView view, long producerId, long offset, int count)
-      throws IOException {
+  static List<RecordBatch> before(
+      LogView view, long producerId, long offset, int count, long maxBytes) throws IOException {
     List<RecordBatch> found = new ArrayList<>();
     long bytes = 0;
     long step = FIRST_STEP_OFFSETS;
-    for (long to = offset; to > view.localStart() && found.size() < count && bytes < MAX_BYTES; ) {
+    for (long to = offset; to > view.localStart() && found.size() < count && bytes < maxBytes; ) {
       int index = view.floor(to - 1);
       Segment segment = view.segment(index);
       long from = Math.max(segment.baseOffset(), to - step);
@@ -51,7 +53,7 @@ final class ProducerSearch {
         segment.unpin();
       }
       found.addAll(last);
-      to = from;
+      to = last.stream().anyMatch(batch -> batch.baseSequence() == 0) ? 0 : from;
       step = Math.min(2 * step, Integer.MAX_VALUE);
     }
     return found;

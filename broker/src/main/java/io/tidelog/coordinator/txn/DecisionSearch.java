@@ -8,6 +8,7 @@ import io.tidelog.replica.Partition;
 import java.io.IOException;
 import java.util.EnumSet;
 import java.util.Set;
+import java.util.function.LongSupplier;
 import org.apache.kafka.common.errors.KafkaStorageException;
 import org.apache.kafka.coordinator.transaction.TransactionMetadata;
 import org.apache.kafka.coordinator.transaction.TransactionState;
@@ -22,6 +23,7 @@ import org.apache.kafka.coordinator.transaction.TransactionState;
  */
 final class DecisionSearch {
   private final Inquiry inquiry;
+  private final LongSupplier nowMs;
 
   /** How far the leader's clock may be from this one. */
   private final long slackMs;
@@ -31,6 +33,9 @@ final class DecisionSearch {
 
   /** Whether one of those is known to have no marker in the partition. */
   private boolean hasEnded;
+
+  /** Whether that transaction also began after the previous marker. */
+  private boolean hasBegunLater;
 
   /** Whether all states were seen since one from before the transaction. */
   private boolean isComplete = true;
@@ -44,9 +49,10 @@ final class DecisionSearch {
   private boolean followsGap;
   private long nextOffset;
 
-  DecisionSearch(Inquiry inquiry, long nowMs) {
+  DecisionSearch(Inquiry inquiry, LongSupplier nowMs) {
     this.inquiry = inquiry;
-    this.slackMs = inquiry.nowMs() < 0 ? 0 : Math.abs(nowMs - inquiry.nowMs());
+    this.nowMs = nowMs;
+    this.slackMs = inquiry.nowMs() < 0 ? 0 : Math.abs(nowMs.getAsLong() - inquiry.nowMs());
   }
 
   /** Whether the current state alone shows that the transaction is open. Most are. */
@@ -104,11 +110,6 @@ final class DecisionSearch {
     if (state.producerId() != inquiry.producerId()) {
       return;
     }
-    if (state.state() == TransactionState.COMPLETE_COMMIT
-        && bumpsEpoch(state)
-        && state.producerEpoch() == inquiry.epoch() + 1) {
-      byEpoch = Verdict.COMMITTED; // Compaction may have left only this state.
-    }
     if (state.producerEpoch() < inquiry.epoch()
         || (state.producerEpoch() == inquiry.epoch() && state.state() == TransactionState.EMPTY)
         || state.txnLastUpdateTimestamp() < inquiry.afterMs() - slackMs) {
@@ -119,24 +120,31 @@ final class DecisionSearch {
   private void decided(TransactionMetadata ending) {
     Verdict outcome =
         ending.state() == TransactionState.PREPARE_COMMIT ? Verdict.COMMITTED : Verdict.ABORTED;
-    // The abort after a timeout bumps the epoch of any producer, so only this state has the
-    // version.
-    if (ongoing != null && bumpsEpoch(ongoing)) {
-      if (ongoing.producerId() == inquiry.producerId()
-          && ongoing.producerEpoch() == inquiry.epoch()) {
-        byEpoch = outcome;
-      }
-    } else if (matches(ending, epochOf(ending))) {
-      boolean isLater =
-          inquiry.afterMs() != DoubtedTransaction.UNKNOWN_TIME
-              && ending.txnLastUpdateTimestamp() > inquiry.afterMs() + slackMs;
-      if (!isLater && ending.txnStartTimestamp() < inquiry.afterMs() - slackMs) {
-        notBegunYet();
-      } else if (!hasEnded) {
-        outcomes.add(outcome);
-        hasEnded = isLater;
-      }
+    if (!matches(ending, epochOf(ending))) {
+      return;
     }
+    // An abort after a timeout bumps the epoch of any producer, so it does not show the version.
+    if (ongoing == null
+        ? outcome == Verdict.COMMITTED && bumpsEpoch(ending)
+        : bumpsEpoch(ongoing)) {
+      byEpoch = outcome;
+    } else if (beganEarlier(ending) && !endedLater(ending)) {
+      notBegunYet();
+    } else if (!hasEnded) {
+      outcomes.add(outcome);
+      hasEnded = endedLater(ending);
+      hasBegunLater = !beganEarlier(ending);
+    }
+  }
+
+  /** Whether a transaction began before the previous marker. */
+  private boolean beganEarlier(TransactionMetadata state) {
+    return state.txnStartTimestamp() < inquiry.afterMs() - slackMs;
+  }
+
+  private boolean endedLater(TransactionMetadata ending) {
+    return inquiry.afterMs() != DoubtedTransaction.UNKNOWN_TIME
+        && ending.txnLastUpdateTimestamp() > inquiry.afterMs() + slackMs;
   }
 
   private void notBegunYet() {
@@ -149,16 +157,24 @@ final class DecisionSearch {
     if (byEpoch != null) {
       return byEpoch;
     }
-    if (hasEnded) {
+    boolean isOngoing = last != null && last.state() == TransactionState.ONGOING;
+    boolean isCurrent =
+        (isOngoing || (last != null && TransactionShard.isEnding(last)))
+            && matches(last, epochOf(last));
+    if (isCurrent && ongoing != null && bumpsEpoch(ongoing)) {
+      return Verdict.OPEN;
+    }
+    boolean hasOneClock = inquiry.nowMs() < 0;
+    if (hasEnded && (hasOneClock || !isCurrent)) {
       return isComplete && outcomes.size() == 1 ? outcomes.iterator().next() : Verdict.UNKNOWN;
     }
-    boolean isCurrent =
-        last != null
-            && (last.state() == TransactionState.ONGOING || TransactionShard.isEnding(last))
-            && matches(last, epochOf(last));
-    boolean isOnlyOne =
-        (ongoing != null && bumpsEpoch(ongoing)) || (isComplete && outcomes.isEmpty());
-    return isCurrent && (isOnlyOne || !inquiry.hasGap()) ? Verdict.OPEN : Verdict.UNKNOWN;
+    // The clocks of a cluster may have drifted. They end no transaction that could be running.
+    boolean mayBeLater =
+        inquiry.hasGap() ? !isComplete || !outcomes.isEmpty() : hasEnded && hasBegunLater;
+    // A power cut can take the coordinator back to a transaction that has its marker already.
+    boolean mayBeEarlier =
+        isCurrent && beganEarlier(last) && (isOngoing ? hasOneClock : !endedLater(last));
+    return isCurrent && !mayBeLater && !mayBeEarlier ? Verdict.OPEN : Verdict.UNKNOWN;
   }
 
   /** The epoch in which the transaction of the last state wrote its records. */
@@ -173,7 +189,12 @@ final class DecisionSearch {
   }
 
   private boolean matches(TransactionMetadata state, int epoch) {
-    return state.producerId() == inquiry.producerId()
+    // A start in the future shows only that the clock was set back.
+    boolean isNew =
+        state.txnStartTimestamp() > inquiry.beforeMs() + slackMs
+            && state.txnStartTimestamp() <= nowMs.getAsLong();
+    return !(isNew && inquiry.isSuspect())
+        && state.producerId() == inquiry.producerId()
         && epoch == inquiry.epoch()
         && state.topicPartitions().contains(inquiry.partition());
   }

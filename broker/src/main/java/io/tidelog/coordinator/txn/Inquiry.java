@@ -19,7 +19,8 @@ import org.apache.kafka.coordinator.transaction.TransactionMetadata;
  * @param isSuspect whether there is a reason, beyond an election, to think that a marker is lost
  * @param hasGap whether the log lacks offsets after the transaction's first batch
  * @param afterMs see {@link io.tidelog.log.DoubtedTransaction}
- * @param nowMs the leader's time; -1 if the coordinator has the same clock
+ * @param beforeMs when the doubt began, so that no later transaction is this one
+ * @param nowMs the leader's time; -1 on a single node, where all times are of one clock
  */
 public record Inquiry(
     TopicPartition partition,
@@ -28,11 +29,12 @@ public record Inquiry(
     boolean isSuspect,
     boolean hasGap,
     long afterMs,
+    long beforeMs,
     long nowMs) {
   /** Far above the tags that Kafka assigns. */
   private static final int TAG = 21_590;
 
-  private static final int FIXED_BYTES = 31;
+  private static final int FIXED_BYTES = 39;
   private static final int RESULT_BYTES = 5;
 
   /** What a coordinator knows. The names are sent as their ordinals. */
@@ -83,7 +85,7 @@ public record Inquiry(
   ListTransactionsRequestData request() {
     byte[] topic = partition.topic().getBytes(StandardCharsets.UTF_8);
     ByteBuffer bytes = ByteBuffer.allocate(FIXED_BYTES + topic.length);
-    bytes.putLong(producerId).putShort(epoch).putLong(afterMs).putLong(nowMs);
+    bytes.putLong(producerId).putShort(epoch).putLong(afterMs).putLong(beforeMs).putLong(nowMs);
     bytes.put((byte) ((isSuspect ? 1 : 0) | (hasGap ? 2 : 0)));
     bytes.putInt(partition.partition()).put(topic);
     ListTransactionsRequestData request =
@@ -101,13 +103,14 @@ public record Inquiry(
     long producerId = bytes.getLong();
     short epoch = bytes.getShort();
     long afterMs = bytes.getLong();
+    long beforeMs = bytes.getLong();
     long nowMs = bytes.getLong();
     byte flags = bytes.get();
     int index = bytes.getInt();
     TopicPartition partition =
         new TopicPartition(StandardCharsets.UTF_8.decode(bytes).toString(), index);
     return new Inquiry(
-        partition, producerId, epoch, (flags & 1) != 0, (flags & 2) != 0, afterMs, nowMs);
+        partition, producerId, epoch, (flags & 1) != 0, (flags & 2) != 0, afterMs, beforeMs, nowMs);
   }
 
   private static Optional<ByteBuffer> field(List<RawTaggedField> fields, int minBytes) {

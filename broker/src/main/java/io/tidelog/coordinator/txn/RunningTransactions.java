@@ -249,7 +249,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
   }
 
   private CompletableFuture<Verdict> verdictOn(Inquiry inquiry, TransactionMetadata state) {
-    DecisionSearch search = new DecisionSearch(inquiry, nowMs());
+    DecisionSearch search = new DecisionSearch(inquiry, this::nowMs);
     if (search.isPlainlyOpen(state)) {
       return CompletableFuture.completedFuture(Verdict.OPEN);
     }

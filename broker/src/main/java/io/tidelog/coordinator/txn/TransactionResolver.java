@@ -133,6 +133,7 @@ final class TransactionResolver {
     private final Map<Integer, Integer> searched = new HashMap<>();
 
     private DoubtedTransaction.Evidence shown;
+    private long beforeMs = around.clock().millis();
     private boolean isSuspect;
     private boolean hasMetOtherSoftware;
     private long backoffMs = FIRST_BACKOFF_MS;
@@ -169,6 +170,10 @@ final class TransactionResolver {
       }
       try {
         if (shown == null) {
+          if (!isSuspect && open.wasUndecided()) {
+            isSuspect = true;
+            beforeMs = 0;
+          }
           // An election alone loses no marker, because the coordinator waits until it is committed.
           isSuspect |= partition.state().replicas.length == 1;
           shown = open.read(isSuspect);
@@ -204,7 +209,8 @@ final class TransactionResolver {
               isSuspect,
               shown.hasGap(),
               shown.afterMs(),
-              isLocal ? -1 : around.clock().millis());
+              beforeMs,
+              node.cluster().isEmpty() ? -1 : around.clock().millis());
       CompletableFuture<Result> result =
           isLocal
               ? local.apply(inquiry)
@@ -257,6 +263,9 @@ final class TransactionResolver {
         verdict = hasMetOtherSoftware ? withoutHistory() : Verdict.UNKNOWN;
       }
       if (verdict == Verdict.OPEN) {
+        if (isUndecided) {
+          record(false);
+        }
         open.confirmOpen();
         examined.complete(null);
       } else if (verdict != Verdict.UNKNOWN) {
@@ -310,8 +319,17 @@ final class TransactionResolver {
       examined.complete(null);
     }
 
+    private void record(boolean undecided) {
+      try {
+        open.setUndecided(undecided);
+      } catch (IOException e) {
+        LOG.warn("{}: could not record the state of a transaction: {}", name, e.getMessage());
+      }
+    }
+
     private void undecided() {
       if (!isUndecided && !awaitsRestore()) {
+        record(true);
         isUndecided = true;
         examined.complete(null);
         LOG.warn(

@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The open transaction has epoch 5. The states follow each other at intervals of 10 ms. */
 class DecisionSearchTest {
+  private static final long NOW_MS = 5_000;
   private static final TopicPartition HERE = new TopicPartition("here", 0);
   private static final Map<Character, TransactionState> STATES =
       Map.of(
@@ -28,31 +29,42 @@ class DecisionSearchTest {
 
   /**
    * A state is its letter and epoch, with + for version 2 and ~ for another partition. The
-   * producer's previous marker was appended at |, and ... stands for missing records.
+   * producer's previous marker was appended at |, the doubt began at !, and ... stands for missing
+   * records. A skew of -1 is a single node.
    */
   @ParameterizedTest
   @CsvSource({
-    "E5 O5+, false, 0, OPEN",
-    "E5 O5+ C6+, true, 0, OPEN",
-    "E5 O5+ C6+ c6+ O6+ A7+ a7+ E8, true, 0, COMMITTED",
-    "O4+ C5+ c5+ O5+~ A6+~ a6+ O6+, true, 0, ABORTED",
-    "... c6+, false, 0, COMMITTED",
-    "... a6+, false, 0, UNKNOWN",
-    "... O7+, false, 0, UNKNOWN",
-    "O4+ C5+ c5+, false, 0, UNKNOWN",
-    "E5 O5 C5 | c5 O5, false, 0, OPEN",
-    "E5 O5 C5 | c5 O5, true, 0, OPEN",
-    "E5 O5 C5 | c5 O5 A6+, false, 0, OPEN",
-    "E5 O5 C5 | c5 O5 A5 a5 O5 C5 c5 O5, false, 0, ABORTED",
-    "E5 O5 A5 | a5 O5~ A5~ a5 O5 C5 c5 O5 A6+ a6+, false, 0, COMMITTED",
-    "E5 O5 A5 | a5 O5 C5 c5 E6 O6 A6, false, 0, COMMITTED",
-    "E5 O5 C5 | c5 ... O5 C5 c5, false, 0, UNKNOWN",
-    "E5 O5 C5 | c5 ... O5, true, 0, UNKNOWN",
-    "E5 O5 C5 | c5 ... O5, false, 0, OPEN",
-    "E5 O5 C5 | c5, false, 0, UNKNOWN",
-    "E5 O5 C5 | c5 E6 O6 A6, false, 0, UNKNOWN",
-    "E5 O5 C5 c5 O5 C5 c5, false, 0, UNKNOWN",
-    "E5 O5 C5 c5 O5, false, 0, OPEN",
+    "E5 O5+, false, -1, OPEN",
+    "E5 O5+ C6+, true, -1, OPEN",
+    "E5 O5+ C6+ c6+ O6+ A7+ a7+ E8, true, -1, COMMITTED",
+    "O4+ C5+ c5+ O5+ A6+ a6+ O6+, true, -1, ABORTED",
+    "O4+ C5+ c5+ O5+~ C6+~ c6+, false, -1, UNKNOWN",
+    "... C6+ c6+, false, -1, COMMITTED",
+    "... c6+, false, -1, UNKNOWN",
+    "... a6+, false, -1, UNKNOWN",
+    "... O7+, false, -1, UNKNOWN",
+    "O4+ C5+ c5+, false, -1, UNKNOWN",
+    "E5 O5 C5 | c5 O5, false, -1, OPEN",
+    "E5 O5 C5 | c5 O5, true, -1, OPEN",
+    "E5 O5 C5 | c5 O5 A6+, false, -1, OPEN",
+    "E5 O5 C5 | c5 O5 A5 a5 O5 C5 c5 O5, false, -1, ABORTED",
+    "E5 O5 A5 | a5 O5~ A5~ a5 O5 C5 c5 O5 A6+ a6+, false, -1, COMMITTED",
+    "E5 O5 A5 | a5 O5 C5 c5 E6 O6 A6, false, -1, COMMITTED",
+    "E5 O5 C5 | c5 ... O5 C5 c5, false, -1, UNKNOWN",
+    "E5 O5 C5 | c5 ... O5, true, -1, UNKNOWN",
+    "E5 O5 C5 | c5 ... O5, false, -1, OPEN",
+    "E5 O5 C5 | c5, false, -1, UNKNOWN",
+    "E5 O5 C5 | c5 E6 O6 A6, false, -1, UNKNOWN",
+    "E5 O5 C5 c5 O5 C5 c5, false, -1, UNKNOWN",
+    "E5 O5 C5 c5 O5, false, -1, OPEN",
+    "E5 O5 C5 |, false, -1, UNKNOWN",
+    "E5 O5 A5 |, false, 0, UNKNOWN",
+    "E5 O5 |, false, -1, UNKNOWN",
+    "E5 O5 C5 | c5 ! O5, false, -1, UNKNOWN",
+    "E5 O5 C5 | c5 ! O5 C5 c5, false, 0, UNKNOWN",
+    "E5 O5 C5 | c5 O5 A5 a5 ! O5, false, 0, ABORTED",
+    "E5 O5 C5 | c5 O5 A5 a5 O5, false, 0, UNKNOWN",
+    "E5 O5 | C5 c5 O5, false, 0, OPEN",
     "E5 O5 C5 | c5 O5, false, 500, OPEN",
     "E5 O5 C5 | c5 O5 A5 a5, false, 20, UNKNOWN",
     "E5 O5 C5 | c5 O5 C5 c5, false, 20, COMMITTED"
@@ -61,14 +73,19 @@ class DecisionSearchTest {
     String[] steps = history.split(" ", -1);
     int marker = List.of(steps).indexOf("|");
     long afterMs = marker < 0 ? -1 : 1_000 + 10L * marker;
+    int doubt = List.of(steps).indexOf("!");
+    long beforeMs = doubt < 0 ? NOW_MS : 1_000 + 10L * doubt;
+    long leaderMs = skewMs < 0 ? -1 : NOW_MS - skewMs;
     DecisionSearch search =
-        new DecisionSearch(new Inquiry(HERE, 7, (short) 5, true, hasGap, afterMs, 0), skewMs);
+        new DecisionSearch(
+            new Inquiry(HERE, 7, (short) 5, true, hasGap, afterMs, beforeMs, leaderMs),
+            () -> NOW_MS);
     long startMs = -1;
     for (int i = 0; i < steps.length; i++) {
       long nowMs = 1_000 + 10L * i;
       if (steps[i].equals("...")) {
         search.gap();
-      } else if (i != marker) {
+      } else if (i != marker && i != doubt) {
         startMs = steps[i].startsWith("O") ? nowMs : startMs;
         search.accept(state(steps[i], startMs, nowMs));
       }
@@ -96,7 +113,7 @@ class DecisionSearchTest {
 
   @Test
   void an_inquiry_and_its_result_survive_their_tagged_fields() {
-    Inquiry inquiry = new Inquiry(HERE, 7, (short) 5, false, true, 1_000, 2_000);
+    Inquiry inquiry = new Inquiry(HERE, 7, (short) 5, false, true, 1_000, 1_500, 2_000);
     Inquiry.Result result = new Inquiry.Result(Verdict.ABORTED, 17);
 
     assertThat(Inquiry.of(inquiry.request())).contains(inquiry);

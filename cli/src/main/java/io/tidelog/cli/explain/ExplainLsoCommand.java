@@ -187,7 +187,7 @@ public final class ExplainLsoCommand implements Callable<Integer> {
     if (ongoing.isEmpty()) {
       return row.with(
           "toEnd",
-          "Hanging transaction: no coordinator tracks it, so it will not time out. To abort it, run: "
+          "Hanging transaction: no coordinator tracks it, so it will not time out. If the application had committed it, use `tidelog transactions commit`. To abort it, run: "
               + abort);
     }
     long sinceMs = ongoing.get().transactionStartTimeMs().getAsLong();
