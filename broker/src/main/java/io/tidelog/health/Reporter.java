@@ -147,6 +147,10 @@ public final class Reporter {
           "%s has lost %s, and consumers skip them".formatted(name, Healer.describe(skipped));
       all.add(new Problem(Kind.OFFSETS_LOST, name.topic(), detail, Healer.advice(name, List.of())));
     }
+    if (replica.log().losses().hasRestarted()) {
+      String detail = name + " has lost its directory with all records, and restarts at offset 0";
+      all.add(new Problem(Kind.OFFSETS_LOST, name.topic(), detail, Healer.advice(name, List.of())));
+    }
     List<OffsetRange> reused = replica.log().losses().reused();
     if (!reused.isEmpty()) {
       all.add(

@@ -134,7 +134,9 @@ final class LocalLogs {
   Topic open(
       TopicImage topic, LogSettings settings, TopicTraffic traffic, int nodeId, RemoteLogs remote)
       throws IOException {
-    create(missing(topic, settings));
+    List<NewPartition> lost = missing(topic, settings); // A new topic's logs precede its record.
+    create(lost);
+    lost.forEach(this::recordLoss);
     List<Partition> partitions = new ArrayList<>();
     for (int index = 0; index < topic.partitions().size(); index++) {
       PartitionLog log = store.find(new TopicPartition(topic.name(), index)).orElseThrow();
@@ -146,6 +148,14 @@ final class LocalLogs {
       partitions.add(new SoleReplica(index, nodeId, leaderEpoch, log, remote));
     }
     return new Topic(topic.name(), topic.id(), partitions, traffic);
+  }
+
+  /** Notes that a new log replaces the only replica of its partition. */
+  void recordLoss(NewPartition created) {
+    LOG.warn(
+        "The directory of {} is missing, and no other replica has its records. It restarts empty.",
+        created.partition());
+    store.find(created.partition()).orElseThrow().losses().restarts();
   }
 
   /** Prepares the log of a partition for serving. Returns null if there is none. */

@@ -22,6 +22,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
+import org.apache.kafka.common.DirectoryId;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.image.MetadataDelta;
@@ -246,6 +247,13 @@ public final class ReplicaManager implements Closeable {
     int index = created.partition().partition();
     if (!awaitedLogs.remove(created.partition()) && isElectable(topic.partitions().get(index))) {
       Roles.doubtEnd(logs.take(topic, index));
+    }
+    PartitionRegistration state = topic.partitions().get(index);
+    Uuid directory = state.directory(nodeId);
+    if (state.replicas.length == 1
+        && !DirectoryId.reserved(directory)
+        && !cache.node().directoryIds().containsValue(directory)) {
+      logs.recordLoss(created); // It was on a disk that has been replaced.
     }
   }
 

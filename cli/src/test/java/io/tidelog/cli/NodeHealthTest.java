@@ -51,6 +51,7 @@ import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -305,6 +306,23 @@ class NodeHealthTest {
       assertThat(consumer.poll(Duration.ofSeconds(30))).hasSize(1);
     }
     assertThat(views.run(advice.split(" ", -1)).err()).contains("no open transaction starts");
+  }
+
+  @Test
+  void a_partition_that_no_checkpoint_lists_is_not_lost_silently() throws Exception {
+    create(start(Map.of()), "orders");
+    stop();
+    Utils.delete(directory.resolve("data/orders-0").toFile());
+    for (String name : List.of("recovery-point", "replication", "log-start")) {
+      Files.deleteIfExists(directory.resolve("data/" + name + "-offset-checkpoint"));
+    }
+    start(Map.of());
+    stop();
+
+    HealthViews views = start(Map.of());
+    assertThat(views.show(ExitCode.OK, "offsets-lost")).contains("orders-0 has lost its directory");
+    views.run("cluster", "give-up", "orders", "--partition", "0", "--execute");
+    views.show(ExitCode.OK);
   }
 
   @Test

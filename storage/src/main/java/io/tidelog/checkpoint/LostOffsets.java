@@ -35,6 +35,9 @@ public final class LostOffsets {
    */
   @Internal public static final String REUSED_FILE_NAME = "reused-offsets-checkpoint";
 
+  /** A file of the same format, with offset 0 if the log has replaced one that was lost whole. */
+  @Internal public static final String RESTARTED_FILE_NAME = "restarted-offsets-checkpoint";
+
   /** A file of the same format, with the first offsets of transactions that need an operator. */
   @Internal public static final String UNDECIDED_FILE_NAME = "undecided-offsets-checkpoint";
 

@@ -48,9 +48,20 @@ public final class LogLosses {
     record(() -> lost.reused.change(known -> LostRanges.with(known, List.of(range))));
   }
 
-  /** The skipped and the reused offsets. */
+  /** Whether the log has replaced a lost one of unknown length, and nobody has accepted that. */
+  public boolean hasRestarted() {
+    return log.view().start() == 0 && !lost.restarted.ranges().isEmpty();
+  }
+
+  /** Records that this new log replaces the partition's only replica. */
+  public void restarts() {
+    record(() -> lost.restarted.change(known -> List.of(new OffsetRange(0, 1))));
+  }
+
+  /** The skipped and the reused offsets, and the first one of a log that has restarted. */
   public List<OffsetRange> all() {
-    return LostRanges.with(skipped(), reused());
+    List<OffsetRange> known = LostRanges.with(skipped(), reused());
+    return hasRestarted() ? LostRanges.with(known, lost.restarted.ranges()) : known;
   }
 
   /** Durably accepts the losses within these ranges, and returns them. */
@@ -61,6 +72,7 @@ public final class LogLosses {
           () -> {
             lost.accept(LostRanges.within(skippedNow(), accepted));
             lost.reused.change(known -> LostRanges.without(known, accepted));
+            lost.restarted.change(known -> LostRanges.without(known, accepted));
             lost.skippedEarlier.change(known -> LostRanges.without(known, accepted));
           });
     }

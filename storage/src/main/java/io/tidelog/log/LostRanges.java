@@ -47,7 +47,10 @@ public final class LostRanges {
   /** See {@link LogLosses#reused}. */
   final Note reused = new Note(LostOffsets.REUSED_FILE_NAME);
 
-  private final List<Note> notes = List.of(corrupt, skippedEarlier, reused);
+  /** See {@link LogLosses#hasRestarted}. */
+  final Note restarted = new Note(LostOffsets.RESTARTED_FILE_NAME);
+
+  private final List<Note> notes = List.of(corrupt, skippedEarlier, reused, restarted);
 
   /** What an operator has accepted as lost, and {@link #skippedEarlier}. */
   private volatile List<OffsetRange> accepted = List.of();

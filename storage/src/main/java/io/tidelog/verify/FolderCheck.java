@@ -28,6 +28,7 @@ final class FolderCheck {
           PartitionMetadata.FILE_NAME,
           LostOffsets.FILE_NAME,
           LostOffsets.MISSING_FILE_NAME,
+          LostOffsets.RESTARTED_FILE_NAME,
           LostOffsets.UNDECIDED_FILE_NAME,
           TieredMarker.FILE_NAME,
           LossTimes.FILE_NAME,

@@ -75,7 +75,7 @@ class BrokenDirectoryTest {
       assertThat(lab.store.wasStoppedCleanly()).isFalse();
     }
     try (Lab lab = lab().leaving(FindingKind.BATCH_DAMAGED)) {
-      assertThat(lab.events).isEmpty();
+      assertThat(lab.events).singleElement().asString().contains(firstLog.toString());
     }
   }
 

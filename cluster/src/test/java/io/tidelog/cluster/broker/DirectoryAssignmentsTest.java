@@ -18,6 +18,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What broker 1 creates and reports for a partition on brokers 1, 2 and 3. */
 class DirectoryAssignmentsTest {
@@ -189,6 +191,20 @@ class DirectoryAssignmentsTest {
     assertThat(scansWithFetchesOf()).isEmpty();
     change(2, UNREGISTERED, 2);
     assertThat(broker.scan()).containsExactly(OWN);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_sole_replica_is_recorded_as_lost_if_its_directory_was_replaced(boolean isReplaced)
+      throws IOException {
+    broker.publish(
+        topic("t", TOPIC),
+        partition(TOPIC, NONE, OWN, 1)
+            .setReplicas(List.of(1))
+            .setDirectories(List.of(isReplaced ? UNREGISTERED : OWN)));
+    broker.start();
+
+    assertThat(broker.partition("t").log().losses().hasRestarted()).isEqualTo(isReplaced);
   }
 
   // ---- One bad topic
