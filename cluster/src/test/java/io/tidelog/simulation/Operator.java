@@ -1,6 +1,7 @@
 package io.tidelog.simulation;
 
 import io.tidelog.health.NodeReport;
+import io.tidelog.log.LostRanges;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.ActiveProducer;
 import io.tidelog.producer.OffsetRange;
@@ -152,6 +153,15 @@ final class Operator {
     }
   }
 
+  private boolean isLostByLeader(History partition, OffsetRange range) {
+    int leader = sim.controller.state(partition).leader;
+    return leader >= 0
+        && sim.machine(leader).isServing()
+        && Healer.toGiveUp(sim.machine(leader).components.node().cache()).stream()
+            .filter(report -> partition.name.equals(report.partition()))
+            .anyMatch(report -> !LostRanges.within(report.ranges(), List.of(range)).isEmpty());
+  }
+
   private void giveUp(Machine machine, History partition) {
     for (Healer.Unavailable report : Healer.toGiveUp(machine.components.node().cache())) {
       if (partition.name.equals(report.partition())
@@ -160,6 +170,9 @@ final class Operator {
           // Only one replica may have applied a DeleteRecords request.
           if (!needsDecision(partition) && range.end() > partition.deletedBelow) {
             continue;
+          }
+          if (!report.isLeader() && isLostByLeader(partition, range)) {
+            continue; // As with `cluster give-up`, the follower copies what the leader puts there.
           }
           machine.note("is told to give up " + range.describe() + " of " + partition);
           sim.events.count("given up");

@@ -36,7 +36,7 @@ final class ShareLedger {
   /** Other records get the offsets from this one on. */
   void truncated(long offset) {
     accepted.clear((int) offset, Integer.MAX_VALUE);
-    confirmed.clear((int) offset, Integer.MAX_VALUE);
+    confirmed.clear(); // A fault between the reset and the write of the state repeats records.
   }
 
   BitSet confirmedSoFar() {

@@ -40,9 +40,14 @@ public final class DoubtedTransaction {
    * @param corruptMarker the outcome, if the first such offset is its marker and is still readable
    * @param afterMs when the producer's previous marker was appended; 0 if it has had none, and
    *     {@link #UNKNOWN_TIME} if the log does not show that
+   * @param firstMs the timestamp of its first batch, which its producer may have chosen
    */
   public record Evidence(
-      boolean hasGap, boolean continuesAfterGap, Optional<Outcome> corruptMarker, long afterMs) {}
+      boolean hasGap,
+      boolean continuesAfterGap,
+      Optional<Outcome> corruptMarker,
+      long afterMs,
+      long firstMs) {}
 
   DoubtedTransaction(PartitionLog log, ActiveProducer producer) {
     this.log = log;
@@ -153,7 +158,11 @@ public final class DoubtedTransaction {
       scan.reach(view.end());
     }
     return new Evidence(
-        scan.hasGap, scan.continuesAfterGap, Optional.ofNullable(scan.marker), scan.afterMs);
+        scan.hasGap,
+        scan.continuesAfterGap,
+        Optional.ofNullable(scan.marker),
+        scan.afterMs,
+        scan.firstMs);
   }
 
   private static final class Scan {
@@ -161,6 +170,7 @@ public final class DoubtedTransaction {
     private final long start;
     private long next;
     private long afterMs;
+    private long firstMs = UNKNOWN_TIME;
     private long bytes;
     private boolean hasGap;
     private boolean continuesAfterGap;
@@ -213,6 +223,7 @@ public final class DoubtedTransaction {
       next = batch.nextOffset();
       bytes += next > start ? batch.sizeBytes() : 0;
       continuesAfterGap |= hasGap && batch.producerId() == producerId;
+      firstMs = batch.baseOffset() == start ? batch.maxTimestamp() : firstMs;
       if (afterMs == 0 && batch.baseOffset() == start && batch.baseSequence() > 0) {
         afterMs = UNKNOWN_TIME; // It has written to an earlier topic of this name.
       }

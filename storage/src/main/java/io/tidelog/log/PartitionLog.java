@@ -573,7 +573,11 @@ public final class PartitionLog implements Appender {
     try {
       return offer.checkAgainst(producers);
     } catch (ProducerStateException rejected) {
-      if (offer.isFromClient() && producers.recall(offer.batch(), view) && awaitsRestore()) {
+      if (!offer.isFromClient()
+          || rejected.reason() == ProducerStateException.Reason.TOO_MANY_PRODUCERS) {
+        throw rejected; // A second check would count it twice.
+      }
+      if (producers.recall(offer.batch(), view) && awaitsRestore()) {
         throw new FencedLogException(topicPartition() + " may have lost a copy of this batch");
       }
       return offer.checkAgainst(producers);

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -224,7 +225,20 @@ public final class RangeRestore implements Closeable {
     }
     // The range may have only as many offsets as it had markers.
     producers.values().removeIf(producer -> producer.transactionStart().isEmpty());
-    producers.keySet().removeAll(log.healing().committingNext(producers.keySet(), range.end()));
+    for (ProducerState open : List.copyOf(producers.values())) {
+      long start = open.transactionStart().orElseThrow();
+      Optional<EndTransactionMarker.Outcome> remains =
+          DoubtedTransaction.read(log, open.producerId(), start, false).corruptMarker();
+      if (remains.isPresent()) {
+        markers.put(
+            range.start(),
+            marker(log, open.producerId(), open.epoch(), remains.get(), range.start()));
+        producers.remove(open.producerId());
+      }
+    }
+    Set<Long> committing = log.healing().committingNext(producers.keySet(), range.end());
+    markers.values().forEach(abort -> committing.remove(abort.producerId())); // It comes first.
+    producers.keySet().removeAll(committing);
     long free = range.start();
     for (ProducerState producer : producers.values()) {
       long start = producer.transactionStart().orElseThrow();
@@ -233,7 +247,8 @@ public final class RangeRestore implements Closeable {
       }
       if (free < range.end()
           && !log.hasMissed(producer, range)
-          && isCommitted(log, producer.producerId(), start)) {
+          && log.transactionOutcome(producer.producerId(), start)
+              .equals(Optional.of(EndTransactionMarker.Outcome.COMMIT))) {
         markers.put(
             free,
             marker(
@@ -245,15 +260,6 @@ public final class RangeRestore implements Closeable {
       }
     }
     return markers;
-  }
-
-  private static boolean isCommitted(PartitionLog log, long producerId, long start)
-      throws IOException {
-    Optional<EndTransactionMarker.Outcome> outcome = log.transactionOutcome(producerId, start);
-    if (outcome.isEmpty()) { // It is still open, and the corrupt bytes are about to be removed.
-      outcome = DoubtedTransaction.read(log, producerId, start, false).corruptMarker();
-    }
-    return outcome.equals(Optional.of(EndTransactionMarker.Outcome.COMMIT));
   }
 
   private static RecordBatch marker(

@@ -55,10 +55,11 @@ final class AppendRules {
 
   /** A client's sequence numbers must be consecutive. */
   void requireSequence(RecordBatch batch, ProducerState state, PendingTransaction pending) {
-    if (pending != null) {
+    boolean sameEpoch = batch.producerEpoch() == state.epoch();
+    // Once the epoch has a batch, the sequence decides. A late copy may have asked for the guard.
+    if (pending != null && !(sameEpoch && state.hasBatches())) {
       requireFirst(batch, state, pending);
     }
-    boolean sameEpoch = batch.producerEpoch() == state.epoch();
     int expected = sameEpoch ? RecordBatch.addToSequence(state.lastSequence(), 1) : 0;
     if (batch.baseSequence() != expected && state.epoch() != RecordBatch.NO_PRODUCER_EPOCH) {
       throw refused(

@@ -107,6 +107,18 @@ class TransactionsTest {
     assertThat(log.view().end()).isEqualTo(end);
   }
 
+  @Test
+  void a_late_copy_from_an_ended_transaction_neither_begins_the_next_nor_keeps_it_out()
+      throws IOException {
+    begin(FIRST);
+    end(FIRST, Outcome.COMMIT);
+
+    TransactionGuard late = log.guardTransaction(firstOf(FIRST, 0)).orElseThrow();
+    assertRefused(Reason.OUT_OF_ORDER_SEQUENCE, "expected 1", () -> append(FIRST, 0, late));
+    TransactionGuard next = log.guardTransaction(firstOf(FIRST, 1)).orElseThrow();
+    assertThat(append(FIRST, 1, next).baseOffset()).isEqualTo(2);
+  }
+
   /** As during a compaction swap, whose new segment takes over the file names. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})

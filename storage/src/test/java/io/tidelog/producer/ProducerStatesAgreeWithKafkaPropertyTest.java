@@ -12,6 +12,7 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -121,6 +122,7 @@ class ProducerStatesAgreeWithKafkaPropertyTest {
     private ProducerStates ours = new ProducerStates(new TopicPartition("ours", 0));
     private ProducerSnapshots snapshots;
     private final TreeMap<Long, MemoryRecords> log = new TreeMap<>();
+    private final List<Sent> guarded = new ArrayList<>();
     private long end;
     private TransactionGuard guard = new TransactionGuard();
 
@@ -175,6 +177,9 @@ class ProducerStatesAgreeWithKafkaPropertyTest {
       String verdict = ourGuard(sent, step.protocol());
       assertThat(verdict).as("%s", sent).isEqualTo(theirs.guard(sent, step.protocol()));
       verdicts.add(verdict);
+      if (verdict.equals("guarded")) {
+        guarded.add(sent);
+      }
       if (step.number % 5 > 0 && !verdict.equals("INVALID_PRODUCER_EPOCH")) {
         send(sent, Sent::inTransactionAt, step.number % 7 == 0 ? TransactionGuard.NONE : guard);
       }
@@ -192,21 +197,30 @@ class ProducerStatesAgreeWithKafkaPropertyTest {
 
     private void send(
         Sent sent, BiFunction<Sent, Long, MemoryRecords> form, TransactionGuard with) {
+      ProducerState state = ours.stateOf(sent.producerId());
+      if (sent.epoch() == state.epoch()
+          && state.lastOffset() >= 0
+          && guarded.stream().anyMatch(first -> isLateCopy(first, state))) {
+        return; // TransactionsTest has what differs after a late copy of an earlier batch.
+      }
       MemoryRecords records = form.apply(sent, end);
       String verdict = ourVerdict(records, with);
-      String kafkas = theirs.append(records, with == guard);
-      if (kafkas.startsWith("at ")
-          && with == guard
-          && ours.stateOf(sent.producerId()).transactionStart().isEmpty()) {
-        // Kafka takes the first batch of a transaction for a copy of one whose transaction is over.
-        kafkas = "OUT_OF_ORDER_SEQUENCE";
-      }
-      assertThat(verdict).as("%s", sent).isEqualTo(kafkas);
+      assertThat(verdict).as("%s", sent).isEqualTo(theirs.append(records, with == guard));
       verdicts.add(verdict.replaceAll(" .*", ""));
       if (verdict.equals("written")) {
         ours.apply(Batches.ours(records));
         keep(records, sent.records());
+        if (Batches.ours(records).isTransactional()) {
+          guarded.removeIf(first -> first.producerId() == sent.producerId());
+        }
       }
+    }
+
+    private boolean isLateCopy(Sent first, ProducerState state) {
+      return first.producerId() == state.producerId()
+          && (first.epoch() != state.epoch()
+              || first.sequence() <= state.lastSequence()
+              || first.sequence() > Integer.MAX_VALUE / 2);
     }
 
     private void keep(MemoryRecords records, int count) {

@@ -275,6 +275,34 @@ class RangeRestoreTest {
   }
 
   @Test
+  void a_commit_is_kept_before_an_abort_of_its_producer_in_the_same_range() throws IOException {
+    SimDisk disk = new SimDisk(1);
+    try (Replica replica = Replica.open(disk, DATA, Map.of())) {
+      replica.log.replica().becomeLeader(1);
+      Writers writers = new Writers();
+      for (Outcome outcome : List.of(Outcome.COMMIT, Outcome.ABORT, Outcome.COMMIT)) {
+        writers.transactional(0, 1, START_MS).to(replica.log, 1);
+        replica.log.appendMarker(writers.end(0, outcome, TransactionProtocol.V1), 1);
+      }
+      replica.commitAll(1);
+    }
+    for (FullScan.Batch batch : FullScan.of(disk, FOLDER).batches().subList(1, 4)) {
+      Loss.flip(disk, batch.file(), batch.end() - 1);
+    }
+
+    try (Replica replica = Replica.open(disk, DATA, Map.of());
+        Replica follower = Replica.open(new SimDisk(2), DATA, Map.of())) {
+      Lab.values(replica.log);
+      assertThat(replica.log.lostRanges()).containsExactly(new OffsetRange(1, 4));
+      RangeRestore.giveUp(replica.log, new OffsetRange(1, 4));
+      follower.log.replica().becomeFollower(1);
+      follower.copy(replica, 1);
+
+      assertThat(CommittedReader.all(follower.log)).containsOnlyKeys(0L, 4L);
+    }
+  }
+
+  @Test
   void producers_wait_for_the_last_batches_while_a_replica_may_have_them() throws IOException {
     try (Replica replica =
         Replica.open(damagedCopy(new SimDisk(1), Loss.LAST_SEGMENT, SMALL), DATA, SMALL)) {

@@ -131,7 +131,9 @@ final class DecisionSearch {
     } else if (beganEarlier(ending) && !endedLater(ending)) {
       notBegunYet();
     } else if (!hasEnded) {
-      outcomes.add(outcome);
+      // A transaction that wrote nothing here, and lost its marker, precedes the wanted one.
+      boolean isTooEarly = ending.txnLastUpdateTimestamp() + slackMs < inquiry.firstMs();
+      outcomes.add(isTooEarly ? Verdict.UNKNOWN : outcome);
       hasEnded = endedLater(ending);
       hasBegunLater = !beganEarlier(ending);
     }

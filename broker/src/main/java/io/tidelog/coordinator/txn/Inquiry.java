@@ -19,6 +19,7 @@ import org.apache.kafka.coordinator.transaction.TransactionMetadata;
  * @param isSuspect whether there is a reason, beyond an election, to think that a marker is lost
  * @param hasGap whether the log lacks offsets after the transaction's first batch
  * @param afterMs see {@link io.tidelog.log.DoubtedTransaction}
+ * @param firstMs the same
  * @param beforeMs when the doubt began, so that no later transaction is this one
  * @param nowMs the leader's time; -1 on a single node, where all times are of one clock
  */
@@ -29,12 +30,13 @@ public record Inquiry(
     boolean isSuspect,
     boolean hasGap,
     long afterMs,
+    long firstMs,
     long beforeMs,
     long nowMs) {
   /** Far above the tags that Kafka assigns. */
   private static final int TAG = 21_590;
 
-  private static final int FIXED_BYTES = 39;
+  private static final int FIXED_BYTES = 47;
   private static final int RESULT_BYTES = 5;
 
   /** What a coordinator knows. The names are sent as their ordinals. */
@@ -85,7 +87,13 @@ public record Inquiry(
   ListTransactionsRequestData request() {
     byte[] topic = partition.topic().getBytes(StandardCharsets.UTF_8);
     ByteBuffer bytes = ByteBuffer.allocate(FIXED_BYTES + topic.length);
-    bytes.putLong(producerId).putShort(epoch).putLong(afterMs).putLong(beforeMs).putLong(nowMs);
+    bytes
+        .putLong(producerId)
+        .putShort(epoch)
+        .putLong(afterMs)
+        .putLong(firstMs)
+        .putLong(beforeMs)
+        .putLong(nowMs);
     bytes.put((byte) ((isSuspect ? 1 : 0) | (hasGap ? 2 : 0)));
     bytes.putInt(partition.partition()).put(topic);
     ListTransactionsRequestData request =
@@ -103,6 +111,7 @@ public record Inquiry(
     long producerId = bytes.getLong();
     short epoch = bytes.getShort();
     long afterMs = bytes.getLong();
+    long firstMs = bytes.getLong();
     long beforeMs = bytes.getLong();
     long nowMs = bytes.getLong();
     byte flags = bytes.get();
@@ -110,7 +119,15 @@ public record Inquiry(
     TopicPartition partition =
         new TopicPartition(StandardCharsets.UTF_8.decode(bytes).toString(), index);
     return new Inquiry(
-        partition, producerId, epoch, (flags & 1) != 0, (flags & 2) != 0, afterMs, beforeMs, nowMs);
+        partition,
+        producerId,
+        epoch,
+        (flags & 1) != 0,
+        (flags & 2) != 0,
+        afterMs,
+        firstMs,
+        beforeMs,
+        nowMs);
   }
 
   private static Optional<ByteBuffer> field(List<RawTaggedField> fields, int minBytes) {

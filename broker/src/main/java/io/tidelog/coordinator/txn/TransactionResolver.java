@@ -209,6 +209,7 @@ final class TransactionResolver {
               isSuspect,
               shown.hasGap(),
               shown.afterMs(),
+              shown.firstMs(),
               beforeMs,
               node.cluster().isEmpty() ? -1 : around.clock().millis());
       CompletableFuture<Result> result =

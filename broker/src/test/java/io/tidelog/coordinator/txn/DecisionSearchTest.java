@@ -29,8 +29,8 @@ class DecisionSearchTest {
 
   /**
    * A state is its letter and epoch, with + for version 2 and ~ for another partition. The
-   * producer's previous marker was appended at |, the doubt began at !, and ... stands for missing
-   * records. A skew of -1 is a single node.
+   * producer's previous marker was appended at |, the first batch is dated *, the doubt began at !,
+   * and ... stands for missing records. A skew of -1 is a single node.
    */
   @ParameterizedTest
   @CsvSource({
@@ -59,6 +59,8 @@ class DecisionSearchTest {
     "E5 O5 C5 c5 O5, false, -1, OPEN",
     "E5 O5 C5 |, false, -1, UNKNOWN",
     "E5 O5 A5 |, false, 0, UNKNOWN",
+    "E5 O5 A5 | a5 O5 C5 c5 O5 *, false, -1, UNKNOWN",
+    "E5 O5 A5 | a5 O5 * C5 c5 O5, false, -1, COMMITTED",
     "E5 O5 |, false, -1, UNKNOWN",
     "E5 O5 C5 | c5 ! O5, false, -1, UNKNOWN",
     "E5 O5 C5 | c5 ! O5 C5 c5, false, 0, UNKNOWN",
@@ -75,17 +77,19 @@ class DecisionSearchTest {
     long afterMs = marker < 0 ? -1 : 1_000 + 10L * marker;
     int doubt = List.of(steps).indexOf("!");
     long beforeMs = doubt < 0 ? NOW_MS : 1_000 + 10L * doubt;
+    int first = List.of(steps).indexOf("*");
+    long firstMs = first < 0 ? -1 : 1_000 + 10L * first;
     long leaderMs = skewMs < 0 ? -1 : NOW_MS - skewMs;
     DecisionSearch search =
         new DecisionSearch(
-            new Inquiry(HERE, 7, (short) 5, true, hasGap, afterMs, beforeMs, leaderMs),
+            new Inquiry(HERE, 7, (short) 5, true, hasGap, afterMs, firstMs, beforeMs, leaderMs),
             () -> NOW_MS);
     long startMs = -1;
     for (int i = 0; i < steps.length; i++) {
       long nowMs = 1_000 + 10L * i;
       if (steps[i].equals("...")) {
         search.gap();
-      } else if (i != marker && i != doubt) {
+      } else if (i != marker && i != doubt && i != first) {
         startMs = steps[i].startsWith("O") ? nowMs : startMs;
         search.accept(state(steps[i], startMs, nowMs));
       }
@@ -113,7 +117,7 @@ class DecisionSearchTest {
 
   @Test
   void an_inquiry_and_its_result_survive_their_tagged_fields() {
-    Inquiry inquiry = new Inquiry(HERE, 7, (short) 5, false, true, 1_000, 1_500, 2_000);
+    Inquiry inquiry = new Inquiry(HERE, 7, (short) 5, false, true, 1_000, 1_200, 1_500, 2_000);
     Inquiry.Result result = new Inquiry.Result(Verdict.ABORTED, 17);
 
     assertThat(Inquiry.of(inquiry.request())).contains(inquiry);
