@@ -5,6 +5,7 @@ import io.tidelog.health.Facts;
 import io.tidelog.health.Finding;
 import io.tidelog.health.Survey;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +26,11 @@ import org.apache.kafka.metadata.Replicas;
 final class Health {
   /** So long a client may wait without a finding. */
   static final long STALL_MS = 30_000;
+
+  /** How long a client may still wait after the cause of its stall is gone. */
+  private static final long RETRY_MS = 5_000;
+
+  private final Map<Wait, Long> namedMs = new HashMap<>();
 
   private static final long TIMEOUT_MS = 1000;
 
@@ -133,11 +139,14 @@ final class Health {
     if (events.nowMs() - Math.max(sinceMs, sim.faultsEndMs) >= STALL_MS) {
       events.count("stall that health names");
       boolean needsAll = sim.scenario.hasTransactions() && !(wait.client instanceof PlainProducer);
+      if (sim.partitions.stream()
+          .filter(partition -> needsAll || partition == wait.partition)
+          .flatMap(partition -> causesFor(report, partition))
+          .anyMatch(one -> one.status() == Finding.Status.FAILED)) {
+        namedMs.put(wait, events.nowMs());
+      }
       events.check(
-          sim.partitions.stream()
-              .filter(partition -> needsAll || partition == wait.partition)
-              .flatMap(partition -> causesFor(report, partition))
-              .anyMatch(one -> one.status() == Finding.Status.FAILED),
+          namedMs.containsKey(wait) && events.nowMs() - namedMs.get(wait) < RETRY_MS,
           "A %s has waited for %s since %d, but health reports %s",
           wait.client.getClass().getSimpleName(),
           wait.partition,

@@ -295,6 +295,10 @@ public final class SoundWalk {
     }
     // No end offset here: a walk that knows the log's end must decide as recovery did.
     int other = SoundBatches.after(file, new LogPart(position, part.to(), expected, LogPart.OPEN));
+    long unskipped = expected + batch.lastOffsetDelta() + 1;
+    if (other > end && followingOffset() == unskipped) { // Even a corrupt batch can show that.
+      throw outOfOrder("%d to %d, before the next batch".formatted(expected, unskipped - 1));
+    }
     if (other < part.to()) {
       BatchWalk there = BatchWalk.oneHeader(file, other, part.to());
       there.next();
@@ -305,6 +309,12 @@ public final class SoundWalk {
                 .formatted(expected, there.batch().baseOffset(), other));
       }
     }
+  }
+
+  private long followingOffset() throws IOException {
+    walk.seek(position);
+    walk.next();
+    return walk.followingOffset();
   }
 
   /**

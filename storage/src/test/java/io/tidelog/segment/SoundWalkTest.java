@@ -136,6 +136,15 @@ class SoundWalkTest {
         .containsExactly(original(0), original(2), original(4), original(5));
   }
 
+  @ParameterizedTest
+  @EnumSource
+  void a_wrong_base_offset_before_a_corrupt_batch_is_not_served(End end) throws IOException {
+    ByteBuffer bytes = flipped(starts.get(3) - 1, 0).putLong(starts.get(1), offsets.get(1) + 1);
+
+    assertThat(walk(bytes, Trust.NONE, end))
+        .containsExactly(original(0), original(3), original(4), original(5));
+  }
+
   private ByteBuffer flipped(int at, int bit) {
     ByteBuffer bytes = copy();
     return bytes.put(at, (byte) (bytes.get(at) ^ 1 << bit));
