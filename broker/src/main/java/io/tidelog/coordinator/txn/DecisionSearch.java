@@ -52,7 +52,7 @@ final class DecisionSearch {
   DecisionSearch(Inquiry inquiry, LongSupplier nowMs) {
     this.inquiry = inquiry;
     this.nowMs = nowMs;
-    this.slackMs = inquiry.nowMs() < 0 ? 0 : Math.abs(nowMs.getAsLong() - inquiry.nowMs());
+    this.slackMs = hasOneClock() ? 0 : Math.abs(nowMs.getAsLong() - inquiry.nowMs());
   }
 
   /** Whether the current state alone shows that the transaction is open. Most are. */
@@ -128,7 +128,7 @@ final class DecisionSearch {
         ? outcome == Verdict.COMMITTED && bumpsEpoch(ending)
         : bumpsEpoch(ongoing)) {
       byEpoch = outcome;
-    } else if (beganEarlier(ending) && !endedLater(ending)) {
+    } else if (isEarlier(ending)) {
       notBegunYet();
     } else if (!hasEnded) {
       // A transaction that wrote nothing here, and lost its marker, precedes the wanted one.
@@ -137,6 +137,19 @@ final class DecisionSearch {
       hasEnded = endedLater(ending);
       hasBegunLater = !beganEarlier(ending);
     }
+  }
+
+  /**
+   * Whether a transaction has its marker in the partition already. A power cut can take the
+   * coordinator back to such a one. The clocks of a cluster show that only by its end.
+   */
+  private boolean isEarlier(TransactionMetadata state) {
+    return beganEarlier(state)
+        && (hasOneClock() || (TransactionShard.isEnding(state) && !endedLater(state)));
+  }
+
+  private boolean hasOneClock() {
+    return inquiry.nowMs() < 0;
   }
 
   /** Whether a transaction began before the previous marker. */
@@ -166,17 +179,13 @@ final class DecisionSearch {
     if (isCurrent && ongoing != null && bumpsEpoch(ongoing)) {
       return Verdict.OPEN;
     }
-    boolean hasOneClock = inquiry.nowMs() < 0;
-    if (hasEnded && (hasOneClock || !isCurrent)) {
+    if (hasEnded && (hasOneClock() || !isCurrent)) {
       return isComplete && outcomes.size() == 1 ? outcomes.iterator().next() : Verdict.UNKNOWN;
     }
     // The clocks of a cluster may have drifted. They end no transaction that could be running.
     boolean mayBeLater =
         inquiry.hasGap() ? !isComplete || !outcomes.isEmpty() : hasEnded && hasBegunLater;
-    // A power cut can take the coordinator back to a transaction that has its marker already.
-    boolean mayBeEarlier =
-        isCurrent && beganEarlier(last) && (isOngoing ? hasOneClock : !endedLater(last));
-    return isCurrent && !mayBeLater && !mayBeEarlier ? Verdict.OPEN : Verdict.UNKNOWN;
+    return isCurrent && !mayBeLater && !isEarlier(last) ? Verdict.OPEN : Verdict.UNKNOWN;
   }
 
   /** The epoch in which the transaction of the last state wrote its records. */

@@ -61,6 +61,8 @@ class DecisionSearchTest {
     "E5 O5 A5 |, false, 0, UNKNOWN",
     "E5 O5 A5 | a5 O5 C5 c5 O5 *, false, -1, UNKNOWN",
     "E5 O5 A5 | a5 O5 * C5 c5 O5, false, -1, COMMITTED",
+    "E5 O5 | ! C5, false, -1, UNKNOWN",
+    "E5 O5 | ! C5 c5, false, -1, UNKNOWN",
     "E5 O5 |, false, -1, UNKNOWN",
     "E5 O5 C5 | c5 ! O5, false, -1, UNKNOWN",
     "E5 O5 C5 | c5 ! O5 C5 c5, false, 0, UNKNOWN",
