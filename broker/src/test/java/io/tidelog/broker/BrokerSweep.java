@@ -134,7 +134,7 @@ final class BrokerSweep {
     try (TestBroker broker =
         SweptDirectory.start(disk, new SimClock(), events, scheduler).harmed()) {
       scheduler.runAll();
-      Files files = new Files(before, SweptDirectory.files(disk));
+      Files files = new Files(before, SweptDirectory.files(disk.snapshot())); // The broker runs.
       Start start = new Start(broker, damage, files, events);
       for (String name : ServedRecords.topics()) {
         check(start, name, faults);

@@ -7,6 +7,7 @@ import io.tidelog.disk.NioDisk;
 import io.tidelog.producer.Batches.Sent;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
 import io.tidelog.record.Origin;
+import io.tidelog.record.RecordBatch;
 import io.tidelog.testkit.Property;
 import java.io.File;
 import java.io.IOException;
@@ -200,6 +201,8 @@ class ProducerStatesAgreeWithKafkaPropertyTest {
       ProducerState state = ours.stateOf(sent.producerId());
       if (sent.epoch() == state.epoch()
           && state.lastOffset() >= 0
+          && (with == guard
+              || sent.sequence() == RecordBatch.addToSequence(state.lastSequence(), 1))
           && guarded.stream().anyMatch(first -> isLateCopy(first, state))) {
         return; // TransactionsTest has what differs after a late copy of an earlier batch.
       }
