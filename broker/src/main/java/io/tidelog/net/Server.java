@@ -1,6 +1,7 @@
 package io.tidelog.net;
 
 import io.tidelog.protocol.Dispatcher;
+import io.tidelog.protocol.EventLoop;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
@@ -60,6 +61,10 @@ public final class Server implements AutoCloseable {
   /** Where this server listens, with the port that it got if it asked for 0. */
   public InetSocketAddress address() {
     return address;
+  }
+
+  EventLoop firstLoop() {
+    return group.first();
   }
 
   /** Connections that are open now. */

@@ -70,7 +70,6 @@ final class TestServer implements Closeable {
   private volatile LongSupplier ticks = System::nanoTime;
   private Server server;
   private Limits budgets;
-  private volatile EventLoop anyLoop;
 
   private TestServer() {}
 
@@ -93,7 +92,7 @@ final class TestServer implements Closeable {
     TestServer test = new TestServer();
     Dispatcher dispatcher =
         new RequestDispatcher(
-            FACTS, List.of(Map.of(ApiKeys.DESCRIBE_CLUSTER, test::noteLoop), handlers));
+            FACTS, List.of(Map.of(ApiKeys.DESCRIBE_CLUSTER, TestServer::describe), handlers));
     NetSettings settings = change.apply(NetSettings.listeningOn(LOOPBACK).withLoops(1));
     LongSupplier clock = () -> test.ticks.getAsLong() + test.aheadNanos.get();
     test.budgets = TestGates.limits(gate, clock);
@@ -157,9 +156,13 @@ final class TestServer implements Closeable {
     ticks = () -> nowNanos;
   }
 
-  /** Lets the loops' clock jump; a loop notices when it next wakes. */
+  /**
+   * Lets the loop's clock jump between two turns. The loop reads the clock after it has sent a
+   * response, so a client that has the response cannot know that the turn is over.
+   */
   void advanceMs(long ms) {
-    aheadNanos.addAndGet(ms * 1_000_000);
+    CompletableFuture.runAsync(() -> aheadNanos.addAndGet(ms * 1_000_000), server.firstLoop())
+        .join();
   }
 
   /**
@@ -175,12 +178,13 @@ final class TestServer implements Closeable {
     }
   }
 
-  /** Wakes the loop so often. This needs no receive memory, but an earlier {@link #goRound}. */
+  /** Wakes the loop so often. This needs no receive memory. */
   void goRoundWithoutRequests(int times) {
     for (int i = 0; i < times; i++) {
       CompletableFuture<Void> ran = new CompletableFuture<>();
       // A timer, because several tasks can run in one round.
-      anyLoop.execute(() -> anyLoop.schedule(() -> ran.complete(null), 0));
+      EventLoop loop = server.firstLoop();
+      loop.execute(() -> loop.schedule(() -> ran.complete(null), 0));
       ran.join();
     }
   }
@@ -194,8 +198,8 @@ final class TestServer implements Closeable {
     assertThat(server.receiveMemoryUsedBytes()).isEqualTo(bytes);
   }
 
-  private void noteLoop(Request request, Responder answer) {
-    anyLoop = request.loop();
+  private static void describe(Request request, Responder answer) {
+
     answer.complete(new DescribeClusterResponseData());
   }
 
