@@ -11,6 +11,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.IntPredicate;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
@@ -31,7 +32,11 @@ final class ReplicaReaders {
 
   private record Key(Uuid topicId, int index) {}
 
-  private record Read(Key key, FetchPartition request, CompletableFuture<PartitionData> response) {
+  private record Read(
+      Key key,
+      FetchPartition request,
+      boolean wantsMarkers,
+      CompletableFuture<PartitionData> response) {
     /** It returns no records, so it can share a request: a restart asks for many partitions. */
     boolean isSmall() {
       return request.lastFetchedEpoch() >= 0;
@@ -57,26 +62,27 @@ final class ReplicaReaders {
     Key key = new Key(topicId, index);
     return new ReplicaReader() {
       @Override
-      public CompletableFuture<PartitionData> fetch(int replicaId, long offset) {
-        return read(replicaId, key, offset, -1);
+      public CompletableFuture<PartitionData> fetch(
+          int replicaId, long offset, boolean wantsMarkers) {
+        return read(replicaId, key, offset, -1, wantsMarkers);
       }
 
       @Override
       public CompletableFuture<PartitionData> endOfEpoch(int replicaId, int leaderEpoch) {
-        return read(replicaId, key, Long.MAX_VALUE, leaderEpoch);
+        return read(replicaId, key, Long.MAX_VALUE, leaderEpoch, false);
       }
     };
   }
 
   private synchronized CompletableFuture<PartitionData> read(
-      int brokerId, Key key, long offset, int lastFetchedEpoch) {
+      int brokerId, Key key, long offset, int lastFetchedEpoch, boolean wantsMarkers) {
     FetchPartition request =
         new FetchPartition()
             .setPartition(key.index)
             .setFetchOffset(offset)
             .setLastFetchedEpoch(lastFetchedEpoch)
             .setPartitionMaxBytes(FETCH_BYTES);
-    Read read = new Read(key, request, new CompletableFuture<>());
+    Read read = new Read(key, request, wantsMarkers, new CompletableFuture<>());
     queued.computeIfAbsent(brokerId, id -> new ArrayList<>()).add(read);
     send(brokerId);
     return read.response.thenApplyAsync(response -> response, executor);
@@ -104,6 +110,9 @@ final class ReplicaReaders {
     }
     FetchRequestData request = new FetchRequestData().setMaxBytes(FETCH_BYTES);
     request.replicaState().setReplicaId(FetchRequest.FUTURE_LOCAL_REPLICA_ID);
+    if (waiting.get(0).wantsMarkers) {
+      request.setIsolationLevel(IsolationLevel.READ_COMMITTED.id());
+    }
     for (Read read : reads.values()) {
       request
           .topics()

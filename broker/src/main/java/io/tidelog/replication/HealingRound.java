@@ -7,6 +7,7 @@ import io.tidelog.log.RangeRestore;
 import io.tidelog.log.RangeRestore.Method;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.record.InvalidBatchException;
+import io.tidelog.record.RecordBatch;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -38,6 +39,7 @@ public final class HealingRound {
   private final List<RestoreSource> sources;
   private final List<Integer> silent = new ArrayList<>();
   private final Set<Integer> unproven = new TreeSet<>();
+  private final List<RecordBatch> markers = new ArrayList<>();
   private final Queue<Pass> passes = new ArrayDeque<>();
 
   /** The current pass has dealt with the offsets below this one. */
@@ -93,7 +95,7 @@ public final class HealingRound {
     List<OffsetRange> givenUp = new ArrayList<>();
     for (OffsetRange within : ranges) {
       for (OffsetRange lost = next(within, 0); lost != null; lost = next(within, 0)) {
-        OffsetRange range = RangeRestore.giveUp(log, lost);
+        OffsetRange range = RangeRestore.giveUp(log, lost, markers);
         LOG.warn(
             "{}: gave up {}; consumers skip these records", log.topicPartition(), range.describe());
         givenUp.add(range);
@@ -145,7 +147,10 @@ public final class HealingRound {
         followDeletion();
         done.complete(null);
       } else {
-        passes.element().source.fetch(restore.fetchOffset()).thenAccept(this::proceed);
+        Pass pass = passes.element();
+        pass.source
+            .fetch(restore.fetchOffset(), pass.method == Method.SPLICE)
+            .thenAccept(this::proceed);
       }
     } catch (IOException | RuntimeException e) {
       try {
@@ -173,6 +178,7 @@ public final class HealingRound {
     Errors error =
         response == null ? Errors.NETWORK_EXCEPTION : Errors.forCode(response.errorCode());
     if (error == Errors.CORRUPT_MESSAGE || error == Errors.OFFSET_OUT_OF_RANGE) {
+      markers.addAll(LostRangeTag.markersOf(response));
       LostRangeTag lacking = LostRangeTag.of(response);
       if (lacking != null && error == Errors.OFFSET_OUT_OF_RANGE) {
         deletedBelow = Math.max(deletedBelow, lacking.end());

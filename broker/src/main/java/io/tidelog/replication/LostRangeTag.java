@@ -1,8 +1,11 @@
 package io.tidelog.replication;
 
 import io.tidelog.log.PartitionLog;
+import io.tidelog.log.RangeMarkers;
 import io.tidelog.producer.OffsetRange;
+import io.tidelog.record.RecordBatch;
 import java.nio.ByteBuffer;
+import java.util.List;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.types.RawTaggedField;
 
@@ -17,6 +20,9 @@ import org.apache.kafka.common.protocol.types.RawTaggedField;
 public record LostRangeTag(long end, int leaderEpoch) {
   /** Far above the tags that Kafka assigns. */
   private static final int TAG = 21_580;
+
+  /** Has the {@link RangeMarkers}, if a healing fetch asks for read_committed. */
+  private static final int MARKERS_TAG = 21_581;
 
   private static final int BYTES = Long.BYTES + Integer.BYTES;
 
@@ -49,6 +55,18 @@ public record LostRangeTag(long end, int leaderEpoch) {
       }
     }
     return null;
+  }
+
+  static List<RecordBatch> markersOf(PartitionData response) {
+    return response.unknownTaggedFields().stream()
+        .filter(field -> field.tag() == MARKERS_TAG)
+        .flatMap(field -> RangeMarkers.decode(field.data()).stream())
+        .toList();
+  }
+
+  /** Call it after {@link #addTo}, because tags must ascend. */
+  public static void addMarkers(PartitionData response, byte[] markers) {
+    response.unknownTaggedFields().add(new RawTaggedField(MARKERS_TAG, markers));
   }
 
   public void addTo(PartitionData response) {

@@ -8,7 +8,8 @@ import org.apache.kafka.common.message.FetchResponseData.PartitionData;
  * futures complete on a thread that may wait for the disk, and with null if there is no response.
  */
 public interface ReplicaReader {
-  CompletableFuture<PartitionData> fetch(int replicaId, long offset);
+  /** See {@link RestoreSource#fetch}. */
+  CompletableFuture<PartitionData> fetch(int replicaId, long offset, boolean wantsMarkers);
 
   /** Gets the replica's last leader epoch up to the given one as the diverging epoch. */
   CompletableFuture<PartitionData> endOfEpoch(int replicaId, int leaderEpoch);
@@ -22,8 +23,8 @@ public interface ReplicaReader {
       }
 
       @Override
-      public CompletableFuture<PartitionData> fetch(long offset) {
-        return ReplicaReader.this.fetch(replicaId, offset);
+      public CompletableFuture<PartitionData> fetch(long offset, boolean wantsMarkers) {
+        return ReplicaReader.this.fetch(replicaId, offset, wantsMarkers);
       }
 
       @Override

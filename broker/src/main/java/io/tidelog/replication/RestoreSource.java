@@ -11,6 +11,11 @@ public interface RestoreSource {
   /** Identifies it among the sources of a round. A replica has the id of its broker. */
   int id();
 
-  /** Completes on a thread that may wait for the disk, and with null if there is no response. */
-  CompletableFuture<PartitionData> fetch(long offset);
+  /**
+   * Completes on a thread that may wait for the disk, and with null if there is no response.
+   *
+   * @param wantsMarkers whether a source that lacks the offset too sends what it knows of the
+   *     transactions that ended there
+   */
+  CompletableFuture<PartitionData> fetch(long offset, boolean wantsMarkers);
 }

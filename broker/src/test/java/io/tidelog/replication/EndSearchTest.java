@@ -104,7 +104,8 @@ class EndSearchTest {
     ReplicaReader reader =
         new ReplicaReader() {
           @Override
-          public CompletableFuture<PartitionData> fetch(int replicaId, long offset) {
+          public CompletableFuture<PartitionData> fetch(
+              int replicaId, long offset, boolean wantsMarkers) {
             throw new AssertionError("The search needs no records");
           }
 

@@ -75,7 +75,7 @@ enum BrokerFlaw implements Flaw {
             && machine.isServing()
             && !partition.log().lostRanges().isEmpty()) {
           try {
-            RangeRestore.giveUp(partition.log(), partition.log().lostRanges().get(0));
+            RangeRestore.giveUp(partition.log(), partition.log().lostRanges().get(0), List.of());
           } catch (IOException triedAgainAfterTheNextEvent) {
             return;
           }

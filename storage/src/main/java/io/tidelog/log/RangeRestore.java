@@ -2,24 +2,13 @@ package io.tidelog.log;
 
 import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.disk.Internal;
-import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.OffsetRange;
-import io.tidelog.producer.ProducerState;
-import io.tidelog.producer.TransactionProtocol;
-import io.tidelog.record.Codecs;
 import io.tidelog.record.RecordBatch;
-import io.tidelog.record.compress.KafkaCodecs;
-import io.tidelog.segment.AbortedTransaction;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
 
 /**
  * One attempt to restore a lost range of a replica from one other replica, the source. The log
@@ -165,9 +154,11 @@ public final class RangeRestore implements Closeable {
    * Gives up the start of a lost range that has no valid batch, as far as one segment goes. A
    * {@link Filler} takes its place.
    *
+   * @param markers the {@link RangeMarkers} of the other replicas
    * @return the offsets that were given up
    */
-  public static OffsetRange giveUp(PartitionLog log, OffsetRange lost) throws IOException {
+  public static OffsetRange giveUp(PartitionLog log, OffsetRange lost, List<RecordBatch> markers)
+      throws IOException {
     SegmentPatch first = firstWithoutValid(log, lost);
     if (first == null) {
       throw SegmentPatch.changed(log);
@@ -175,7 +166,7 @@ public final class RangeRestore implements Closeable {
     try (SegmentPatch patch = first) {
       OffsetRange range = new OffsetRange(patch.range().start(), patch.limit());
       long next = range.start();
-      for (RecordBatch marker : markersIn(log, range).values()) {
+      for (RecordBatch marker : RangeMarkers.in(log, range, markers)) {
         fill(log, patch, next, marker.baseOffset());
         patch.write(marker);
         next = marker.nextOffset();
@@ -195,86 +186,6 @@ public final class RangeRestore implements Closeable {
       long end = log.healing().endOfEpochAt(next, to);
       patch.write(Filler.of(next, end, log.epochAt(next)));
       next = end;
-    }
-  }
-
-  /**
-   * New markers for the transactions that are open at a range and are known to have ended, by
-   * offset. Without them a transaction would get the outcome of its producer's next one.
-   */
-  private static SortedMap<Long, RecordBatch> markersIn(PartitionLog log, OffsetRange range)
-      throws IOException {
-    SortedMap<Long, RecordBatch> markers = new TreeMap<>();
-    Map<Long, ProducerState> producers = new TreeMap<>();
-    log.healing()
-        .producersAt(range.start())
-        .forEach(each -> producers.put(each.producerId(), each));
-    for (AbortedTransaction abort : log.abortedBetween(range.start(), range.end())) {
-      if (abort.lastOffset() < range.end()) {
-        ProducerState producer = producers.get(abort.producerId());
-        short epoch = producer == null ? 0 : producer.epoch();
-        markers.put(
-            abort.lastOffset(),
-            marker(
-                log,
-                abort.producerId(),
-                epoch,
-                EndTransactionMarker.Outcome.ABORT,
-                abort.lastOffset()));
-      }
-    }
-    // The range may have only as many offsets as it had markers.
-    producers.values().removeIf(producer -> producer.transactionStart().isEmpty());
-    for (ProducerState open : List.copyOf(producers.values())) {
-      long start = open.transactionStart().orElseThrow();
-      Optional<EndTransactionMarker.Outcome> remains =
-          DoubtedTransaction.read(log, open.producerId(), start, false).corruptMarker();
-      if (remains.isPresent()) {
-        markers.put(
-            range.start(),
-            marker(log, open.producerId(), open.epoch(), remains.get(), range.start()));
-        producers.remove(open.producerId());
-      }
-    }
-    Set<Long> committing = log.healing().committingNext(producers.keySet(), range.end());
-    markers.values().forEach(abort -> committing.remove(abort.producerId())); // It comes first.
-    producers.keySet().removeAll(committing);
-    long free = range.start();
-    for (ProducerState producer : producers.values()) {
-      long start = producer.transactionStart().orElseThrow();
-      while (markers.containsKey(free)) {
-        free++;
-      }
-      if (free < range.end()
-          && !log.hasMissed(producer, range)
-          && log.transactionOutcome(producer.producerId(), start)
-              .equals(Optional.of(EndTransactionMarker.Outcome.COMMIT))) {
-        markers.put(
-            free,
-            marker(
-                log,
-                producer.producerId(),
-                producer.epoch(),
-                EndTransactionMarker.Outcome.COMMIT,
-                free));
-      }
-    }
-    return markers;
-  }
-
-  private static RecordBatch marker(
-      PartitionLog log,
-      long producerId,
-      short epoch,
-      EndTransactionMarker.Outcome outcome,
-      long offset) {
-    try (Codecs codecs = KafkaCodecs.create()) {
-      RecordBatch marker =
-          new EndTransactionMarker(producerId, epoch, 0, outcome, TransactionProtocol.V1)
-              .batch(0, codecs);
-      marker.stampBaseOffset(offset);
-      marker.stampLeaderEpoch(log.epochAt(offset));
-      return marker;
     }
   }
 

@@ -7,6 +7,7 @@ import io.tidelog.protocol.Request;
 import io.tidelog.replica.MetadataCache;
 import java.net.InetSocketAddress;
 import java.util.Optional;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FetchRequest;
@@ -61,6 +62,11 @@ record FetchParams(
   /** Whether another replica reads this one, in any role, to restore its own lost offsets. */
   boolean isHealing() {
     return request.replicaId() == FetchRequest.FUTURE_LOCAL_REPLICA_ID;
+  }
+
+  /** Whether that replica is about to give offsets up, and needs the outcomes of transactions. */
+  boolean wantsLostMarkers() {
+    return isHealing() && request.isolationLevel() == IsolationLevel.READ_COMMITTED;
   }
 
   /** Whether a follower may serve this fetch (KIP-392). */

@@ -7,12 +7,14 @@ import io.tidelog.handler.common.PartitionLookup;
 import io.tidelog.log.EpochEnd;
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.LogView;
+import io.tidelog.log.RangeMarkers;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.protocol.SliceRecords;
 import io.tidelog.protocol.WorkerPool;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.replica.Partition;
 import io.tidelog.replication.LostRangeTag;
+import io.tidelog.segment.LostOffsetsException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -66,12 +68,21 @@ final class FetchPass {
     private final int place;
 
     private Exception failure;
+    private byte[] lostMarkers;
 
     Deferred(FetchedPartition partition, PartitionRead read, boolean mustInclude, int place) {
       this.partition = partition;
       this.read = read;
       this.mustInclude = mustInclude;
       this.place = place;
+    }
+
+    void readLostMarkers() {
+      try {
+        lostMarkers = RangeMarkers.encode(read.partition().log(), read.requested().fetchOffset());
+      } catch (IOException | RuntimeException thrown) {
+        failure = thrown;
+      }
     }
 
     void load(LogSlice slice, int maxAheadBytes) {
@@ -158,6 +169,9 @@ final class FetchPass {
           }
         } catch (IOException | RuntimeException thrown) {
           next.failure = thrown;
+          if (thrown instanceof LostOffsetsException && params.wantsLostMarkers()) {
+            next.readLostMarkers();
+          }
         }
       } while (hasDeferred() && !loads.shouldYield());
     }
@@ -179,7 +193,11 @@ final class FetchPass {
         included.set(done.place, failed(done.partition, Errors.NOT_LEADER_OR_FOLLOWER));
       } else if (done.failure != null) {
         release(done.read.data());
-        included.set(done.place, failed(done.partition, errorOf(done.failure, done.partition)));
+        Included failed = failed(done.partition, errorOf(done.failure, done.partition));
+        if (done.lostMarkers != null && params.version() >= FIRST_VERSION_WITH_TAGS) {
+          LostRangeTag.addMarkers(failed.data, done.lostMarkers);
+        }
+        included.set(done.place, failed);
       } else if (!done.mustInclude && done.read.data().records().sizeInBytes() == 0) {
         included.set(done.place, null);
       }
@@ -423,7 +441,7 @@ final class FetchPass {
 
   /** Returns false if a worker must read. Reads keep their order, which the byte limit needs. */
   private boolean tryRead(PartitionRead read) throws IOException {
-    if (!deferred.isEmpty() || reads == MAX_READS_ON_LOOP) {
+    if (!deferred.isEmpty() || reads == MAX_READS_ON_LOOP || params.wantsLostMarkers()) {
       return false;
     }
     try {

@@ -1,0 +1,164 @@
+package io.tidelog.log;
+
+import io.tidelog.disk.Internal;
+import io.tidelog.producer.EndTransactionMarker;
+import io.tidelog.producer.EndTransactionMarker.Outcome;
+import io.tidelog.producer.OffsetRange;
+import io.tidelog.producer.ProducerState;
+import io.tidelog.producer.TransactionProtocol;
+import io.tidelog.record.Codecs;
+import io.tidelog.record.RecordBatch;
+import io.tidelog.record.compress.KafkaCodecs;
+import io.tidelog.segment.AbortedTransaction;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/**
+ * New markers for the transactions that are known to have ended in a lost range. They go into the
+ * range when it is given up. Without them a transaction would get the outcome of its producer's
+ * next one.
+ *
+ * <p>Only a replica that once had a marker knows its outcome, so the replicas exchange theirs. An
+ * abort is recorded, while a commit may be inferred from the lack of one. So an abort wins.
+ */
+@Internal
+public final class RangeMarkers {
+  /**
+   * Below 1 MiB. The first markers matter most, because their transactions may precede the range.
+   */
+  private static final int MAX_SENT = 10_000;
+
+  private final PartitionLog log;
+  private final OffsetRange range;
+  private final SortedMap<Long, RecordBatch> markers = new TreeMap<>();
+
+  /** The state before the range. */
+  private final Map<Long, ProducerState> producers = new TreeMap<>();
+
+  private RangeMarkers(PartitionLog log, OffsetRange range) {
+    this.log = log;
+    this.range = range;
+  }
+
+  /** For another replica, the markers of the first lost range after an offset. Reads the disk. */
+  public static byte[] encode(PartitionLog log, long offset) throws IOException {
+    OffsetRange lost = log.healing().rangeAfter(offset);
+    List<RecordBatch> sent =
+        lost == null ? List.of() : in(log, lost, List.of()).stream().limit(MAX_SENT).toList();
+    ByteBuffer bytes = ByteBuffer.allocate(sent.stream().mapToInt(RecordBatch::sizeBytes).sum());
+    sent.forEach(marker -> bytes.put(marker.buffer().slice(marker.position(), marker.sizeBytes())));
+    return bytes.array();
+  }
+
+  /**
+   * The result of another replica's {@link #encode}.
+   *
+   * @throws io.tidelog.record.InvalidBatchException the first batch is invalid
+   */
+  public static List<RecordBatch> decode(byte[] bytes) {
+    return FetchedBatches.of(ByteBuffer.wrap(bytes), Integer.MAX_VALUE);
+  }
+
+  /**
+   * The markers of a range, by offset.
+   *
+   * @param ofOthers what other replicas have sent for any ranges
+   */
+  static Collection<RecordBatch> in(PartitionLog log, OffsetRange range, List<RecordBatch> ofOthers)
+      throws IOException {
+    RangeMarkers found = new RangeMarkers(log, range);
+    found.addRecorded();
+    found.addInferred(
+        ofOthers.stream()
+            .filter(one -> range.start() <= one.baseOffset() && one.baseOffset() < range.end())
+            .toList());
+    return found.markers.values();
+  }
+
+  /** Takes the aborts from the index, and the outcome from the remains of a marker. */
+  private void addRecorded() throws IOException {
+    log.healing()
+        .producersAt(range.start())
+        .forEach(each -> producers.put(each.producerId(), each));
+    for (AbortedTransaction abort : log.abortedBetween(range.start(), range.end())) {
+      if (abort.lastOffset() < range.end()) {
+        add(abort.lastOffset(), abort.producerId(), Outcome.ABORT);
+      }
+    }
+    for (ProducerState open : inTransaction()) {
+      long start = open.transactionStart().orElseThrow();
+      Optional<Outcome> remains =
+          DoubtedTransaction.read(log, open.producerId(), start, false).corruptMarker();
+      if (remains.isPresent()) {
+        add(range.start(), open.producerId(), remains.get());
+        producers.remove(open.producerId());
+      }
+    }
+  }
+
+  private void addInferred(List<RecordBatch> ofOthers) throws IOException {
+    Set<Long> ended = producerIds();
+    Set<Long> committed = new HashSet<>();
+    for (RecordBatch other : ofOthers) {
+      if (ended.contains(other.producerId())) {
+        continue;
+      }
+      if (TransactionReplay.isCommit(other)) {
+        committed.add(other.producerId());
+      } else if (!markers.containsKey(other.baseOffset())) {
+        add(other.baseOffset(), other.producerId(), Outcome.ABORT);
+      }
+    }
+    producerIds().stream().filter(id -> !ended.contains(id)).forEach(producers::remove);
+    // The range may have only as many offsets as it had markers.
+    producers.values().removeIf(producer -> producer.transactionStart().isEmpty());
+    Set<Long> committing = log.healing().committingNext(producers.keySet(), range.end());
+    committing.removeAll(ended); // Their abort comes first.
+    producers.keySet().removeAll(committing);
+    long free = range.start();
+    for (ProducerState open : inTransaction()) {
+      while (markers.containsKey(free)) {
+        free++;
+      }
+      if (free < range.end() && (committed.contains(open.producerId()) || isCommitted(open))) {
+        add(free, open.producerId(), Outcome.COMMIT);
+      }
+    }
+  }
+
+  private boolean isCommitted(ProducerState open) throws IOException {
+    return !log.hasMissed(open, range)
+        && log.transactionOutcome(open.producerId(), open.transactionStart().orElseThrow())
+            .equals(Optional.of(Outcome.COMMIT));
+  }
+
+  private List<ProducerState> inTransaction() {
+    return producers.values().stream().filter(one -> one.transactionStart().isPresent()).toList();
+  }
+
+  private Set<Long> producerIds() {
+    return markers.values().stream().map(RecordBatch::producerId).collect(Collectors.toSet());
+  }
+
+  private void add(long offset, long producerId, Outcome outcome) {
+    ProducerState producer = producers.get(producerId);
+    short epoch = producer == null ? 0 : producer.epoch();
+    try (Codecs codecs = KafkaCodecs.create()) {
+      RecordBatch marker =
+          new EndTransactionMarker(producerId, epoch, 0, outcome, TransactionProtocol.V1)
+              .batch(0, codecs);
+      marker.stampBaseOffset(offset);
+      marker.stampLeaderEpoch(log.epochAt(offset));
+      markers.put(offset, marker);
+    }
+  }
+}
