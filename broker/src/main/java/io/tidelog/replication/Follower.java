@@ -225,12 +225,17 @@ public final class Follower {
       return Next.FETCH;
     }
     if (fetchOffset != log.view().end()) {
+      if (hasLostUncommittedTail(fetchOffset)) {
+        log.healing().doubtEnd();
+        dropOpenEnd();
+        return Next.FETCH;
+      }
       return backOff("it waits until its own lost offsets are restored");
     }
     if (records != null && records.hasRemaining()) {
       boolean isChecked = checkedTo >= 0;
       checkedTo = -1;
-      if (log.replica().compactedCopy().isStale(records, response.highWatermark())) {
+      if (log.replica().compactedCopy().isStale(records, response.highWatermark(), leaderEpoch)) {
         if (LostRangeTag.of(response) != null) {
           return backOff("its log is stale, but may have offsets that the leader has lost");
         }
@@ -244,6 +249,7 @@ public final class Follower {
         return restartAt(response.logStartOffset(), "the leader's first batch overlaps it");
       }
       if (isOutOfSpace) {
+        log.replica().compactedCopy().forgetRestarts();
         followStart(response.logStartOffset()); // That may free the space.
       }
       log.replica().appendAsFollower(leaderEpoch, records);
@@ -253,7 +259,7 @@ public final class Follower {
     }
     isOutOfSpace = false;
     if (log.view().end() >= response.highWatermark()) {
-      log.replica().compactedCopy().caughtUp();
+      log.replica().compactedCopy().forgetRestarts();
       // A new leader's high watermark may be below records that are committed.
       if (log.healing().isEndUnknown() && (isInIsr || log.latestEpoch() == leaderEpoch)) {
         prepare();
@@ -263,6 +269,17 @@ public final class Follower {
     log.replica().raiseHighWatermark(leaderEpoch, response.highWatermark());
     followStart(response.logStartOffset());
     return Next.FETCH;
+  }
+
+  /**
+   * Such a follower can join the ISR. But the leader may never have had those records, so if it
+   * were elected, it would wait for them until an operator gives them up.
+   */
+  private boolean hasLostUncommittedTail(long fetchOffset) {
+    OffsetRange tail = log.healing().rangeAfter(log.view().end() - 1);
+    return tail != null
+        && tail.start() == fetchOffset
+        && fetchOffset >= Math.max(leaderHighWatermark, log.view().highWatermark());
   }
 
   private Next noBatchAt(long offset) {
@@ -313,6 +330,7 @@ public final class Follower {
         log.topicPartition(),
         log.view().end());
     log.replica().restartAt(leaderEpoch, Math.max(0, leaderStart));
+    log.replica().compactedCopy().restarted();
     return Next.FETCH;
   }
 

@@ -20,12 +20,11 @@ import io.tidelog.store.StoreEvents;
 import io.tidelog.store.StoreSettings;
 import io.tidelog.store.Surroundings;
 import io.tidelog.store.ThreadScheduler;
+import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.time.Instant;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -39,6 +38,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A follower has offsets 0 to 5 of epoch 1, and 1 to 3 are corrupt. */
 class FollowerTest {
@@ -47,6 +47,7 @@ class FollowerTest {
   private static final long STALE_HIGH_WATERMARK = 2;
 
   private final SimDisk disk = new SimDisk(1);
+  private final SimClock clock = new SimClock();
   private LogStore store;
   private PartitionLog log;
   private Follower follower;
@@ -126,6 +127,68 @@ class FollowerTest {
     assertThat(log.lostRanges()).containsExactly(new OffsetRange(END, END + 10));
     assertThat(log.epochAt(END)).isEqualTo(2);
     assertThat(log.healing().isEndUnknown()).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_lost_tail_is_forgotten_only_if_it_is_not_committed(boolean isCommitted)
+      throws IOException {
+    restore();
+    log.replica().skipLostAsFollower(2, 1, END + 3);
+
+    follower.onFetch(
+        follower.fetchOffset(),
+        response(MemoryRecords.EMPTY).setHighWatermark(isCommitted ? END + 1 : END));
+
+    assertThat(log.view().end()).isEqualTo(isCommitted ? END + 3 : END);
+    assertThat(log.lostRanges()).hasSize(isCommitted ? 1 : 0);
+    assertThat(log.healing().isEndUnknown()).isEqualTo(!isCommitted);
+  }
+
+  @Test
+  void a_new_copy_of_a_compacted_log_starts_again_if_it_takes_too_long_but_not_for_ever()
+      throws IOException {
+    followCompacted();
+    respond(0, 1);
+    clock.advanceMs(999);
+    assertThat(copy(2)).isEqualTo(3);
+
+    for (int restarts = 0; restarts < 4; restarts++) {
+      clock.advanceMs(1000);
+      assertThat(copy(5)).as("after %d restarts", restarts).isZero();
+      respond(0, 1);
+    }
+    clock.advanceMs(1000);
+    assertThat(copy(5)).isEqualTo(6);
+  }
+
+  @Test
+  void a_new_copy_of_a_compacted_log_does_not_continue_with_another_leader() throws IOException {
+    followCompacted();
+    respond(0, 1);
+    follower.close();
+    follower = Follower.begin(log, 2);
+
+    assertThat(copy(2)).isZero();
+  }
+
+  private void followCompacted() throws IOException {
+    follower.close();
+    Map<String, String> configs =
+        Map.of("cleanup.policy", "compact", "delete.retention.ms", "1000");
+    log = store.create(new TopicPartition("table", 0), new TopicId(7, 9), LogSettings.of(configs));
+    follower = Follower.begin(log, 1);
+  }
+
+  /** Responds with the batch after a gap until the log changes, and returns its end. */
+  private long copy(long offset) throws IOException {
+    long end = log.view().end();
+    for (int fetches = 0; fetches < 5 && log.view().end() == end; fetches++) {
+      long wanted = follower.fetchOffset();
+      follower.onFetch(
+          wanted, response(batch(wanted < end ? wanted : offset, 1)).setHighWatermark(100));
+    }
+    return log.view().end();
   }
 
   @Test
@@ -229,7 +292,7 @@ class FollowerTest {
             StoreSettings.DEFAULTS.withReservedBytes(0).inCluster(),
             new Surroundings(
                 disk,
-                InstantSource.fixed(Instant.EPOCH),
+                clock,
                 new SplittableRandom(1),
                 ThreadScheduler.start(1, (sentence, cause) -> {}),
                 StoreEvents.SILENT));

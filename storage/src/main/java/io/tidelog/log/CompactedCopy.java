@@ -17,11 +17,19 @@ import java.time.InstantSource;
  */
 @Internal
 public final class CompactedCopy {
+  /** A copy that always takes longer than delete.retention.ms must end too. */
+  private static final int MAX_RESTARTS = 4;
+
   private final PartitionLog log;
   private final InstantSource clock;
 
-  /** The log was empty and has not caught up since. Starting over again would never end. */
-  private volatile boolean isNew;
+  /** When the log was last empty. It holds nothing that this leader had removed by then. */
+  private volatile Start start = new Start(-1, 0);
+
+  /** How often in a row the log was deleted without catching up. */
+  private volatile int restarts;
+
+  private record Start(int leaderEpoch, long atMs) {}
 
   CompactedCopy(PartitionLog log, InstantSource clock) {
     this.log = log;
@@ -33,19 +41,41 @@ public final class CompactedCopy {
    *
    * @param records what the leader has sent for the end offset
    */
-  public boolean isStale(ByteBuffer records, long leaderHighWatermark) throws IOException {
+  public boolean isStale(ByteBuffer records, long leaderHighWatermark, int leaderEpoch)
+      throws IOException {
     if (!log.settings().compacts()) {
       return false;
     }
-    LogView view = log.view();
-    boolean isEmpty = log.sizeBytes() == 0; // It may have begun with offsets that the leader lacks.
-    if (isEmpty || view.end() >= leaderHighWatermark) {
-      isNew = isEmpty;
+    if (log.sizeBytes() == 0) { // It may have begun with offsets that the leader lacks.
+      start = new Start(leaderEpoch, clock.millis());
       return false;
     }
-    return !isNew
-        && lacksOffsets(records, view.end())
-        && clock.millis() - lastTimestamp(view) >= log.settings().compaction().deleteRetentionMs();
+    LogView view = log.view();
+    if (view.end() >= leaderHighWatermark
+        || restarts > MAX_RESTARTS
+        || !lacksOffsets(records, view.end())) {
+      return false;
+    }
+    Start copy = start; // Another leader has compacted at other times.
+    long sinceMs = Math.max(lastTimestamp(view), copy.leaderEpoch == leaderEpoch ? copy.atMs : 0);
+    if (clock.millis() - sinceMs < log.settings().compaction().deleteRetentionMs()) {
+      return false;
+    }
+    if (restarts < MAX_RESTARTS) {
+      return true;
+    }
+    restarts = MAX_RESTARTS + 1;
+    log.surroundings()
+        .host()
+        .noticed(
+            "%s: %d copies from the leader took longer than delete.retention.ms. This one continues, and may keep deleted keys and aborted records. Raise that config before you add or replace a replica"
+                .formatted(log.topicPartition(), MAX_RESTARTS));
+    return false;
+  }
+
+  /** The log is deleted because it is stale. */
+  public void restarted() {
+    restarts = restarts + 1;
   }
 
   /** The offset after the valid batches at the start of fetched records; -1 if there are none. */
@@ -56,10 +86,10 @@ public final class CompactedCopy {
         .orElse(-1);
   }
 
-  /** The log has reached the leader's high watermark. */
-  public void caughtUp() {
-    if (isNew) {
-      isNew = false;
+  /** The log has caught up, or a full disk has held it up, so its speed was not the problem. */
+  public void forgetRestarts() {
+    if (restarts > 0) {
+      restarts = 0;
     }
   }
 
