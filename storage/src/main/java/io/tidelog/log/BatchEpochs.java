@@ -19,6 +19,9 @@ final class BatchEpochs implements SegmentBatches.EpochCheck {
   private final PartitionLog log;
   private volatile int currentEpoch = Integer.MAX_VALUE;
 
+  /** Whether a batch has passed although the checkpoint has another epoch for it. */
+  private volatile boolean hasMismatch;
+
   /** The epochs of the batches before and after the one at an offset. */
   private record Neighbours(int before, int after) {}
 
@@ -35,10 +38,12 @@ final class BatchEpochs implements SegmentBatches.EpochCheck {
     NonBlocking.check();
     Neighbours near = neighbours(batch.baseOffset());
     int highest = Math.min(near.after, currentEpoch);
-    return LeaderEpochs.isImpossible(batch.leaderEpoch(), near.before, highest)
-            && !LeaderEpochs.isImpossible(recorded, near.before, highest)
-        ? recorded
-        : batch.leaderEpoch();
+    if (LeaderEpochs.isImpossible(batch.leaderEpoch(), near.before, highest)
+        && !LeaderEpochs.isImpossible(recorded, near.before, highest)) {
+      return recorded;
+    }
+    hasMismatch = true;
+    return batch.leaderEpoch();
   }
 
   /**
@@ -47,6 +52,10 @@ final class BatchEpochs implements SegmentBatches.EpochCheck {
    */
   void limitTo(int leaderEpoch) throws IOException {
     currentEpoch = leaderEpoch;
+    if (hasMismatch) { // This epoch may decide it.
+      hasMismatch = false;
+      log.healing().distrust();
+    }
     int latest = log.latestEpoch();
     if (latest <= leaderEpoch || log.isClosed()) {
       return;

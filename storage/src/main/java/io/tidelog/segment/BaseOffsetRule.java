@@ -89,6 +89,6 @@ public final class BaseOffsetRule {
     long gap = baseOffset - first;
     return gap > 0
         && baseOffset > logStartOffset
-        && (knownEnd == LogPart.OPEN ? !mayHaveGaps : nextOffset - gap == knownEnd);
+        && (nextOffset - gap == knownEnd || (!mayHaveGaps && nextOffset != knownEnd));
   }
 }

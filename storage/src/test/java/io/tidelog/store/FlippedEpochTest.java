@@ -118,6 +118,19 @@ class FlippedEpochTest {
     }
   }
 
+  @Test
+  void a_batch_that_was_read_before_the_current_epoch_was_known_is_checked_again()
+      throws IOException {
+    SimDisk disk = stopped(EPOCHS);
+    flip(disk, LAST, 8);
+    try (Replica replica = Replica.open(disk, DATA, SMALL)) {
+      served(replica.log); // As for another replica that heals.
+      replica.log.replica().becomeLeader(CURRENT);
+
+      assertThat(served(replica.log)).isEqualTo(EPOCHS);
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(ints = {8, 30})
   void recovery_does_not_keep_an_epoch_that_is_too_high(int bit) throws IOException {
