@@ -88,11 +88,16 @@ public final class LogProducers {
       segmentStarts.add(segment.baseOffset());
     }
     snapshots.deleteStrays(segmentStarts);
-    Restored restored = snapshots.restore(states, log, cutoffMs);
-    tell(restored.dropped(), repairs);
-    states.expireDuringReplay(cutoffMs);
-    // Without a snapshot a transaction that began below the start may be open yet.
-    replay(segments, knowsBefore(restored.replayFrom()) ? restored.replayFrom() : 0, log.end());
+    states.setReloading(true);
+    try {
+      Restored restored = snapshots.restore(states, log, cutoffMs);
+      tell(restored.dropped(), repairs);
+      states.expireDuringReplay(cutoffMs);
+      // Without a snapshot a transaction that began below the start may be open yet.
+      replay(segments, knowsBefore(restored.replayFrom()) ? restored.replayFrom() : 0, log.end());
+    } finally {
+      states.setReloading(false);
+    }
     states.expireDuringReplay(Long.MIN_VALUE);
     recoveryCutoffMs = Long.MIN_VALUE;
     states.removeExpired(cutoffMs);

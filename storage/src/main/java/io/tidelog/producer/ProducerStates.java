@@ -51,6 +51,7 @@ public final class ProducerStates {
 
   private final TopicPartition partition;
   private final AppendRules rules;
+  private boolean isReloading;
   private final Map<Long, ProducerState> producers = new HashMap<>();
   private final Map<Long, PendingTransaction> pending = new Pending();
   private final UnstableTransactions unstable = new UnstableTransactions();
@@ -183,8 +184,24 @@ public final class ProducerStates {
     return state;
   }
 
+  /**
+   * Sets whether the state is being loaded again. The batches and markers of that replay are older
+   * than the issued guards, and end none of them.
+   */
+  @Internal
+  public void setReloading(boolean reloading) {
+    isReloading = reloading;
+    // A restored batch may have begun the transaction that a guard was waiting for.
+    for (long producerId : List.copyOf(pending.keySet())) {
+      if (stateOf(producerId).isInTransaction(pending.get(producerId).epoch())) {
+        endPending(producerId);
+      }
+    }
+    recount();
+  }
+
   private void endPending(long producerId) {
-    PendingTransaction ended = pending.remove(producerId);
+    PendingTransaction ended = isReloading ? null : pending.remove(producerId);
     if (ended != null) {
       release(ended.holder);
     }
@@ -455,11 +472,6 @@ public final class ProducerStates {
         ProducerState replaced = producers.put(state.producerId(), state);
         state.holder = replaced == null ? null : replaced.holder;
         state.transactionStart().ifPresent(unstable::begin);
-        // A restored batch may have begun the transaction that a guard was waiting for.
-        PendingTransaction next = pending.get(state.producerId());
-        if (next != null && state.isInTransaction(next.epoch())) {
-          endPending(state.producerId());
-        }
       }
     }
     recount();

@@ -78,7 +78,9 @@ class ProducerLimitTest {
     ProducerStates restored = new ProducerStates(new TopicPartition("orders", 0));
     restored.apply(ours(batch.inTransactionAt(0)));
 
+    first.setReloading(true);
     first.remember(restored.all(), 0);
+    first.setReloading(false);
 
     assertThat(limit.used()).isOne();
     Sent next = Sent.of(7, 0, 1, 1);

@@ -6,14 +6,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.disk.DiskFile;
+import io.tidelog.log.AppendSource;
 import io.tidelog.log.FencedLogException;
 import io.tidelog.log.LogHealing;
 import io.tidelog.log.LogReplica;
 import io.tidelog.log.LogSettings;
+import io.tidelog.log.RangeMarkers;
 import io.tidelog.log.RangeRestore;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
 import io.tidelog.producer.OffsetRange;
+import io.tidelog.producer.TransactionGuard;
 import io.tidelog.producer.TransactionProtocol;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.segment.LostOffsetsException;
@@ -34,6 +37,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A replica finds what it has lost, and restores it in place from another one. */
 class RangeRestoreTest {
@@ -226,7 +230,7 @@ class RangeRestoreTest {
       List<OffsetRange> lost = replica.log.lostRanges();
       assertThat(lost).isNotEmpty();
       while (!replica.log.lostRanges().isEmpty()) {
-        RangeRestore.giveUp(replica.log, replica.log.lostRanges().get(0));
+        RangeRestore.giveUp(replica.log, replica.log.lostRanges().get(0), List.of());
       }
       follower.log.replica().becomeFollower(5);
       follower.copy(replica, 5);
@@ -266,7 +270,7 @@ class RangeRestoreTest {
     try (Replica replica = Replica.open(disk, DATA, Map.of());
         Replica follower = Replica.open(new SimDisk(2), DATA, Map.of())) {
       Lab.values(replica.log);
-      RangeRestore.giveUp(replica.log, new OffsetRange(2, 3));
+      RangeRestore.giveUp(replica.log, new OffsetRange(2, 3), List.of());
       follower.log.replica().becomeFollower(1);
       follower.copy(replica, 1);
 
@@ -294,11 +298,103 @@ class RangeRestoreTest {
         Replica follower = Replica.open(new SimDisk(2), DATA, Map.of())) {
       Lab.values(replica.log);
       assertThat(replica.log.lostRanges()).containsExactly(new OffsetRange(1, 4));
-      RangeRestore.giveUp(replica.log, new OffsetRange(1, 4));
+      RangeRestore.giveUp(replica.log, new OffsetRange(1, 4), List.of());
       follower.log.replica().becomeFollower(1);
       follower.copy(replica, 1);
 
       assertThat(CommittedReader.all(follower.log)).containsOnlyKeys(0L, 4L);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void a_replica_that_never_had_a_marker_gets_its_outcome_from_another(Outcome outcome)
+      throws IOException {
+    SimDisk disk = new SimDisk(1);
+    try (Replica follower = Replica.open(new SimDisk(2), DATA, Map.of());
+        Replica copy = Replica.open(new SimDisk(3), DATA, Map.of())) {
+      Map<Long, String> committed;
+      try (Replica leader = Replica.open(disk, DATA, Map.of())) {
+        leader.log.replica().becomeLeader(1);
+        Writers writers = new Writers();
+        for (Outcome each :
+            List.of(outcome, outcome == Outcome.ABORT ? Outcome.COMMIT : Outcome.ABORT)) {
+          writers.transactional(0, 1, START_MS).to(leader.log, 1);
+          leader.log.appendMarker(writers.end(0, each, TransactionProtocol.V1), 1);
+        }
+        leader.commitAll(1);
+        committed = CommittedReader.all(leader.log);
+        LogReplica role = follower.log.replica();
+        role.becomeFollower(1);
+        role.appendAsFollower(1, Lab.bytesAt(leader.log, 0, 1));
+        role.skipLostAsFollower(1, 1, 2);
+        follower.copy(leader, 1);
+      }
+      FullScan.Batch marker = FullScan.of(disk, FOLDER).batches().get(1);
+      Loss.flip(disk, marker.file(), marker.end() - 1);
+
+      try (Replica other = Replica.open(disk, DATA, Map.of())) {
+        Lab.values(other.log);
+        RangeRestore.giveUp(
+            follower.log,
+            new OffsetRange(1, 2),
+            RangeMarkers.decode(RangeMarkers.encode(other.log, 1)));
+      }
+
+      copy.log.replica().becomeFollower(1);
+      copy.copy(follower, 1);
+      assertThat(CommittedReader.all(follower.log)).isEqualTo(committed);
+      assertThat(CommittedReader.all(copy.log)).isEqualTo(committed);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void a_restore_leaves_the_guard_of_a_producer_valid(Outcome earlier) throws IOException {
+    try (Replica leader = Replica.open(new SimDisk(1), DATA, Map.of());
+        Replica replica = Replica.open(new SimDisk(2), DATA, Map.of())) {
+      leader.log.replica().becomeLeader(1);
+      Writers writers = new Writers();
+      writers.plain(1, START_MS).to(leader.log, 1);
+      writers.transactional(0, 1, START_MS).to(leader.log, 1);
+      leader.log.appendMarker(writers.end(0, earlier, TransactionProtocol.V1), 1);
+      leader.commitAll(1);
+      replica.log.replica().becomeFollower(1);
+      replica.log.replica().skipLostAsFollower(1, 1, 1);
+      replica.copy(leader, 1);
+      replica.log.replica().becomeLeader(2);
+      replica.log.healing().admitProducers();
+      Writers.Sent next = writers.transactional(0, 1, START_MS);
+      TransactionGuard guard = replica.log.guardTransaction(next.first()).orElseThrow();
+
+      replica.restoreFrom(leader);
+
+      assertThat(replica.log.append(next.copy(), 2, AppendSource.CLIENT, guard).baseOffset())
+          .isEqualTo(3);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 7})
+  void a_last_batch_keeps_no_wrong_base_offset_when_the_end_is_lost_too(int bit)
+      throws IOException {
+    SimDisk disk = new SimDisk(1);
+    try (Replica replica = Replica.open(disk, DATA, Map.of())) {
+      replica.log.replica().becomeLeader(1);
+      for (int i = 0; i < 8; i++) {
+        new Writers().plain(1, START_MS).to(replica.log, 1);
+      }
+      replica.commitAll(1);
+    }
+    FullScan.Batch last = FullScan.of(disk, FOLDER).batches().get(2);
+    try (DiskFile file = disk.open(last.file())) {
+      file.truncate(last.end());
+      file.write(ByteBuffer.allocate(Long.BYTES).putLong(0, 2 ^ (1 << bit)), last.position());
+    }
+
+    try (Replica replica = Replica.open(disk, DATA, Map.of())) {
+      assertThat(replica.log.view().end()).isEqualTo(8);
+      assertThat(replica.log.lostRanges()).containsExactly(new OffsetRange(2, 8));
     }
   }
 
