@@ -120,16 +120,29 @@ class DamagedTransactionTest {
     decide(Outcome.ABORT);
     try (TestBroker broker = start();
         TransactionClient producer = new TransactionClient(broker.connect(), "id", version)) {
-      // It gets the lost epoch again, and its batch must not pass for a copy of the old one.
+      // The coordinator has forgotten the epoch that the partition has, and must not grant it
+      // again.
       assertThat(producer.start()).isEqualTo(Errors.NONE);
       assertThat(producer.add(new TopicPartition("orders", 0))).isEqualTo(Errors.NONE);
       Topic topic = broker.topics().find("orders").orElseThrow();
-      assertThat(producer.write(topic, 0, 0, "same epoch").errorCode())
-          .isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER.code());
+      assertThat(producer.write(topic, 0, 0, "next epoch").errorCode()).isZero();
       assertThat(completed(producer.abort(), producer)).isEqualTo(Errors.NONE);
     }
     assertThat(transact("new", version, producer -> completed(producer.commit(), producer)))
         .containsExactly("first", "new");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {3, 13})
+  void a_producer_continues_after_its_coordinator_has_lost_many_epochs(int version)
+      throws IOException {
+    for (String value : List.of("a", "b", "c")) {
+      transact(value, version, producer -> completed(producer.commit(), producer));
+    }
+    keepBatchesOf(STATES, 1);
+
+    assertThat(transact("new", version, producer -> completed(producer.commit(), producer)))
+        .containsExactly("a", "b", "c", "new");
   }
 
   static Stream<Arguments> outcomes() {

@@ -5,6 +5,7 @@ import io.tidelog.record.RecordBatch;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongSupplier;
+import java.util.function.LongToIntFunction;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.coordinator.transaction.TransactionMetadata;
 import org.apache.kafka.coordinator.transaction.TransactionState;
@@ -17,12 +18,14 @@ import org.apache.kafka.server.common.TransactionVersion;
  *
  * @param producer the request
  * @param newIds supplies producer ids
+ * @param usedEpoch by producer id, the highest epoch in the partitions of this broker, or -1
  * @param transactionVersion the level of the feature {@code transaction.version}
  * @param nowMs the current time
  */
 record InitProducerId(
     StartingProducer producer,
     LongSupplier newIds,
+    LongToIntFunction usedEpoch,
     TransactionVersion transactionVersion,
     long nowMs) {
   private static final long NO_TIME = -1;
@@ -41,9 +44,19 @@ record InitProducerId(
           Decision.move(
               new Abort(transactionVersion, newIds, nowMs).of(state),
               ProducerGrant.of(Errors.CONCURRENT_TRANSACTIONS));
-      case EMPTY, COMPLETE_ABORT, COMPLETE_COMMIT -> grant(state);
+      case EMPTY, COMPLETE_ABORT, COMPLETE_COMMIT ->
+          grant(known.isEmpty() ? state : caughtUp(state));
       default -> throw new IllegalStateException("Unexpected transaction state " + state.state());
     };
+  }
+
+  /**
+   * A power cut can take the coordinator's last records and leave those of the producer. Its
+   * partitions would then reject every epoch up to the one that they have.
+   */
+  private TransactionMetadata caughtUp(TransactionMetadata state) {
+    int used = usedEpoch.applyAsInt(state.producerId());
+    return used > state.producerEpoch() ? Transition.copyOf(state, (short) used) : state;
   }
 
   private TransactionMetadata fresh() {

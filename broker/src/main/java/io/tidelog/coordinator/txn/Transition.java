@@ -18,18 +18,18 @@ final class Transition {
    */
   static TransactionMetadata after(
       TransactionMetadata before, Function<TransactionMetadata, TxnTransitMetadata> step) {
-    TransactionMetadata next = copyOf(before);
+    TransactionMetadata next = copyOf(before, before.producerEpoch());
     next.completeTransitionTo(step.apply(next));
     return next;
   }
 
-  private static TransactionMetadata copyOf(TransactionMetadata state) {
+  static TransactionMetadata copyOf(TransactionMetadata state, short producerEpoch) {
     return new TransactionMetadata(
         state.transactionalId(),
         state.producerId(),
         state.prevProducerId(),
         state.prepareNoTransit().nextProducerId(),
-        state.producerEpoch(),
+        producerEpoch,
         state.lastProducerEpoch(),
         state.txnTimeoutMs(),
         state.state(),

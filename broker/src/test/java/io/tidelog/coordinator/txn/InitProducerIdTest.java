@@ -24,6 +24,7 @@ class InitProducerIdTest {
 
   private final AtomicLong newIds = new AtomicLong(100);
   private TransactionVersion inForce = TransactionVersion.TV_2;
+  private int usedEpoch = -1;
 
   private Decision<ProducerGrant> start(Optional<TransactionMetadata> state) {
     return start(state, Optional.empty());
@@ -32,7 +33,11 @@ class InitProducerIdTest {
   private Decision<ProducerGrant> start(
       Optional<TransactionMetadata> state, Optional<ProducerClaim> known) {
     return new InitProducerId(
-            new StartingProducer("id", 5_000, known), newIds::getAndIncrement, inForce, 1_000)
+            new StartingProducer("id", 5_000, known),
+            newIds::getAndIncrement,
+            id -> usedEpoch,
+            inForce,
+            1_000)
         .decide(state);
   }
 
