@@ -50,9 +50,6 @@ public final class Reporter {
 
   private static final String BOOTSTRAP_SERVERS = "controller.quorum.bootstrap.servers";
 
-  private static final List<String> OPEN_STATES =
-      List.of("Ongoing", "PrepareCommit", "PrepareAbort", "PrepareEpochFence");
-
   private final CombinedNode node;
   private final Transactions transactions;
   private final Surroundings around;
@@ -240,15 +237,23 @@ public final class Reporter {
     long nowMs = around.clock().millis();
     return replicas()
         .filter(Partition::isLeader)
-        .filter(leader -> leader.offsets().stable() < leader.offsets().highWatermark())
+        .filter(leader -> holdsConsumers(leader) || transactions.hasUndecided())
         .flatMap(
             leader ->
                 leader.activeProducers().stream()
                     .filter(producer -> producer.transactionStart().isPresent())
-                    .filter(one -> isIdle(one, nowMs) || transactions.isUndecided(leader, one))
+                    .filter(
+                        one ->
+                            (holdsConsumers(leader) && isIdle(one, nowMs))
+                                || transactions.isUndecided(leader, one))
                     .map(producer -> open(leader, producer)))
         .limit(MAX_ENTRIES)
         .toList();
+  }
+
+  /** If retention has deleted all records, an undecided transaction still holds its producer. */
+  private static boolean holdsConsumers(Partition leader) {
+    return leader.offsets().stable() < leader.offsets().highWatermark();
   }
 
   /** Producers choose their timestamps, so one may also lie in the future. */
@@ -280,7 +285,7 @@ public final class Reporter {
     return transactions
         .list(
             new ListTransactionsRequestData()
-                .setStateFilters(OPEN_STATES)
+                .setStateFilters(Transactions.OPEN_STATES)
                 .setProducerIdFilters(producerIds.stream().map(Long::valueOf).toList()))
         .thenCompose(
             listed -> {

@@ -16,8 +16,10 @@ import io.tidelog.segment.Segment;
 import io.tidelog.segment.SoundWalk;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /** An open transaction that may have lost its marker, in a log that this broker leads. */
 @Internal
@@ -95,7 +97,9 @@ public final class DoubtedTransaction {
   public void setUndecided(boolean isUndecided) throws IOException {
     synchronized (log) {
       List<LostRange> all = new ArrayList<>(undecided());
-      all.removeIf(range -> range.start() == start() || range.start() < log.view().stable());
+      Set<Long> open = new HashSet<>();
+      log.activeProducers().forEach(one -> one.transactionStart().ifPresent(open::add));
+      all.removeIf(range -> range.start() == start() || !open.contains(range.start()));
       if (isUndecided) {
         all.add(new LostRange(start(), start() + 1));
       }

@@ -40,6 +40,9 @@ final class DecisionSearch {
   /** Whether all states were seen since one from before the transaction. */
   private boolean isComplete = true;
 
+  /** The same since the timestamp of the transaction's first batch. */
+  private boolean isCompleteSinceFirst = true;
+
   private Verdict byEpoch;
   private TransactionMetadata last;
 
@@ -78,9 +81,13 @@ final class DecisionSearch {
               gap();
             }
             nextOffset = offset + 1;
-            if (record.state() != null
-                && record.transactionalId().equals(current.transactionalId())) {
+            if (record.state() == null) {
+              return;
+            }
+            if (record.transactionalId().equals(current.transactionalId())) {
               accept(record.state());
+            } else {
+              pass(record.state());
             }
           });
       return verdict();
@@ -93,9 +100,16 @@ final class DecisionSearch {
   void gap() {
     followsGap = true;
     isComplete &= hasEnded;
+    isCompleteSinceFirst = false;
+  }
+
+  /** The state of any transactional id shows how far the log has come. */
+  private void pass(TransactionMetadata state) {
+    isCompleteSinceFirst |= state.txnLastUpdateTimestamp() < inquiry.firstMs() - slackMs;
   }
 
   void accept(TransactionMetadata state) {
+    pass(state);
     // A decision counts once it is complete. Until then the coordinator writes its markers.
     if (last != null && TransactionShard.isEnding(last) && !TransactionShard.isEnding(state)) {
       decided(last);
@@ -185,7 +199,17 @@ final class DecisionSearch {
     // The clocks of a cluster may have drifted. They end no transaction that could be running.
     boolean mayBeLater =
         inquiry.hasGap() ? !isComplete || !outcomes.isEmpty() : hasEnded && hasBegunLater;
-    return isCurrent && !mayBeLater && !isEarlier(last) ? Verdict.OPEN : Verdict.UNKNOWN;
+    return isCurrent && !mayBeLater && !isEarlier(last) && !mayFollowRemovedDecision()
+        ? Verdict.OPEN
+        : Verdict.UNKNOWN;
+  }
+
+  /** A lost tail leaves no gap, and compaction may have removed the decision on its marker. */
+  private boolean mayFollowRemovedDecision() {
+    return inquiry.isSuspect()
+        && !isComplete
+        && !isCompleteSinceFirst
+        && last.txnStartTimestamp() > inquiry.firstMs();
   }
 
   /** The epoch in which the transaction of the last state wrote its records. */

@@ -230,7 +230,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
   /** Tells a leader what has become of a transaction, if one of the shards knows its producer. */
   CompletableFuture<Inquiry.Result> inquire(Inquiry inquiry) {
     List<CompletableFuture<List<TransactionMetadata>>> shards =
-        readAll("inquire", (shard, committed) -> shard.select(inquiry::isAbout, committed));
+        readAll("inquire", (shard, committed) -> statesFor(inquiry, shard, committed));
     return CompletableFuture.allOf(shards.toArray(CompletableFuture<?>[]::new))
         .handle(
             (done, anyFailure) ->
@@ -246,6 +246,21 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
                     .map(state -> verdictOn(inquiry, state))
                     .orElse(CompletableFuture.completedFuture(Verdict.NOT_HERE))
                     .thenApply(verdict -> new Inquiry.Result(verdict, served.size())));
+  }
+
+  /** A transaction that is ending counts as open, so its marker must still be on the way. */
+  private static List<TransactionMetadata> statesFor(
+      Inquiry inquiry, TransactionShard shard, long committed) {
+    List<TransactionMetadata> states = shard.select(inquiry::isAbout, committed);
+    for (TransactionMetadata state : states) {
+      if (inquiry.isSuspect()
+          && TransactionShard.isEnding(state)
+          && state.topicPartitions().contains(inquiry.partition())
+          && !shard.completer().repeat(state, inquiry.partition())) {
+        throw Errors.CONCURRENT_TRANSACTIONS.exception(); // The leader asks again.
+      }
+    }
+    return states;
   }
 
   private CompletableFuture<Verdict> verdictOn(Inquiry inquiry, TransactionMetadata state) {

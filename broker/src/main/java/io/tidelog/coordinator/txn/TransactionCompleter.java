@@ -5,6 +5,7 @@ import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
 import io.tidelog.producer.TransactionProtocol;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -75,6 +76,16 @@ final class TransactionCompleter {
     }
   }
 
+  /**
+   * Writes a marker once more, because its partition may have lost it after it was acknowledged.
+   *
+   * @return false unless the markers of this state are still in progress
+   */
+  boolean repeat(TransactionMetadata ending, TopicPartition partition) {
+    Completion completion = inProgress.get(ending.transactionalId());
+    return completion != null && completion.ending.equals(ending) && completion.repeat(partition);
+  }
+
   /** Gives up all transactions. Markers that are not sent yet are dropped. */
   void stop() {
     isStopped = true;
@@ -105,6 +116,12 @@ final class TransactionCompleter {
     private final EndTransactionMarker marker;
     private final Set<TopicPartition> left = ConcurrentHashMap.newKeySet();
     private final Runnable start = this::write;
+
+    /** Guarded by this, like the next field. An attempt in flight does not count for these. */
+    private final Set<TopicPartition> repeated = new HashSet<>();
+
+    private boolean hasAllMarkers;
+
     private long backoffMs = FIRST_BACKOFF_MS;
     private volatile boolean isRejected;
     private volatile Map<TopicPartition, CompletableFuture<Void>> attempt = Map.of();
@@ -125,6 +142,18 @@ final class TransactionCompleter {
               .map(each -> each.getValue().handle((done, failure) -> note(each.getKey(), failure)))
               .toArray(CompletableFuture<?>[]::new);
       CompletableFuture<?> unused = CompletableFuture.allOf(writes).thenRun(this::proceed);
+    }
+
+    synchronized boolean repeat(TopicPartition partition) {
+      repeated.add(partition);
+      return !hasAllMarkers;
+    }
+
+    private synchronized boolean hasAllMarkers() {
+      left.addAll(repeated);
+      repeated.clear();
+      hasAllMarkers = left.isEmpty();
+      return hasAllMarkers;
     }
 
     void cancel() {
@@ -165,7 +194,7 @@ final class TransactionCompleter {
       if (isRejected || isStopped) {
         return;
       }
-      if (left.isEmpty()) {
+      if (hasAllMarkers()) {
         gate.leave(start);
         finish();
       } else {

@@ -52,9 +52,6 @@ final class TransactionResolver {
   /** Each attempt reads the coordinator's log, which can learn little more. */
   private static final long MAX_UNDECIDED_BACKOFF_MS = 30_000;
 
-  private static final Set<String> OPEN_STATES =
-      Set.of("Ongoing", "PrepareCommit", "PrepareAbort", "PrepareEpochFence");
-
   private final CombinedNode node;
   private final MarkerWriter markers;
   private final Function<Inquiry, CompletableFuture<Result>> local;
@@ -99,6 +96,10 @@ final class TransactionResolver {
   CompletableFuture<Void> examined(TopicPartition partition, long producerId) {
     Doubt doubt = doubts.get(new Key(partition, producerId));
     return doubt == null ? CompletableFuture.completedFuture(null) : doubt.examined;
+  }
+
+  boolean hasUndecided() {
+    return doubts.values().stream().anyMatch(doubt -> doubt.isUndecided);
   }
 
   boolean isUndecided(TopicPartition partition, long producerId) {
@@ -237,7 +238,7 @@ final class TransactionResolver {
       if (listed.isEmpty()) {
         return new Result(Verdict.NOT_HERE, coordinators().getOrDefault(broker, 0));
       }
-      boolean isOpen = OPEN_STATES.contains(listed.get(0).transactionState());
+      boolean isOpen = Transactions.OPEN_STATES.contains(listed.get(0).transactionState());
       return new Result(isOpen ? withoutHistory() : Verdict.UNKNOWN, 0);
     }
 
@@ -252,6 +253,7 @@ final class TransactionResolver {
       if (result == null || shown == null || inquiry.isSuspect() != isSuspect || !isCurrent()) {
         return;
       }
+      LOG.debug("Broker {} responds to {} with {}", broker, inquiry, result);
       Verdict verdict = result.verdict();
       if (verdict == Verdict.NOT_HERE) {
         Map<Integer, Integer> coordinators = coordinators();

@@ -51,6 +51,10 @@ import org.apache.kafka.server.common.TransactionVersion;
  * <p>A rejection is an error in the response; the futures do not fail.
  */
 public final class Transactions implements TransactionAdmission, TopicsListener, Closeable {
+  /** The states in which a coordinator tracks a transaction. */
+  public static final List<String> OPEN_STATES =
+      List.of("Ongoing", "PrepareCommit", "PrepareAbort", "PrepareEpochFence");
+
   private static final String TRANSACTIONS_TOPIC =
       org.apache.kafka.common.internals.Topic.TRANSACTION_STATE_TOPIC_NAME;
 
@@ -196,10 +200,23 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
                       }
                       shard.writing(producer.transactionalId(), client);
                       return new InitProducerId(
-                              producer, ids::take, running.transactionVersion(), running.nowMs())
+                              producer,
+                              ids::take,
+                              this::usedEpoch,
+                              running.transactionVersion(),
+                              running.nowMs())
                           .decide(known);
                     }))
         .exceptionally(failure -> ProducerGrant.of(TransactionErrors.of(failure)));
+  }
+
+  private int usedEpoch(long producerId) {
+    return topics.all().stream()
+        .flatMap(topic -> topic.localPartitions().stream())
+        .flatMap(partition -> partition.activeProducer(producerId).stream())
+        .mapToInt(ActiveProducer::epoch)
+        .max()
+        .orElse(-1);
   }
 
   /** Adds partitions to a producer's transaction; the first ones begin it. */
@@ -330,6 +347,11 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
   /** Tells a leader what has become of a transaction. Fails while the coordinator cannot start. */
   public CompletableFuture<Inquiry.Result> inquire(Inquiry inquiry) {
     return existing(running -> running.inquire(inquiry));
+  }
+
+  /** Whether {@link #isUndecided} may hold for any transaction. */
+  public boolean hasUndecided() {
+    return resolver.hasUndecided();
   }
 
   /** Whether only an operator can end the open transaction of a producer in a led partition. */

@@ -1,0 +1,90 @@
+package io.tidelog.coordinator.txn;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.coordinator.transaction.TransactionMetadata;
+import org.apache.kafka.coordinator.transaction.TransactionState;
+import org.apache.kafka.server.common.TransactionVersion;
+import org.apache.kafka.server.util.timer.Timer;
+import org.apache.kafka.server.util.timer.TimerTask;
+import org.junit.jupiter.api.Test;
+
+/** A partition can lose a marker while its transaction waits for another partition. */
+class TransactionCompleterTest {
+  private static final TopicPartition QUICK = new TopicPartition("quick", 0);
+  private static final TopicPartition SLOW = new TopicPartition("slow", 0);
+
+  private final TransactionMetadata ending =
+      new TransactionMetadata(
+          "id",
+          7,
+          -1,
+          -1,
+          (short) 5,
+          (short) -1,
+          60_000,
+          TransactionState.PREPARE_COMMIT,
+          Set.of(QUICK, SLOW),
+          500,
+          600,
+          TransactionVersion.TV_0);
+  private final Map<TopicPartition, CompletableFuture<Void>> attempt = new HashMap<>();
+  private final List<TransactionMetadata> completed = new ArrayList<>();
+  private final TransactionCompleter completer =
+      new TransactionCompleter(
+          (partitions, marker) -> {
+            attempt.clear();
+            partitions.forEach(partition -> attempt.put(partition, new CompletableFuture<>()));
+            return Map.copyOf(attempt);
+          },
+          new MarkerGate(),
+          new ImmediateTimer(),
+          0,
+          state -> {
+            completed.add(state);
+            return new CompletableFuture<>();
+          });
+
+  @Test
+  void a_repeated_marker_is_written_before_the_transaction_completes() {
+    assertThat(completer.repeat(ending, QUICK)).as("before it has begun").isFalse();
+    completer.committed(ending);
+    attempt.get(QUICK).complete(null);
+
+    assertThat(completer.repeat(ending, QUICK)).isTrue();
+    attempt.get(SLOW).complete(null);
+
+    assertThat(completed).isEmpty();
+    assertThat(attempt).containsOnlyKeys(QUICK);
+    attempt.get(QUICK).complete(null);
+    assertThat(completed).containsExactly(ending);
+    assertThat(completer.repeat(ending, QUICK)).as("once it has all markers").isFalse();
+  }
+
+  private static final class ImmediateTimer implements Timer {
+    @Override
+    public void add(TimerTask task) {
+      task.run();
+    }
+
+    @Override
+    public boolean advanceClock(long timeoutMs) {
+      return false;
+    }
+
+    @Override
+    public int size() {
+      return 0;
+    }
+
+    @Override
+    public void close() {}
+  }
+}
