@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -136,8 +137,11 @@ final class Damage {
     }
   }
 
+  /**
+   * Only its neighbours can expose a flipped header, so they stay whole until that has happened.
+   */
   private void attempt() throws IOException {
-    if (files.batches.isEmpty()) {
+    if (files.batches.isEmpty() || files.hasFlippedHeader) {
       return;
     }
     // Damage at the same offsets of several replicas leaves few copies.
@@ -171,9 +175,9 @@ final class Damage {
       }
       case 3 -> {
         int size =
-            events.percent(30)
+            events.percent(30) && isCutNoticeable(target)
                 ? target.position()
-                : events.random.nextInt(target.position(), target.end());
+                : events.random.nextInt(target.position() + 1, target.end());
         if (mayDestroy(
             stored -> stored.segment().equals(segment) && stored.end() > size,
             "has " + segment + " cut to " + size + " bytes")) {
@@ -186,13 +190,24 @@ final class Damage {
     }
   }
 
+  /** In a compacted log only an index shows that whole batches are gone. One has the newest. */
+  private boolean isCutNoticeable(ReplicaFiles.Stored first) {
+    return !partition.topic.isCompacted()
+        || files.batches.stream()
+                .filter(stored -> stored.segment().equals(first.segment()))
+                .max(Comparator.comparingLong(stored -> stored.batch().maxTimestamp()))
+                .orElseThrow()
+                .position()
+            >= first.position();
+  }
+
   /** In a compacted log a wrong base offset can be in a gap, where nothing contradicts it. */
   private void flipBit(ReplicaFiles.Stored target) throws IOException {
     int from = Records.MAGIC_OFFSET;
     int to = target.batch().sizeInBytes();
     if (sim.scenario.has(Fault.HEADER_DAMAGE)
         && isAfterShutdown
-        && !files.hasFlippedHeader
+        && !files.hasCorruption
         && events.percent(50)) {
       boolean isEpoch = partition.topic.isCompacted() || events.percent(60);
       to = isEpoch ? Records.MAGIC_OFFSET : Records.SIZE_OFFSET;

@@ -110,7 +110,7 @@ final class Health {
             && report.about(partition).stream()
                 .noneMatch(one -> one.check() == Finding.Check.PARTITIONS)
             && !sim.machine(holder).hadDiskTrouble();
-    if (hasReported) {
+    if (hasReported || partition.isGivenUp) {
       events.count("skip that health names");
       events.check(
           partition.isGivenUp

@@ -64,6 +64,9 @@ final class History {
   /** Whether the only replica may have lost unflushed records, and has not started since. */
   boolean mayHaveLostTail;
 
+  /** When a replaced leader, which lacked committed records, last believed that it leads. */
+  long staleLeaderMs = -1;
+
   /** Whether a transaction marker has lost its last copy. */
   boolean hasLostMarker;
 
@@ -118,6 +121,12 @@ final class History {
   /** Null if it is not committed. */
   Entry at(long offset) {
     return offset >= 0 && offset < end() ? committed.get((int) offset) : null;
+  }
+
+  /** Whether a later leader than that of an epoch has committed a record. */
+  boolean isReplaced(int ledEpoch) {
+    Entry last = at(end() - 1);
+    return ledEpoch >= 0 && last != null && last.leaderEpoch() > ledEpoch;
   }
 
   boolean isSole() {
@@ -242,6 +251,9 @@ final class History {
   }
 
   private void commit(Entry entry) {
+    if (Seeds.IS_VERBOSE) {
+      events.logged(this + " commits " + entry);
+    }
     committed.add(entry);
     if (entry != null && topic.hasClientRecords()) {
       apply(entry);
@@ -361,9 +373,15 @@ final class History {
         at(entry.offset()));
   }
 
-  /** Giving up a range puts new markers into it. {@link #filtered} checks the outcomes. */
+  /**
+   * Giving up a range puts new markers into it, also into its compaction gaps. {@link #filtered}
+   * checks the outcomes.
+   */
   private boolean isRewrittenMarker(Entry entry) {
-    return entry.marker() != null && wasGivenUp(entry.offset());
+    Entry original = at(entry.offset());
+    return entry.marker() != null
+        && (wasGivenUp(entry.offset())
+            || (isGivenUp && original != null && mayBeCompacted(original)));
   }
 
   /** A read_committed consumer has returned or dropped a record of a transaction. */

@@ -4,6 +4,7 @@ import io.tidelog.cluster.fetch.SimulatedFetcher;
 import io.tidelog.cluster.net.Connector;
 import io.tidelog.cluster.net.NodeContext;
 import io.tidelog.cluster.net.Sender;
+import io.tidelog.config.ClusterSettings;
 import io.tidelog.protocol.BadRequestException;
 import io.tidelog.protocol.Dispatcher;
 import io.tidelog.protocol.Peer;
@@ -28,6 +29,7 @@ import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
@@ -96,7 +98,9 @@ final class Network {
       this.from = from;
       this.to = to;
       this.request = request;
-      this.header = new RequestHeader(ApiKeys.forId(request.apiKey()), version, "simulation", 0);
+      String clientId =
+          from == null ? "simulation" : ClusterSettings.CLIENT_ID_PREFIX + from.machine.id;
+      this.header = new RequestHeader(ApiKeys.forId(request.apiKey()), version, clientId, 0);
       this.frame = RequestUtils.serialize(header.data(), header.headerVersion(), request, version);
     }
 
@@ -158,8 +162,17 @@ final class Network {
       }
     }
 
+    /**
+     * As in Kafka, a copy that arrives after its retry could end the producer's next transaction.
+     */
+    private boolean isLateVersion1Marker() {
+      return response.isDone()
+          && request instanceof WriteTxnMarkersRequestData markers
+          && markers.markers().stream().anyMatch(marker -> marker.transactionVersion() < 2);
+    }
+
     void dispatch() {
-      if (isDropped) {
+      if (isDropped || isLateVersion1Marker()) {
         return;
       }
       Peer peer = connection == null ? newPeer() : connection.peer;

@@ -88,8 +88,11 @@ final class Operator {
             .filter(each -> each.toString().equals(hanging.topic() + "-" + hanging.partition()))
             .findAny()
             .orElseThrow();
+    // After compaction, no file shows whether a sole replica has lost a version 1 marker.
     events.check(
-        partition.hasLostMarker || !partition.destroyed.isEmpty(),
+        partition.hasLostMarker
+            || !partition.destroyed.isEmpty()
+            || (partition.isSole() && isCoordinatorCompacted()),
         "%s hangs, although no marker was lost",
         hanging);
     int leader = sim.controller.state(partition).leader;
@@ -121,6 +124,12 @@ final class Operator {
             INTERVAL_MS);
       }
     }
+  }
+
+  private boolean isCoordinatorCompacted() {
+    History coordinator = sim.partitions.get(sim.partitions.size() - 1);
+    return sim.machines.stream()
+        .anyMatch(machine -> !ReplicaFiles.of(machine.disks, coordinator).isDenseFrom(0));
   }
 
   /**

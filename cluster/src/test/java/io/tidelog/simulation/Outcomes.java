@@ -9,6 +9,7 @@ import java.util.Set;
 final class Outcomes {
   private final Events events;
   private final Set<Entry.Transaction> commitRequested = new HashSet<>();
+  private final Set<Entry.Transaction> rejected = new HashSet<>();
   private final Map<Entry.Transaction, Boolean> isCommitted = new HashMap<>();
 
   Outcomes(Events events) {
@@ -19,9 +20,15 @@ final class Outcomes {
     commitRequested.add(transaction);
   }
 
-  /** Whether anybody has seen it commit. */
+  /** Its producer has got an error, and does not repeat the request. */
+  void rejected(Entry.Transaction transaction) {
+    rejected.add(transaction);
+  }
+
+  /** What its application would tell an operator. */
   boolean isCommitted(Entry.Transaction transaction) {
-    return isCommitted.getOrDefault(transaction, false);
+    return isCommitted.getOrDefault(
+        transaction, commitRequested.contains(transaction) && !rejected.contains(transaction));
   }
 
   boolean mayBeCommitted(Entry.Transaction transaction) {

@@ -26,12 +26,15 @@ import org.apache.kafka.common.utils.Utils;
  *
  * <ul>
  *   <li>{@code sim.trace}: how many of the last lines of a failure's trace are printed;
+ *   <li>{@code sim.verbose}: whether it also has the committed records, and all requests but Fetch;
  *   <li>{@code sim.seconds}: the time after which no further seed begins;
  *   <li>{@code sim.tiered}: whether each seed has a {@link TierWorkload};
  *   <li>{@code sim.without}: faults and extras that no seed has, separated by commas.
  * </ul>
  */
 public final class Seeds {
+  static final boolean IS_VERBOSE = Boolean.getBoolean("sim.verbose");
+
   private static final int TRACE_LINES = 80;
   private static final int PROGRESS_SEEDS = 500;
 

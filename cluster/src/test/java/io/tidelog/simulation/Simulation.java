@@ -365,6 +365,9 @@ final class Simulation {
       if (log != null && partition.mayHaveLostTail) {
         partition.reopened(machine, log);
       }
+      if (log != null && partition.isReplaced(log.replica().ledEpoch())) {
+        partition.staleLeaderMs = events.nowMs();
+      }
       List<OffsetRange> unavailable = log == null ? List.of() : unavailableIn(machine, log);
       if (!unavailable.isEmpty() && controller.state(partition).leader == machine.id) {
         partition.observeUnavailable(log, unavailable);
@@ -432,6 +435,9 @@ final class Simulation {
   }
 
   void responding(Network.Call call, ApiMessage body) {
+    if (Seeds.IS_VERBOSE && !(call.request instanceof FetchRequestData)) {
+      events.logged("broker " + call.to + " responds to " + call.request + " with " + body);
+    }
     if (call.request instanceof FetchRequestData request
         && FetchRequest.replicaId(request) != FetchRequest.CONSUMER_REPLICA_ID
         && body instanceof FetchResponseData response) {

@@ -321,11 +321,16 @@ final class TransactionalProducer extends Producer {
     restartAfter("Produce to " + partition, error, error == Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
   }
 
-  /** A real application fails for good here, so only the end of its time may cause that. */
+  /**
+   * A real application loses its transaction here. Only its timeout may cause that, or, as in
+   * Kafka, a replaced coordinator that verifies a write by its old state.
+   */
   private void restartAfter(String request, Errors error, boolean isExplained) {
     events.check(
         isExplained
-            || (ABORTED.contains(error) && events.nowMs() - beganMs >= TRANSACTION_TIMEOUT_MS),
+            || (ABORTED.contains(error)
+                && (events.nowMs() - beganMs >= TRANSACTION_TIMEOUT_MS
+                    || coordinator.staleLeaderMs >= beganMs)),
         "%s of producer %s (%s, id %d, epoch %d) got %s in %s",
         request,
         id,
@@ -335,6 +340,7 @@ final class TransactionalProducer extends Producer {
         error,
         transaction);
     events.count("producer restart after an error");
+    sim.outcomes.rejected(transaction);
     stop();
     later(events.random.nextInt(50, 250), this::run);
   }
