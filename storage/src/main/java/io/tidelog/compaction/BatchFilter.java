@@ -43,17 +43,33 @@ final class BatchFilter {
    * @param latest the last offset that the key scan covered
    * @param nowMs when the run began
    * @param deleteRetentionMs how far from now a new delete horizon is
+   * @param isReplica whether the log may have copied batches that another replica has compacted
    */
-  record Rules(long start, long first, long latest, long nowMs, long deleteRetentionMs) {
+  record Rules(
+      long start, long first, long latest, long nowMs, long deleteRetentionMs, boolean isReplica) {
 
     static Rules of(
-        long start, CompactionPlan plan, KeyScan scan, LogSettings settings, long nowMs) {
+        long start,
+        CompactionPlan plan,
+        KeyScan scan,
+        LogSettings settings,
+        long nowMs,
+        boolean isReplica) {
       long retentionMs = settings.compaction().deleteRetentionMs();
-      return new Rules(start, plan.firstDirtyOffset(), scan.latest(), nowMs, retentionMs);
+      return new Rules(
+          start, plan.firstDirtyOffset(), scan.latest(), nowMs, retentionMs, isReplica);
+    }
+
+    /**
+     * A copied horizon does not count. This log may still have the deleted records, and whoever has
+     * just read them needs delete.retention.ms to reach the tombstone.
+     */
+    boolean hasHorizon(RecordBatch batch) {
+      return batch.hasDeleteHorizon() && !(isReplica && batch.baseOffset() >= first);
     }
 
     boolean isPast(RecordBatch batch) {
-      return batch.hasDeleteHorizon() && batch.baseTimestamp() <= nowMs;
+      return hasHorizon(batch) && batch.baseTimestamp() <= nowMs;
     }
 
     /** Negative if the sum overflows, which means never. */
@@ -152,7 +168,7 @@ final class BatchFilter {
     RecordBatch batch = source.batch();
     boolean needsHorizon =
         (!tombstones.isEmpty() || isOfNothing)
-            && !batch.hasDeleteHorizon()
+            && !rules.hasHorizon(batch)
             && rules.newHorizonMs() >= 0;
     long offset = Math.max(batch.baseOffset(), rules.start);
     if (needsHorizon && !tombstones.isEmpty() && offset < rules.first) {

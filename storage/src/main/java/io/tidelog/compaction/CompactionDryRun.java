@@ -121,7 +121,9 @@ public final class CompactionDryRun {
       transactions.expect(aborted);
       BatchFilter filter =
           new BatchFilter(
-              tools, transactions, BatchFilter.Rules.of(startOffset, plan, scan, settings, nowMs));
+              tools,
+              transactions,
+              BatchFilter.Rules.of(startOffset, plan, scan, settings, nowMs, false));
       for (int i = 0; i < sources.size(); i++) {
         long end = i + 1 < sources.size() ? sources.get(i + 1).baseOffset() : upTo;
         counts.add(count(sources.get(i), end, filter, scan.covers(sources.get(i).baseOffset())));

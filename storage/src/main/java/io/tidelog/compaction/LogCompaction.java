@@ -146,7 +146,12 @@ public final class LogCompaction implements Closeable {
               tools,
               transactions,
               BatchFilter.Rules.of(
-                  log.view().start(), plan, scan, settings, around.clock().millis()));
+                  log.view().start(),
+                  plan,
+                  scan,
+                  settings,
+                  around.clock().millis(),
+                  log.isReplica()));
     }
 
     long step(long maxBytes) throws IOException {
