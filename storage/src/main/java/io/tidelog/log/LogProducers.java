@@ -229,12 +229,16 @@ public final class LogProducers {
     }
   }
 
-  /** Whether the snapshot at an offset was taken while a producer's last batch was missing. */
-  boolean hasMissed(ProducerState producer, long snapshotOffset) throws IOException {
-    return snapshots
-        .at(snapshotOffset)
-        .filter(all -> laterState(producer, all).isEmpty())
-        .isPresent();
+  /**
+   * Whether the state after a lost range may have been built without a producer's last batch.
+   *
+   * @param isMissing whether this log may never have had the range
+   */
+  boolean hasMissed(ProducerState producer, long snapshotOffset, boolean isMissing)
+      throws IOException {
+    Optional<List<ProducerState>> snapshot = snapshots.at(snapshotOffset);
+    return (snapshot.isEmpty() && isMissing)
+        || laterState(producer, snapshot.orElseGet(() -> List.copyOf(states.all()))).isEmpty();
   }
 
   private static Optional<ProducerState> laterState(

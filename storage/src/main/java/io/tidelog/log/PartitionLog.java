@@ -1563,6 +1563,12 @@ public final class PartitionLog implements Appender {
     return hasMissingOffsets() || (healing != null && !healing.isSole() && !lostRanges().isEmpty());
   }
 
+  /** Whether an offset is missing or known to be corrupt. */
+  @Internal
+  public boolean isLost(long offset) {
+    return isMissing(offset) || (healing != null && healing.isLost(offset));
+  }
+
   /** Whether an offset lies in a missing range. */
   @Internal
   public boolean isMissing(long offset) {
@@ -1613,11 +1619,12 @@ public final class PartitionLog implements Appender {
     }
   }
 
-  /** Whether the producer state after a range was built without the last batch of a producer. */
+  /** See {@link LogProducers#hasMissed}. */
   boolean hasMissed(ProducerState producer, OffsetRange range) throws IOException {
     lock.lock();
     try {
-      return producers.hasMissed(producer, view.endOf(view.floor(range.end() - 1)));
+      return producers.hasMissed(
+          producer, view.endOf(view.floor(range.end() - 1)), healing.hasMissingIn(range));
     } finally {
       lock.unlock();
     }

@@ -74,8 +74,8 @@ final class RetentionPass {
         && condemned.get(count - 1).reason() != Verdict.Reason.START_OFFSET) {
       count--;
     }
-    // A missing range at the end of a segment is newer than it, so it goes with the next one.
-    while (count > 0 && log.isMissing(condemned.get(count - 1).endOffset() - 1)) {
+    // A lost range at the end of a segment is newer than it, so it goes with the next one.
+    while (count > 0 && log.isLost(condemned.get(count - 1).endOffset() - 1)) {
       count--;
     }
     if (count == 0) {

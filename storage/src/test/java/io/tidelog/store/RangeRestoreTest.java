@@ -14,6 +14,7 @@ import io.tidelog.log.LogSettings;
 import io.tidelog.log.RangeMarkers;
 import io.tidelog.log.RangeRestore;
 import io.tidelog.log.ReadUpTo;
+import io.tidelog.log.SegmentInfo;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.producer.TransactionGuard;
@@ -636,6 +637,21 @@ class RangeRestoreTest {
           .containsExactly(new OffsetRange(lost.start(), lost.end() - 1));
       assertThat(replica.log.epochAt(lost.end() - 2))
           .isEqualTo(healthy.log.epochAt(lost.end() - 2));
+    }
+  }
+
+  @Test
+  void retention_deletes_a_corrupt_tail_only_with_the_segment_after_it() throws IOException {
+    SimDisk disk = damagedCopy(new SimDisk(1), Loss.FLIPPED_BYTES, SMALL);
+    try (Replica replica = Replica.open(disk, DATA, SMALL)) {
+      Lab.values(replica.log);
+      List<SegmentInfo> segments = replica.log.segmentInfos();
+      long keptBytes =
+          replica.log.sizeBytes() - segments.get(0).sizeBytes() - segments.get(1).sizeBytes();
+      replica.log.apply(LogSettings.of(Map.of("retention.bytes", Long.toString(keptBytes))));
+      replica.scheduler.advanceMs(600_000);
+
+      assertThat(replica.log.view().start()).isEqualTo(segments.get(1).baseOffset());
     }
   }
 

@@ -89,7 +89,7 @@ final class TierRetention {
     all.addAll(LogTier.segmentsOf(view));
     List<Verdict> expired = Retention.deletable(all, view.offsets(), log.settings(), nowMs);
     int count = expired.size();
-    while (count > 0 && log.isMissing(expired.get(count - 1).endOffset() - 1)) {
+    while (count > 0 && log.isLost(expired.get(count - 1).endOffset() - 1)) {
       count--;
     }
     long start = count == 0 ? 0 : expired.get(count - 1).endOffset();
