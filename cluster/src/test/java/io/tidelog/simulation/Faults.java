@@ -460,6 +460,17 @@ final class Faults {
     events.count(fault.name());
     if (lasts) {
       broken = machine;
+      if (fault == Fault.FULL_DISK) {
+        // There is no reserve, so a few free bytes would be too many for a full disk, and too few
+        // for a roll.
+        events.after(
+            forMs,
+            () -> {
+              if (machine.hasDiskTrouble()) {
+                machine.fillDisk(directory, 0);
+              }
+            });
+      }
     } else {
       events.after(forMs, machine::repairDisks);
     }

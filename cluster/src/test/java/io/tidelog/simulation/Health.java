@@ -108,9 +108,10 @@ final class Health {
         report.facts.brokers().stream()
                 .anyMatch(one -> one.id() == holder && one.isUp() && one.report().isComplete())
             && report.about(partition).stream()
-                .noneMatch(one -> one.check() == Finding.Check.PARTITIONS)
-            && !sim.machine(holder).hadDiskTrouble();
-    if (hasReported || partition.isGivenUp) {
+                .noneMatch(one -> one.check() == Finding.Check.PARTITIONS);
+    if (sim.machine(holder).hadDiskTrouble()) {
+      skipped.remove(partition); // It may have been unable to record the loss.
+    } else if (hasReported) {
       events.count("skip that health names");
       events.check(
           partition.isGivenUp

@@ -442,6 +442,12 @@ final class History {
     return offset < end() && (offset < deletedBelow || retentionMs >= 0);
   }
 
+  boolean hasExpired(OffsetRange range) {
+    return range.end() <= end()
+        && committed.subList((int) range.start(), (int) range.end()).stream()
+            .allMatch(entry -> entry != null && mayBeDeleted(entry));
+  }
+
   boolean mayBeDeleted(Entry entry) {
     return entry.offset() < deletedBelow || (retentionMs >= 0 && ageMs(entry) >= retentionMs);
   }

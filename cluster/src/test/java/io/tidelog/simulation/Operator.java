@@ -71,10 +71,17 @@ final class Operator {
         });
   }
 
+  private boolean isImpatient() {
+    return !events.hasFaults && events.nowMs() > sim.faultsEndMs + PATIENCE_MS;
+  }
+
   private void giveUpIfAdvised(History partition) {
     boolean isAdvised =
         report.about(partition).stream().anyMatch(finding -> finding.advice().contains("give-up"));
-    if (isAdvised && (needsDecision(partition) || (mayGiveUp && partition.deletedBelow > 0))) {
+    if (isAdvised
+        && (needsDecision(partition)
+            || isImpatient()
+            || (mayGiveUp && partition.deletedBelow > 0))) {
       sim.machines.stream()
           .filter(Machine::isServing)
           .forEach(machine -> events.after(machine.process, 0, () -> giveUp(machine, partition)));
@@ -173,11 +180,14 @@ final class Operator {
 
   private void giveUp(Machine machine, History partition) {
     for (Healer.Unavailable report : Healer.toGiveUp(machine.components.node().cache())) {
-      if (partition.name.equals(report.partition())
-          && (report.silent().isEmpty() || sim.events.nowMs() > patientUntilMs)) {
+      if (partition.name.equals(report.partition())) {
+        boolean hasWaited = report.silent().isEmpty() || sim.events.nowMs() > patientUntilMs;
         for (OffsetRange range : report.ranges()) {
-          // Only one replica may have applied a DeleteRecords request.
-          if (!needsDecision(partition) && range.end() > partition.deletedBelow) {
+          // Only one replica may have applied a DeleteRecords request, or retention.
+          if (!(hasWaited
+                  && (needsDecision(partition)
+                      || (mayGiveUp && range.end() <= partition.deletedBelow)))
+              && !(isImpatient() && partition.hasExpired(range))) {
             continue;
           }
           if (!report.isLeader() && isLostByLeader(partition, range)) {
