@@ -32,9 +32,9 @@ final class FolderCheck {
           LostOffsets.UNDECIDED_FILE_NAME,
           TieredMarker.FILE_NAME,
           LossTimes.FILE_NAME,
-          "corrupt-offsets-checkpoint",
-          "skipped-offsets-checkpoint",
-          "reused-offsets-checkpoint",
+          LostOffsets.CORRUPT_FILE_NAME,
+          LostOffsets.SKIPPED_FILE_NAME,
+          LostOffsets.REUSED_FILE_NAME,
           "share-epochs");
   private static final List<String> CACHES =
       List.of(SegmentFiles.OFFSET_INDEX, SegmentFiles.TIME_INDEX, SegmentFiles.TXN_INDEX);
