@@ -25,6 +25,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -132,14 +133,17 @@ class DamagedTransactionTest {
         .containsExactly("first", "new");
   }
 
+  /**
+   * It keeps the state Empty, Ongoing, PrepareCommit or CompleteCommit of the first transaction.
+   */
   @ParameterizedTest
-  @ValueSource(ints = {3, 13})
-  void a_producer_continues_after_its_coordinator_has_lost_many_epochs(int version)
+  @CsvSource({"3, 1", "3, 2", "3, 3", "3, 4", "13, 1", "13, 2", "13, 3", "13, 4"})
+  void a_producer_continues_after_its_coordinator_has_lost_many_epochs(int version, int kept)
       throws IOException {
     for (String value : List.of("a", "b", "c")) {
       transact(value, version, producer -> completed(producer.commit(), producer));
     }
-    keepBatchesOf(STATES, 1);
+    keepBatchesOf(STATES, kept);
 
     assertThat(transact("new", version, producer -> completed(producer.commit(), producer)))
         .containsExactly("a", "b", "c", "new");

@@ -333,11 +333,11 @@ class TransactionTailsSweepTest {
           if (!isUndecided && (one.mayHaveEnded() || awaitsMarker)) {
             return false;
           }
-          // A partition also rejects the markers of a coordinator that has forgotten an epoch.
+
           isBlocked |=
               one.producerId() == state.producerId()
                   && state.topics().find(topic) != null
-                  && (isUndecided || one.epoch() > state.producerEpoch());
+                  && isUndecided;
         }
       }
       return isBlocked || !isEnding(state);

@@ -168,8 +168,10 @@ final class TransactionCompleter {
       Errors error =
           failure == null ? Errors.NONE : Errors.forException(TransactionErrors.cause(failure));
       switch (error) {
-        case NONE, UNKNOWN_TOPIC_OR_PARTITION -> left.remove(partition);
-        case INVALID_PRODUCER_EPOCH, TRANSACTION_COORDINATOR_FENCED -> {
+        // With a later epoch the transaction is over there. A power cut made this shard forget
+        // that.
+        case NONE, UNKNOWN_TOPIC_OR_PARTITION, INVALID_PRODUCER_EPOCH -> left.remove(partition);
+        case TRANSACTION_COORDINATOR_FENCED -> {
           isRejected = true;
           LOG.warn(
               "{} is left to the next coordinator, because {} rejected its marker: {}",

@@ -202,7 +202,8 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
                       return new InitProducerId(
                               producer,
                               ids::take,
-                              this::usedEpoch,
+                              state ->
+                                  running.hasGranted(state) ? -1 : usedEpoch(state.producerId()),
                               running.transactionVersion(),
                               running.nowMs())
                           .decide(known);
