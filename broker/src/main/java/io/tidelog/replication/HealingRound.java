@@ -39,7 +39,7 @@ public final class HealingRound {
   private final List<RestoreSource> sources;
   private final List<Integer> silent = new ArrayList<>();
   private final Set<Integer> unproven = new TreeSet<>();
-  private final List<RecordBatch> markers = new ArrayList<>();
+  private final List<List<RecordBatch>> markers = new ArrayList<>();
   private final Queue<Pass> passes = new ArrayDeque<>();
 
   /** The current pass has dealt with the offsets below this one. */
@@ -178,7 +178,7 @@ public final class HealingRound {
     Errors error =
         response == null ? Errors.NETWORK_EXCEPTION : Errors.forCode(response.errorCode());
     if (error == Errors.CORRUPT_MESSAGE || error == Errors.OFFSET_OUT_OF_RANGE) {
-      markers.addAll(LostRangeTag.markersOf(response));
+      markers.add(LostRangeTag.markersOf(response));
       LostRangeTag lacking = LostRangeTag.of(response);
       if (lacking != null && error == Errors.OFFSET_OUT_OF_RANGE) {
         deletedBelow = Math.max(deletedBelow, lacking.end());

@@ -71,16 +71,13 @@ public final class RangeMarkers {
   /**
    * The markers of a range, by offset.
    *
-   * @param ofOthers what other replicas have sent for any ranges
+   * @param ofOthers what each other replica has sent, for any ranges
    */
-  static Collection<RecordBatch> in(PartitionLog log, OffsetRange range, List<RecordBatch> ofOthers)
-      throws IOException {
+  static Collection<RecordBatch> in(
+      PartitionLog log, OffsetRange range, List<List<RecordBatch>> ofOthers) throws IOException {
     RangeMarkers found = new RangeMarkers(log, range);
     found.addRecorded();
-    found.addInferred(
-        ofOthers.stream()
-            .filter(one -> range.start() <= one.baseOffset() && one.baseOffset() < range.end())
-            .toList());
+    found.addInferred(ofOthers);
     return found.markers.values();
   }
 
@@ -105,32 +102,56 @@ public final class RangeMarkers {
     }
   }
 
-  private void addInferred(List<RecordBatch> ofOthers) throws IOException {
-    Set<Long> ended = producerIds();
+  private void addInferred(List<List<RecordBatch>> ofOthers) throws IOException {
+    Set<Long> recorded = producerIds();
     Set<Long> committed = new HashSet<>();
-    for (RecordBatch other : ofOthers) {
-      if (ended.contains(other.producerId())) {
-        continue;
-      }
-      if (TransactionReplay.isCommit(other)) {
-        committed.add(other.producerId());
-      } else if (!markers.containsKey(other.baseOffset())) {
-        add(other.baseOffset(), other.producerId(), Outcome.ABORT);
-      }
+    for (List<RecordBatch> sent : ofOthers) {
+      addAborts(sent, committed);
     }
-    producerIds().stream().filter(id -> !ended.contains(id)).forEach(producers::remove);
     // The range may have only as many offsets as it had markers.
     producers.values().removeIf(producer -> producer.transactionStart().isEmpty());
+    Set<Long> aborting = producerIds();
     Set<Long> committing = log.healing().committingNext(producers.keySet(), range.end());
-    committing.removeAll(ended); // Their abort comes first.
+    committing.removeAll(aborting); // Their abort comes first.
     producers.keySet().removeAll(committing);
     long free = range.start();
     for (ProducerState open : inTransaction()) {
       while (markers.containsKey(free)) {
         free++;
       }
-      if (free < range.end() && (committed.contains(open.producerId()) || isCommitted(open))) {
-        add(free, open.producerId(), Outcome.COMMIT);
+      long id = open.producerId();
+      boolean knowsAll = recorded.contains(id) || !aborting.contains(id);
+      if (free < range.end() && (committed.contains(id) || (knowsAll && isCommitted(open)))) {
+        add(free, id, Outcome.COMMIT);
+      }
+    }
+  }
+
+  /**
+   * Takes the aborts of one other replica that are new here. It knows more about those producers,
+   * so it alone says whether their first transaction was committed.
+   */
+  private void addAborts(List<RecordBatch> sent, Set<Long> committed) {
+    Set<Long> knownAborts = producerIds();
+    for (RecordBatch marker : sent) {
+      long offset = marker.baseOffset();
+      if (!TransactionReplay.isCommit(marker)
+          && range.start() <= offset
+          && offset < range.end()
+          && !markers.containsKey(offset)) {
+        add(offset, marker.producerId(), Outcome.ABORT);
+        committed.remove(marker.producerId());
+        knownAborts.remove(marker.producerId());
+      }
+    }
+    for (RecordBatch marker : sent) {
+      ProducerState open = producers.get(marker.producerId());
+      if (TransactionReplay.isCommit(marker)
+          && !knownAborts.contains(marker.producerId())
+          && open != null
+          && open.transactionStart().orElse(Long.MAX_VALUE) < marker.baseOffset()
+          && marker.baseOffset() < range.end()) {
+        committed.add(marker.producerId());
       }
     }
   }

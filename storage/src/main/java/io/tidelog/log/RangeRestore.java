@@ -154,11 +154,11 @@ public final class RangeRestore implements Closeable {
    * Gives up the start of a lost range that has no valid batch, as far as one segment goes. A
    * {@link Filler} takes its place.
    *
-   * @param markers the {@link RangeMarkers} of the other replicas
+   * @param markers the {@link RangeMarkers} of each other replica
    * @return the offsets that were given up
    */
-  public static OffsetRange giveUp(PartitionLog log, OffsetRange lost, List<RecordBatch> markers)
-      throws IOException {
+  public static OffsetRange giveUp(
+      PartitionLog log, OffsetRange lost, List<List<RecordBatch>> markers) throws IOException {
     SegmentPatch first = firstWithoutValid(log, lost);
     if (first == null) {
       throw SegmentPatch.changed(log);

@@ -308,8 +308,18 @@ class RangeRestoreTest {
   }
 
   @ParameterizedTest
-  @EnumSource
-  void a_replica_that_never_had_a_marker_gets_its_outcome_from_another(Outcome outcome)
+  @ValueSource(strings = {"AAA", "AAC", "ACA", "ACC", "CAA", "CAC", "CCA", "CCC"})
+  void a_replica_that_never_had_a_range_gets_its_outcomes_from_another(String outcomes)
+      throws IOException {
+    for (int start = 1; start < 6; start++) {
+      for (int end = start + 1; end <= 6; end++) {
+        giveUpWithOthersMarkers(outcomes, new OffsetRange(start, end));
+      }
+    }
+  }
+
+  /** Each transaction has one record. A last one follows them all. */
+  private static void giveUpWithOthersMarkers(String outcomes, OffsetRange range)
       throws IOException {
     SimDisk disk = new SimDisk(1);
     try (Replica follower = Replica.open(new SimDisk(2), DATA, Map.of());
@@ -318,34 +328,38 @@ class RangeRestoreTest {
       try (Replica leader = Replica.open(disk, DATA, Map.of())) {
         leader.log.replica().becomeLeader(1);
         Writers writers = new Writers();
-        for (Outcome each :
-            List.of(outcome, outcome == Outcome.ABORT ? Outcome.COMMIT : Outcome.ABORT)) {
+        for (char each : (outcomes + "C").toCharArray()) {
           writers.transactional(0, 1, START_MS).to(leader.log, 1);
-          leader.log.appendMarker(writers.end(0, each, TransactionProtocol.V1), 1);
+          leader.log.appendMarker(
+              writers.end(0, each == 'C' ? Outcome.COMMIT : Outcome.ABORT, TransactionProtocol.V1),
+              1);
         }
         leader.commitAll(1);
-        committed = CommittedReader.all(leader.log);
+        committed = new HashMap<>(CommittedReader.all(leader.log));
+        committed.keySet().removeIf(offset -> range.start() <= offset && offset < range.end());
         LogReplica role = follower.log.replica();
         role.becomeFollower(1);
-        role.appendAsFollower(1, Lab.bytesAt(leader.log, 0, 1));
-        role.skipLostAsFollower(1, 1, 2);
+        for (long offset = 0; offset < range.start(); offset++) {
+          role.appendAsFollower(1, Lab.bytesAt(leader.log, offset, 1));
+        }
+        role.skipLostAsFollower(1, 1, range.end());
         follower.copy(leader, 1);
       }
-      FullScan.Batch marker = FullScan.of(disk, FOLDER).batches().get(1);
-      Loss.flip(disk, marker.file(), marker.end() - 1);
+      for (FullScan.Batch batch :
+          FullScan.of(disk, FOLDER).batches().subList((int) range.start(), (int) range.end())) {
+        Loss.flip(disk, batch.file(), batch.end() - 1);
+      }
 
       try (Replica other = Replica.open(disk, DATA, Map.of())) {
         Lab.values(other.log);
-        RangeRestore.giveUp(
-            follower.log,
-            new OffsetRange(1, 2),
-            RangeMarkers.decode(RangeMarkers.encode(other.log, 1)));
+        byte[] sent = RangeMarkers.encode(other.log, range.start());
+        RangeRestore.giveUp(follower.log, range, List.of(RangeMarkers.decode(sent)));
       }
 
       copy.log.replica().becomeFollower(1);
       copy.copy(follower, 1);
-      assertThat(CommittedReader.all(follower.log)).isEqualTo(committed);
-      assertThat(CommittedReader.all(copy.log)).isEqualTo(committed);
+      assertThat(CommittedReader.all(follower.log)).as(range.describe()).isEqualTo(committed);
+      assertThat(CommittedReader.all(copy.log)).as(range.describe()).isEqualTo(committed);
     }
   }
 
