@@ -167,7 +167,7 @@ final class BatchFilter {
   private void write(OpenSegment source, SegmentDraft target) throws IOException {
     RecordBatch batch = source.batch();
     boolean needsHorizon =
-        (!tombstones.isEmpty() || isOfNothing)
+        (!tombstones.isEmpty() || isOfNothing || batch.hasDeleteHorizon())
             && !rules.hasHorizon(batch)
             && rules.newHorizonMs() >= 0;
     long offset = Math.max(batch.baseOffset(), rules.start);
