@@ -77,8 +77,10 @@ final class LastBatchRepair {
     files.forEachHeader(base, this::visit);
     Path log = target.path(base, SegmentFiles.LOG);
     long start = checkpoints.offset(Kind.LOG_START, target.partition());
+    long end = knownEnd(files, base);
+    // If the batch would end elsewhere, its offsets are not proven, and it is not rewritten.
     if (!BaseOffsetRule.isLastBatchMisplaced(
-        baseOffset, nextOffset, expected, start, knownEnd(files, base), mayBeCompacted(log))) {
+        baseOffset, nextOffset, expected, start, end, end != LogPart.OPEN || mayBeCompacted(log))) {
       return Optional.empty();
     }
     int at = position + RecordBatch.BASE_OFFSET_AT;
