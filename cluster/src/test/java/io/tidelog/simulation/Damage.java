@@ -208,6 +208,8 @@ final class Damage {
     if (sim.scenario.has(Fault.HEADER_DAMAGE)
         && isAfterShutdown
         && !files.hasCorruption
+        && (partition.topic.isCompacted()
+            || files.isDenseFrom(files.batches.get(0).batch().baseOffset()))
         && events.percent(50)) {
       boolean isEpoch = partition.topic.isCompacted() || events.percent(60);
       to = isEpoch ? Records.MAGIC_OFFSET : Records.SIZE_OFFSET;

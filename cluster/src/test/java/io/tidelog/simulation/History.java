@@ -67,6 +67,9 @@ final class History {
   /** When a replaced leader, which lacked committed records, last believed that it leads. */
   long staleLeaderMs = -1;
 
+  /** Whether a broker with a replica has stopped uncleanly without fsync. */
+  boolean hasCrashed;
+
   /** Whether a transaction marker has lost its last copy. */
   boolean hasLostMarker;
 

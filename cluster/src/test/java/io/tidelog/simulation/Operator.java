@@ -99,7 +99,7 @@ final class Operator {
     events.check(
         partition.hasLostMarker
             || !partition.destroyed.isEmpty()
-            || (partition.isSole() && isCoordinatorCompacted()),
+            || (partition.isSole() && partition.hasCrashed && isCoordinatorCompacted()),
         "%s hangs, although no marker was lost",
         hanging);
     int leader = sim.controller.state(partition).leader;

@@ -41,6 +41,11 @@ public final class LostOffsets {
   /** A file of the same format, with the first offsets of transactions that need an operator. */
   @Internal public static final String UNDECIDED_FILE_NAME = "undecided-offsets-checkpoint";
 
+  /**
+   * A file of the same format, with the offsets whose open transactions have been through a crash.
+   */
+  @Internal public static final String CRASHED_FILE_NAME = "crashed-offsets-checkpoint";
+
   private final CheckpointLines<LostRange> lines;
 
   public LostOffsets(Disk disk, Path partitionDirectory) {

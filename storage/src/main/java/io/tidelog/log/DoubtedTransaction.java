@@ -1,12 +1,10 @@
 package io.tidelog.log;
 
-import io.tidelog.checkpoint.LostOffsets;
-import io.tidelog.checkpoint.LostRange;
-import io.tidelog.checkpoint.MalformedFileException;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Internal;
 import io.tidelog.producer.ActiveProducer;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
+import io.tidelog.producer.OffsetRange;
 import io.tidelog.record.ControlType;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.segment.DamagedMarker;
@@ -16,10 +14,8 @@ import io.tidelog.segment.Segment;
 import io.tidelog.segment.SoundWalk;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /** An open transaction that may have lost its marker, in a log that this broker leads. */
 @Internal
@@ -30,6 +26,7 @@ public final class DoubtedTransaction {
   private static final long MAX_MARKER_SEARCH_BYTES = 64 << 20;
 
   private final PartitionLog log;
+  private final LostRanges lost;
   private final ActiveProducer producer;
   private final int ledEpoch;
 
@@ -51,8 +48,9 @@ public final class DoubtedTransaction {
       long afterMs,
       long firstMs) {}
 
-  DoubtedTransaction(PartitionLog log, ActiveProducer producer) {
+  DoubtedTransaction(PartitionLog log, LostRanges lost, ActiveProducer producer) {
     this.log = log;
+    this.lost = lost;
     this.producer = producer;
     this.ledEpoch = ledEpoch();
   }
@@ -89,35 +87,34 @@ public final class DoubtedTransaction {
   }
 
   /** Whether this replica has found, perhaps before a restart, that no coordinator knows it. */
-  public boolean wasUndecided() throws IOException {
-    return undecided().stream().anyMatch(range -> range.start() == start());
+  public boolean wasUndecided() {
+    return !LostRanges.within(lost.undecided.ranges(), firstOf(start())).isEmpty();
   }
 
   /** Sets that, durably. The producer's later transactions would otherwise pass for this one. */
   public void setUndecided(boolean isUndecided) throws IOException {
-    synchronized (log) {
-      List<LostRange> all = new ArrayList<>(undecided());
-      Set<Long> open = new HashSet<>();
-      log.activeProducers().forEach(one -> one.transactionStart().ifPresent(open::add));
-      all.removeIf(range -> range.start() == start() || !open.contains(range.start()));
-      if (isUndecided) {
-        all.add(new LostRange(start(), start() + 1));
-      }
-      file().write(all);
-    }
+    List<OffsetRange> open =
+        log.activeProducers().stream()
+            .flatMapToLong(one -> one.transactionStart().stream())
+            .sorted()
+            .mapToObj(start -> new OffsetRange(start, start + 1))
+            .toList();
+    lost.undecided.change(
+        known -> {
+          List<OffsetRange> kept = LostRanges.within(known, open);
+          return isUndecided
+              ? LostRanges.with(kept, firstOf(start()))
+              : LostRanges.without(kept, firstOf(start()));
+        });
   }
 
-  private List<LostRange> undecided() throws IOException {
-    try {
-      return file().read();
-    } catch (MalformedFileException corrupt) {
-      return List.of();
-    }
+  private static List<OffsetRange> firstOf(long start) {
+    return List.of(new OffsetRange(start, start + 1));
   }
 
-  private LostOffsets file() {
-    return new LostOffsets(
-        log.surroundings().disk(), log.directory(), LostOffsets.UNDECIDED_FILE_NAME);
+  /** Whether a crash may have taken its marker together with the end of the log. */
+  public boolean mayHaveLostTail() {
+    return lost.mayHaveLostTailAfter(start());
   }
 
   /** Whether offsets after its start are lost, and not given up. */

@@ -50,7 +50,16 @@ public final class LostRanges {
   /** See {@link LogLosses#hasRestarted}. */
   final Note restarted = new Note(LostOffsets.RESTARTED_FILE_NAME);
 
-  private final List<Note> notes = List.of(corrupt, skippedEarlier, reused, restarted);
+  /** See {@link DoubtedTransaction#wasUndecided}. */
+  final Note undecided = new Note(LostOffsets.UNDECIDED_FILE_NAME);
+
+  /** Carries {@link #crashedAt} across a clean shutdown. */
+  private final Note crashed = new Note(LostOffsets.CRASHED_FILE_NAME);
+
+  private final List<Note> notes =
+      List.of(corrupt, skippedEarlier, reused, restarted, undecided, crashed);
+
+  private volatile long crashEnd;
 
   /** What an operator has accepted as lost, and {@link #skippedEarlier}. */
   private volatile List<OffsetRange> accepted = List.of();
@@ -120,6 +129,23 @@ public final class LostRanges {
 
   private List<OffsetRange> read(String name, List<String> names) throws IOException {
     return names.contains(name) ? merged(read(new LostOffsets(disk, directory, name))) : List.of();
+  }
+
+  /** Sets the end of a log that may have lost unflushed records after it, without a trace. */
+  public void crashedAt(long end) {
+    crashEnd = end;
+  }
+
+  /** Whether such a tail may have had the marker of a transaction that begins at an offset. */
+  boolean mayHaveLostTailAfter(long offset) {
+    return offset < crashEnd || crashed.ranges.stream().anyMatch(range -> offset < range.end());
+  }
+
+  /** Call it at a clean shutdown, with the last stable offset. */
+  void keepCrashEnd(long stable) throws IOException {
+    if (isSole && stable < crashEnd) {
+      crashed.change(known -> List.of(new OffsetRange(stable, crashEnd)));
+    }
   }
 
   /** Whether the log is part of a cluster. */

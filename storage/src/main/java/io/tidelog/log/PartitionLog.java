@@ -917,7 +917,8 @@ public final class PartitionLog implements Appender {
             states.noteGap(Long.MAX_VALUE);
             for (ProducerState open : states.inTransaction()) {
               resolver.accept(
-                  new DoubtedTransaction(this, states.active(open.producerId()).orElseThrow()));
+                  new DoubtedTransaction(
+                      this, lost, states.active(open.producerId()).orElseThrow()));
             }
           }
           return null;
@@ -1989,6 +1990,7 @@ public final class PartitionLog implements Appender {
     }
     try {
       flusher.finish(view, this::commitSynced);
+      lost.keepCrashEnd(view.stable());
     } catch (SyncFailedException e) {
       closed = new LogClosedException(closed.getMessage() + "; its final flush failed", e);
       throw e;

@@ -30,6 +30,7 @@ final class FolderCheck {
           LostOffsets.MISSING_FILE_NAME,
           LostOffsets.RESTARTED_FILE_NAME,
           LostOffsets.UNDECIDED_FILE_NAME,
+          LostOffsets.CRASHED_FILE_NAME,
           TieredMarker.FILE_NAME,
           LossTimes.FILE_NAME,
           LostOffsets.CORRUPT_FILE_NAME,

@@ -206,7 +206,7 @@ final class DecisionSearch {
 
   /** A lost tail leaves no gap, and compaction may have removed the decision on its marker. */
   private boolean mayFollowRemovedDecision() {
-    return inquiry.isSuspect()
+    return inquiry.mayHaveLostTail()
         && !isComplete
         && !isCompleteSinceFirst
         && last.txnStartTimestamp() > inquiry.firstMs();

@@ -18,6 +18,7 @@ import org.apache.kafka.coordinator.transaction.TransactionMetadata;
  * @param epoch the producer's epoch in the transaction
  * @param isSuspect whether there is a reason, beyond an election, to think that a marker is lost
  * @param hasGap whether the log lacks offsets after the transaction's first batch
+ * @param mayHaveLostTail whether a crash may have taken the end of the log after that batch
  * @param afterMs see {@link io.tidelog.log.DoubtedTransaction}
  * @param firstMs the same
  * @param beforeMs when the doubt began, so that no later transaction is this one
@@ -29,6 +30,7 @@ public record Inquiry(
     short epoch,
     boolean isSuspect,
     boolean hasGap,
+    boolean mayHaveLostTail,
     long afterMs,
     long firstMs,
     long beforeMs,
@@ -94,7 +96,7 @@ public record Inquiry(
         .putLong(firstMs)
         .putLong(beforeMs)
         .putLong(nowMs);
-    bytes.put((byte) ((isSuspect ? 1 : 0) | (hasGap ? 2 : 0)));
+    bytes.put((byte) ((isSuspect ? 1 : 0) | (hasGap ? 2 : 0) | (mayHaveLostTail ? 4 : 0)));
     bytes.putInt(partition.partition()).put(topic);
     ListTransactionsRequestData request =
         new ListTransactionsRequestData().setProducerIdFilters(List.of(producerId));
@@ -124,6 +126,7 @@ public record Inquiry(
         epoch,
         (flags & 1) != 0,
         (flags & 2) != 0,
+        (flags & 4) != 0,
         afterMs,
         firstMs,
         beforeMs,

@@ -209,6 +209,7 @@ final class TransactionResolver {
               open.producer().epoch(),
               isSuspect,
               shown.hasGap(),
+              isSuspect && open.mayHaveLostTail(),
               shown.afterMs(),
               shown.firstMs(),
               beforeMs,

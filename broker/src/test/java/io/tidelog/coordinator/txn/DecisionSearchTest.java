@@ -88,7 +88,8 @@ class DecisionSearchTest {
     long leaderMs = skewMs < 0 ? -1 : NOW_MS - skewMs;
     DecisionSearch search =
         new DecisionSearch(
-            new Inquiry(HERE, 7, (short) 5, true, hasGap, afterMs, firstMs, beforeMs, leaderMs),
+            new Inquiry(
+                HERE, 7, (short) 5, true, hasGap, true, afterMs, firstMs, beforeMs, leaderMs),
             () -> NOW_MS);
     long startMs = -1;
     for (int i = 0; i < steps.length; i++) {
@@ -123,7 +124,8 @@ class DecisionSearchTest {
 
   @Test
   void an_inquiry_and_its_result_survive_their_tagged_fields() {
-    Inquiry inquiry = new Inquiry(HERE, 7, (short) 5, false, true, 1_000, 1_200, 1_500, 2_000);
+    Inquiry inquiry =
+        new Inquiry(HERE, 7, (short) 5, false, true, false, 1_000, 1_200, 1_500, 2_000);
     Inquiry.Result result = new Inquiry.Result(Verdict.ABORTED, 17);
 
     assertThat(Inquiry.of(inquiry.request())).contains(inquiry);
