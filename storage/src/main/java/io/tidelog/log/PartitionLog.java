@@ -1567,7 +1567,11 @@ public final class PartitionLog implements Appender {
   /** Whether an offset is missing or known to be corrupt. */
   @Internal
   public boolean isLost(long offset) {
-    return isMissing(offset) || (healing != null && healing.isLost(offset));
+    List<OffsetRange> one = List.of(new OffsetRange(offset, offset + 1));
+    return healing != null
+        && (isMissing(offset)
+            || healing.isLost(offset)
+            || !LostRanges.within(losses.skipped(), one).isEmpty());
   }
 
   /** Whether an offset lies in a missing range. */
