@@ -141,7 +141,10 @@ public final class LostRanges {
     return offset < crashEnd || crashed.ranges.stream().anyMatch(range -> offset < range.end());
   }
 
-  /** Call it at a clean shutdown, with the last stable offset. */
+  /**
+   * Call it at a clean shutdown, with the last stable offset. If it fails, the shutdown must not
+   * count as clean.
+   */
   void keepCrashEnd(long stable) throws IOException {
     if (isSole && stable < crashEnd) {
       crashed.change(known -> List.of(new OffsetRange(stable, crashEnd)));

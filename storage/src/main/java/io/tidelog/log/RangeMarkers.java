@@ -12,7 +12,10 @@ import io.tidelog.record.compress.KafkaCodecs;
 import io.tidelog.segment.AbortedTransaction;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -114,8 +117,14 @@ public final class RangeMarkers {
     Set<Long> committing = log.healing().committingNext(producers.keySet(), range.end());
     committing.removeAll(aborting); // Their abort comes first.
     producers.keySet().removeAll(committing);
+    // A commit must precede the first abort of its producer.
+    Map<Long, Long> firstAborts = new HashMap<>();
+    markers.forEach((offset, marker) -> firstAborts.putIfAbsent(marker.producerId(), offset));
+    List<ProducerState> byUrgency = new ArrayList<>(inTransaction());
+    byUrgency.sort(
+        Comparator.comparingLong(one -> firstAborts.getOrDefault(one.producerId(), range.end())));
     long free = range.start();
-    for (ProducerState open : inTransaction()) {
+    for (ProducerState open : byUrgency) {
       while (markers.containsKey(free)) {
         free++;
       }

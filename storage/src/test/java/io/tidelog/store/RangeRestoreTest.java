@@ -280,6 +280,38 @@ class RangeRestoreTest {
   }
 
   @Test
+  void a_commit_that_an_abort_follows_gets_one_of_the_first_offsets() throws IOException {
+    SimDisk disk = new SimDisk(1);
+    try (Replica replica = Replica.open(disk, DATA, Map.of())) {
+      replica.log.replica().becomeLeader(1);
+      Writers writers = new Writers();
+      for (int producer = 0; producer < 3; producer++) {
+        writers.transactional(producer, 1, START_MS).to(replica.log, 1);
+      }
+      replica.log.appendMarker(writers.end(2, Outcome.COMMIT, TransactionProtocol.V1), 1);
+      writers.transactional(2, 1, START_MS).to(replica.log, 1);
+      replica.log.appendMarker(writers.end(2, Outcome.ABORT, TransactionProtocol.V1), 1);
+      replica.log.appendMarker(writers.end(0, Outcome.COMMIT, TransactionProtocol.V1), 1);
+      replica.log.appendMarker(writers.end(1, Outcome.COMMIT, TransactionProtocol.V1), 1);
+      writers.plain(1, START_MS).to(replica.log, 1);
+      replica.commitAll(1);
+    }
+    for (FullScan.Batch batch : FullScan.of(disk, FOLDER).batches().subList(3, 8)) {
+      Loss.flip(disk, batch.file(), batch.end() - 1);
+    }
+
+    try (Replica replica = Replica.open(disk, DATA, Map.of());
+        Replica follower = Replica.open(new SimDisk(2), DATA, Map.of())) {
+      Lab.values(replica.log);
+      RangeRestore.giveUp(replica.log, new OffsetRange(3, 8), List.of());
+      follower.log.replica().becomeFollower(1);
+      follower.copy(replica, 1);
+
+      assertThat(CommittedReader.all(follower.log)).containsOnlyKeys(0L, 1L, 2L, 8L);
+    }
+  }
+
+  @Test
   void a_commit_is_kept_before_an_abort_of_its_producer_in_the_same_range() throws IOException {
     SimDisk disk = new SimDisk(1);
     try (Replica replica = Replica.open(disk, DATA, Map.of())) {

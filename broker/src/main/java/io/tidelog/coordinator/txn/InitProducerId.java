@@ -5,7 +5,7 @@ import io.tidelog.record.RecordBatch;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongSupplier;
-import java.util.function.ToIntFunction;
+import java.util.function.LongToIntFunction;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.coordinator.transaction.TransactionMetadata;
 import org.apache.kafka.coordinator.transaction.TransactionState;
@@ -18,14 +18,14 @@ import org.apache.kafka.server.common.TransactionVersion;
  *
  * @param producer the request
  * @param newIds supplies producer ids
- * @param usedEpoch the producer's highest epoch in the partitions of this broker, or -1
+ * @param usedEpoch by producer id, the highest epoch in the partitions of this broker, or -1
  * @param transactionVersion the level of the feature {@code transaction.version}
  * @param nowMs the current time
  */
 record InitProducerId(
     StartingProducer producer,
     LongSupplier newIds,
-    ToIntFunction<TransactionMetadata> usedEpoch,
+    LongToIntFunction usedEpoch,
     TransactionVersion transactionVersion,
     long nowMs) {
   private static final long NO_TIME = -1;
@@ -55,7 +55,7 @@ record InitProducerId(
    * partitions would then reject every epoch up to the one that they have.
    */
   private TransactionMetadata caughtUp(TransactionMetadata state) {
-    int used = usedEpoch.applyAsInt(state);
+    int used = usedEpoch.applyAsInt(state.producerId());
     return used > state.producerEpoch() ? Transition.copyOf(state, (short) used) : state;
   }
 

@@ -33,7 +33,6 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRuntime;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRuntime.CoordinatorReadOperation;
 import org.apache.kafka.coordinator.transaction.TransactionMetadata;
-import org.apache.kafka.coordinator.transaction.TransactionState;
 import org.apache.kafka.server.common.TransactionVersion;
 import org.apache.kafka.server.util.timer.TimerTask;
 import org.apache.kafka.timeline.SnapshotRegistry;
@@ -57,7 +56,6 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
   private final TransactionCompleter.Markers markers;
   private final MarkerGate gate;
   private final Executor executor;
-  private final long startedMs;
 
   private RunningTransactions(
       Topic topic,
@@ -75,7 +73,6 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
     this.topics = topics;
     expiry = new TransactionExpiry(this::transactionVersion, ids::take, settings.idExpirationMs());
     time = new ClockTime(around.clock(), around.platform());
-    startedMs = time.milliseconds();
     timer = new ClockTimer(time, around.scheduler());
     runtime = runtime(settings.loadBufferBytes());
   }
@@ -177,14 +174,6 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
             .features()
             .finalizedVersions()
             .getOrDefault(TransactionVersion.FEATURE_NAME, (short) 0));
-  }
-
-  /**
-   * Whether an idle producer has got or used its epoch since startup, so that none is forgotten.
-   */
-  boolean hasGranted(TransactionMetadata state) {
-    boolean isNew = state.state() == TransactionState.EMPTY;
-    return (isNew ? state.txnLastUpdateTimestamp() : state.txnStartTimestamp()) > startedMs;
   }
 
   long nowMs() {

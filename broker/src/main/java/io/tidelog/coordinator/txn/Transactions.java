@@ -202,8 +202,7 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
                       return new InitProducerId(
                               producer,
                               ids::take,
-                              state ->
-                                  running.hasGranted(state) ? -1 : usedEpoch(state.producerId()),
+                              this::usedEpoch,
                               running.transactionVersion(),
                               running.nowMs())
                           .decide(known);
