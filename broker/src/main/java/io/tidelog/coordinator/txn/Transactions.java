@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -55,6 +56,8 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
   public static final List<String> OPEN_STATES =
       List.of("Ongoing", "PrepareCommit", "PrepareAbort", "PrepareEpochFence");
 
+  private static final int MAX_USED_EPOCHS = 10_000;
+
   private static final String TRANSACTIONS_TOPIC =
       org.apache.kafka.common.internals.Topic.TRANSACTION_STATE_TOPIC_NAME;
 
@@ -69,6 +72,7 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
       offsetMarkers = new AtomicReference<>();
   private final LazyCoordinator<RunningTransactions> host;
   private final TransactionResolver resolver;
+  private final Map<Long, Integer> usedEpochs = new ConcurrentHashMap<>();
 
   /** Null on a single node. */
   private final OtherBrokers others;
@@ -210,7 +214,15 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
         .exceptionally(failure -> ProducerGrant.of(TransactionErrors.of(failure)));
   }
 
+  /** Only epochs from before startup can be forgotten, so each producer needs one search. */
   private int usedEpoch(long producerId) {
+    if (usedEpochs.size() >= MAX_USED_EPOCHS) {
+      usedEpochs.clear();
+    }
+    return usedEpochs.computeIfAbsent(producerId, this::highestEpochInPartitions);
+  }
+
+  private int highestEpochInPartitions(long producerId) {
     return topics.all().stream()
         .flatMap(topic -> topic.localPartitions().stream())
         .flatMap(partition -> partition.activeProducer(producerId).stream())
