@@ -235,7 +235,8 @@ public final class Follower {
     if (records != null && records.hasRemaining()) {
       boolean isChecked = checkedTo >= 0;
       checkedTo = -1;
-      if (log.replica().compactedCopy().isStale(records, response.highWatermark(), leaderEpoch)) {
+      boolean isInSync = isInIsr && fetchOffset >= response.highWatermark();
+      if (log.replica().compactedCopy().isStale(records, isInSync, leaderEpoch)) {
         if (LostRangeTag.of(response) != null) {
           return backOff("its log is stale, but may have offsets that the leader has lost");
         }

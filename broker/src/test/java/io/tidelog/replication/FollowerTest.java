@@ -52,6 +52,7 @@ class FollowerTest {
   private PartitionLog log;
   private Follower follower;
   private int valueBytes = 100;
+  private long leaderHighWatermark = 100;
 
   @BeforeEach
   void corruptThreeBatches() throws IOException {
@@ -172,6 +173,17 @@ class FollowerTest {
     assertThat(copy(2)).isZero();
   }
 
+  @Test
+  void a_stale_log_is_copied_again_although_the_leaders_high_watermark_has_gone_back()
+      throws IOException {
+    followCompacted();
+    respond(0, 1);
+    clock.advanceMs(1000);
+    leaderHighWatermark = 0;
+
+    assertThat(copy(2)).isZero();
+  }
+
   private void followCompacted() throws IOException {
     follower.close();
     Map<String, String> configs =
@@ -186,7 +198,8 @@ class FollowerTest {
     for (int fetches = 0; fetches < 5 && log.view().end() == end; fetches++) {
       long wanted = follower.fetchOffset();
       follower.onFetch(
-          wanted, response(batch(wanted < end ? wanted : offset, 1)).setHighWatermark(100));
+          wanted,
+          response(batch(wanted < end ? wanted : offset, 1)).setHighWatermark(leaderHighWatermark));
     }
     return log.view().end();
   }

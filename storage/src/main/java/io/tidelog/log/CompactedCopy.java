@@ -40,9 +40,10 @@ public final class CompactedCopy {
    * Whether the log must be copied again from its start. Call it before each append.
    *
    * @param records what the leader has sent for the end offset
+   * @param isInSync whether the follower is in the ISR and at the leader's high watermark. After a
+   *     restart that alone can be below what the leader has compacted.
    */
-  public boolean isStale(ByteBuffer records, long leaderHighWatermark, int leaderEpoch)
-      throws IOException {
+  public boolean isStale(ByteBuffer records, boolean isInSync, int leaderEpoch) throws IOException {
     if (!log.settings().compacts()) {
       return false;
     }
@@ -51,9 +52,7 @@ public final class CompactedCopy {
       return false;
     }
     LogView view = log.view();
-    if (view.end() >= leaderHighWatermark
-        || restarts > MAX_RESTARTS
-        || !lacksOffsets(records, view.end())) {
+    if (isInSync || restarts > MAX_RESTARTS || !lacksOffsets(records, view.end())) {
       return false;
     }
     Start copy = start; // Another leader has compacted at other times.
@@ -96,7 +95,7 @@ public final class CompactedCopy {
   private static boolean lacksOffsets(ByteBuffer records, long from) {
     long next = from;
     for (RecordBatch batch : FetchedBatches.of(records, Integer.MAX_VALUE)) {
-      next += batch.recordCount();
+      next += Filler.is(batch) ? batch.lastOffsetDelta() + 1L : batch.recordCount();
       if (next < batch.nextOffset()) {
         return true;
       }
