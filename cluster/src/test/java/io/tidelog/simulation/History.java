@@ -138,13 +138,15 @@ final class History {
 
   /**
    * A leader cannot know the sequence number of a batch that it has lost. And as in Kafka, a
-   * cleaner removes the last committed batch of a producer that has an uncommitted one.
+   * cleaner removes the last committed batch of a producer that has an uncommitted one, and a retry
+   * is not looked up in the remote store.
    */
   boolean mayRejectSequence(long producerId, List<String> values) {
     return Stream.concat(values.stream().map(idempotent::get), Stream.of(newest.get(producerId)))
             .anyMatch(entry -> entry != null && mayBeDeleted(entry))
         || !unavailable.isEmpty()
         || topic.isCompacted()
+        || topic.configs().containsKey("remote.storage.enable")
         || lostRecords.stream().anyMatch(lost -> lost.producerId() == producerId)
         || (isSole()
             && destroyed.stream()

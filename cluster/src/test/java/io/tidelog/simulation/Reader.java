@@ -41,6 +41,10 @@ final class Reader extends Client {
 
   boolean isActive = true;
   boolean stopsAtEnd;
+
+  /** Whether health must name the cause when it makes no progress. */
+  boolean isWatched = true;
+
   long position;
 
   /** The broker that served the last response. */
@@ -66,7 +70,7 @@ final class Reader extends Client {
       progressed(partition);
       return;
     }
-    if (position < partition.end()) {
+    if (position < partition.end() && isWatched) {
       waitsFor(partition);
     }
     int lostTails = partition.lostTails;
