@@ -97,7 +97,9 @@ public final class SoundBatches {
       }
       crc.update(piece.get());
       if (crc.getValue() == header.crc()
-          && (at + 1 == declared || isBoundary(log, at + 1L, part.to()))) {
+          && (at + 1 == declared
+              || isBoundary(log, at + 1L, part.to())
+              || headerAt(log, at + 1).baseOffset() == header.nextOffset())) {
         return at + 1;
       }
     }

@@ -687,6 +687,27 @@ class RangeRestoreTest {
   }
 
   @Test
+  void a_wrong_length_before_a_wrong_magic_costs_only_those_two_batches() throws IOException {
+    SimDisk disk = new SimDisk(1);
+    try (Replica replica = Replica.open(disk, DATA, Map.of())) {
+      replica.log.replica().becomeLeader(1);
+      for (int i = 0; i < 6; i++) {
+        new Writers().plain(1, START_MS).to(replica.log, 1);
+      }
+      replica.commitAll(1);
+    }
+    List<FullScan.Batch> batches = FullScan.of(disk, FOLDER).batches();
+    Loss.flip(
+        disk, batches.get(1).file(), batches.get(1).position() + RecordBatch.BATCH_LENGTH_AT + 1);
+    Loss.flip(disk, batches.get(2).file(), batches.get(2).position() + RecordBatch.MAGIC_AT);
+
+    try (Replica replica = Replica.open(disk, DATA, Map.of())) {
+      Lab.values(replica.log);
+      assertThat(replica.log.lostRanges()).containsExactly(new OffsetRange(1, 3));
+    }
+  }
+
+  @Test
   void retention_deletes_a_corrupt_tail_only_with_the_segment_after_it() throws IOException {
     SimDisk disk = damagedCopy(new SimDisk(1), Loss.FLIPPED_BYTES, SMALL);
     try (Replica replica = Replica.open(disk, DATA, SMALL)) {
