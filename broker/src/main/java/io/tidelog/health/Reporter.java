@@ -235,9 +235,10 @@ public final class Reporter {
 
   private List<OpenTransaction> idleTransactions() {
     long nowMs = around.clock().millis();
+    boolean hasUndecided = transactions.hasUndecided();
     return replicas()
         .filter(Partition::isLeader)
-        .filter(leader -> holdsConsumers(leader) || transactions.hasUndecided())
+        .filter(leader -> holdsConsumers(leader) || hasUndecided)
         .flatMap(
             leader ->
                 leader.activeProducers().stream()

@@ -168,8 +168,7 @@ final class TransactionCompleter {
       Errors error =
           failure == null ? Errors.NONE : Errors.forException(TransactionErrors.cause(failure));
       switch (error) {
-        // With a later epoch the transaction is over there. A power cut made this shard forget
-        // that.
+        // A later epoch shows that it has ended there, and a power cut took that record here.
         case NONE, UNKNOWN_TOPIC_OR_PARTITION, INVALID_PRODUCER_EPOCH -> left.remove(partition);
         case TRANSACTION_COORDINATOR_FENCED -> {
           isRejected = true;
