@@ -12,7 +12,6 @@ import io.tidelog.segment.Segment;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
@@ -378,7 +377,8 @@ public final class LostRanges {
 
   private static List<OffsetRange> merged(List<OffsetRange> ranges) {
     List<OffsetRange> sorted = new ArrayList<>(ranges);
-    sorted.sort(Comparator.comparingLong(OffsetRange::start));
+    // Startup calls this, and an AOT cache cannot hold the lambda of Comparator.comparingLong.
+    sorted.sort((one, other) -> Long.compare(one.start(), other.start()));
     List<OffsetRange> merged = new ArrayList<>();
     for (OffsetRange range : sorted) {
       OffsetRange last = merged.isEmpty() ? null : merged.get(merged.size() - 1);
