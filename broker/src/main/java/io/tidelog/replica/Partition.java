@@ -12,6 +12,7 @@ import io.tidelog.log.LogSlice;
 import io.tidelog.log.LogView;
 import io.tidelog.log.OffsetAtTime;
 import io.tidelog.log.PartitionLog;
+import io.tidelog.log.RangeMarkers;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.producer.ActiveProducer;
 import io.tidelog.producer.EndTransactionMarker;
@@ -310,6 +311,11 @@ public sealed interface Partition
    */
   default LostRangeTag lostRangeAt(long offset, boolean isForFollower) {
     return isForFollower ? null : LostRangeTag.at(log(), offset);
+  }
+
+  /** For another replica, the {@link RangeMarkers} of those offsets. It reads the disk. */
+  default byte[] lostMarkersAt(long offset) throws IOException {
+    return RangeMarkers.encode(log(), offset);
   }
 
   /** Tells another replica that the last leader epochs may be a guess; null if they are not. */

@@ -7,7 +7,6 @@ import io.tidelog.handler.common.PartitionLookup;
 import io.tidelog.log.EpochEnd;
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.LogView;
-import io.tidelog.log.RangeMarkers;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.protocol.SliceRecords;
 import io.tidelog.protocol.WorkerPool;
@@ -79,7 +78,7 @@ final class FetchPass {
 
     void readLostMarkers() {
       try {
-        lostMarkers = RangeMarkers.encode(read.partition().log(), read.requested().fetchOffset());
+        lostMarkers = read.partition().lostMarkersAt(read.requested().fetchOffset());
       } catch (IOException | RuntimeException thrown) {
         failure = thrown;
       }
