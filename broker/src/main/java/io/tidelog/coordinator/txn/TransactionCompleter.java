@@ -79,11 +79,11 @@ final class TransactionCompleter {
   /**
    * Writes a marker once more, because its partition may have lost it after it was acknowledged.
    *
-   * @return false unless the markers of this state are still in progress
+   * @return false if it is too late. A completion that has not begun writes all markers anyway.
    */
   boolean repeat(TransactionMetadata ending, TopicPartition partition) {
     Completion completion = inProgress.get(ending.transactionalId());
-    return completion != null && completion.ending.equals(ending) && completion.repeat(partition);
+    return completion == null || (completion.ending.equals(ending) && completion.repeat(partition));
   }
 
   /** Gives up all transactions. Markers that are not sent yet are dropped. */

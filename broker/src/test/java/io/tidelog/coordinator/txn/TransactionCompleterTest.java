@@ -54,7 +54,7 @@ class TransactionCompleterTest {
 
   @Test
   void a_repeated_marker_is_written_before_the_transaction_completes() {
-    assertThat(completer.repeat(ending, QUICK)).as("before it has begun").isFalse();
+    assertThat(completer.repeat(ending, QUICK)).as("before it has begun").isTrue();
     completer.committed(ending);
     attempt.get(QUICK).complete(null);
 
