@@ -256,7 +256,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
       if (inquiry.isSuspect()
           && TransactionShard.isEnding(state)
           && state.topicPartitions().contains(inquiry.partition())
-          && !shard.completer().repeat(state, inquiry.partition())) {
+          && !shard.completer().repeat(state, inquiry.partition(), inquiry.nowMs() < 0)) {
         throw Errors.CONCURRENT_TRANSACTIONS.exception(); // The leader asks again.
       }
     }

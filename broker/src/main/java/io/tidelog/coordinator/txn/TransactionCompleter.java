@@ -79,11 +79,14 @@ final class TransactionCompleter {
   /**
    * Writes a marker once more, because its partition may have lost it after it was acknowledged.
    *
+   * @param isAlone whether this is a single node, where no acknowledgement outlives a crash
    * @return false if it is too late. A completion that has not begun writes all markers anyway.
    */
-  boolean repeat(TransactionMetadata ending, TopicPartition partition) {
+  boolean repeat(TransactionMetadata ending, TopicPartition partition, boolean isAlone) {
     Completion completion = inProgress.get(ending.transactionalId());
-    return completion == null || (completion.ending.equals(ending) && completion.repeat(partition));
+    return completion == null
+        || (completion.ending.equals(ending)
+            && ((isAlone && completion.left.contains(partition)) || completion.repeat(partition)));
   }
 
   /** Gives up all transactions. Markers that are not sent yet are dropped. */

@@ -54,18 +54,19 @@ class TransactionCompleterTest {
 
   @Test
   void a_repeated_marker_is_written_before_the_transaction_completes() {
-    assertThat(completer.repeat(ending, QUICK)).as("before it has begun").isTrue();
+    assertThat(completer.repeat(ending, QUICK, true)).as("before it has begun").isTrue();
     completer.committed(ending);
     attempt.get(QUICK).complete(null);
 
-    assertThat(completer.repeat(ending, QUICK)).isTrue();
+    assertThat(completer.repeat(ending, QUICK, true)).isTrue();
+    assertThat(completer.repeat(ending, SLOW, true)).as("its first one is on the way").isTrue();
     attempt.get(SLOW).complete(null);
 
     assertThat(completed).isEmpty();
     assertThat(attempt).containsOnlyKeys(QUICK);
     attempt.get(QUICK).complete(null);
     assertThat(completed).containsExactly(ending);
-    assertThat(completer.repeat(ending, QUICK)).as("once it has all markers").isFalse();
+    assertThat(completer.repeat(ending, QUICK, true)).as("once it has all markers").isFalse();
   }
 
   private static final class ImmediateTimer implements Timer {
