@@ -103,7 +103,7 @@ public final class ApiRules {
       case WRITE_TXN_MARKERS -> handlerChecks(ALTER_CLUSTER, CLUSTER_ACTION);
       case DESCRIBE_PRODUCERS -> handlerChecks(READ_TOPIC);
       case DESCRIBE_TRANSACTIONS -> handlerChecks(DESCRIBE_TRANSACTIONAL_ID, DESCRIBE_TOPIC);
-      case LIST_TRANSACTIONS -> handlerChecks(DESCRIBE_TRANSACTIONAL_ID);
+      case LIST_TRANSACTIONS -> handlerChecks(DESCRIBE_TRANSACTIONAL_ID, CLUSTER_ACTION);
 
       case DESCRIBE_CONFIGS ->
           handlerChecks(
