@@ -116,13 +116,18 @@ public final class RangeMarkers {
     Set<Long> aborting = producerIds();
     Set<Long> committing = log.healing().committingNext(producers.keySet(), range.end());
     committing.removeAll(aborting); // Their abort comes first.
-    producers.keySet().removeAll(committing);
+    // The next commit ends these too, unless a later lost range has an abort before it.
+    if (log.healing().rangeAfter(range.end()) == null) {
+      producers.keySet().removeAll(committing);
+    }
     // A commit must precede the first abort of its producer.
     Map<Long, Long> firstAborts = new HashMap<>();
     markers.forEach((offset, marker) -> firstAborts.putIfAbsent(marker.producerId(), offset));
     List<ProducerState> byUrgency = new ArrayList<>(inTransaction());
     byUrgency.sort(
-        Comparator.comparingLong(one -> firstAborts.getOrDefault(one.producerId(), range.end())));
+        Comparator.comparingLong(
+                (ProducerState one) -> firstAborts.getOrDefault(one.producerId(), range.end()))
+            .thenComparing(one -> committing.contains(one.producerId())));
     long free = range.start();
     for (ProducerState open : byUrgency) {
       while (markers.containsKey(free)) {

@@ -30,6 +30,7 @@ import io.tidelog.verify.VerifyOptions;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -347,6 +348,54 @@ class RangeRestoreTest {
       for (int end = start + 1; end <= 6; end++) {
         giveUpWithOthersMarkers(outcomes, new OffsetRange(start, end));
       }
+    }
+  }
+
+  @Test
+  void a_commit_is_not_merged_with_an_abort_in_a_later_range() throws IOException {
+    giveUpInTurn("dCdAdC", List.of(0L, 4L), new OffsetRange(1, 2), new OffsetRange(3, 4));
+    giveUpInTurn("ddCddAdC", List.of(0L, 6L), new OffsetRange(1, 3), new OffsetRange(4, 6));
+    giveUpInTurn("ddCddAdC", List.of(0L, 6L), new OffsetRange(1, 3), new OffsetRange(5, 6));
+    giveUpInTurn("ddCddAdC", List.of(0L, 6L), new OffsetRange(1, 6));
+  }
+
+  /** The plan has one producer's batches: d for a record, C for a commit and A for an abort. */
+  private static void giveUpInTurn(String plan, List<Long> visible, OffsetRange... ranges)
+      throws IOException {
+    SimDisk disk = new SimDisk(1);
+    try (Replica replica = Replica.open(disk, DATA, Map.of())) {
+      replica.log.replica().becomeLeader(1);
+      Writers writers = new Writers();
+      for (int i = 0; i < plan.length(); i++) {
+        if (plan.charAt(i) == 'd') {
+          writers.transactional(0, 1, START_MS).to(replica.log, 1);
+        } else {
+          Outcome outcome = plan.charAt(i) == 'C' ? Outcome.COMMIT : Outcome.ABORT;
+          replica.log.appendMarker(writers.end(0, outcome, TransactionProtocol.V1), 1);
+        }
+      }
+      replica.commitAll(1);
+    }
+    List<FullScan.Batch> all = FullScan.of(disk, FOLDER).batches();
+    for (OffsetRange range : ranges) {
+      for (FullScan.Batch batch : all.subList((int) range.start(), (int) range.end())) {
+        try (DiskFile file = disk.open(batch.file())) {
+          byte[] junk = new byte[batch.end() - batch.position() - RecordBatch.ATTRIBUTES_AT];
+          Arrays.fill(junk, (byte) 0x55);
+          file.write(ByteBuffer.wrap(junk), (long) batch.position() + RecordBatch.ATTRIBUTES_AT);
+        }
+      }
+    }
+    try (Replica replica = Replica.open(disk, DATA, Map.of());
+        Replica follower = Replica.open(new SimDisk(2), DATA, Map.of())) {
+      Lab.values(replica.log);
+      for (OffsetRange range : ranges) {
+        RangeRestore.giveUp(replica.log, range, List.of());
+      }
+      follower.log.replica().becomeFollower(1);
+      follower.copy(replica, 1);
+      assertThat(CommittedReader.all(replica.log).keySet()).containsExactlyElementsOf(visible);
+      assertThat(CommittedReader.all(follower.log).keySet()).containsExactlyElementsOf(visible);
     }
   }
 
