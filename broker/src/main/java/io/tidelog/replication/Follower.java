@@ -260,7 +260,9 @@ public final class Follower {
     }
     isOutOfSpace = false;
     if (log.view().end() >= response.highWatermark()) {
-      log.replica().compactedCopy().forgetRestarts();
+      if (isInIsr) {
+        log.replica().compactedCopy().forgetRestarts();
+      }
       // A new leader's high watermark may be below records that are committed.
       if (log.healing().isEndUnknown() && (isInIsr || log.latestEpoch() == leaderEpoch)) {
         prepare();

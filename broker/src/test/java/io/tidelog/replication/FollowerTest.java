@@ -184,6 +184,17 @@ class FollowerTest {
     assertThat(copy(2)).isZero();
   }
 
+  @Test
+  void a_copy_above_a_low_high_watermark_starts_over_only_four_times() throws IOException {
+    followCompacted();
+    leaderHighWatermark = 1;
+    for (int restarts = 0; restarts <= 4; restarts++) {
+      follower.onFetch(0, response(batch(0, 1)).setHighWatermark(leaderHighWatermark));
+      clock.advanceMs(1000);
+      assertThat(copy(5) == 0).isEqualTo(restarts < 4);
+    }
+  }
+
   private void followCompacted() throws IOException {
     follower.close();
     Map<String, String> configs =
