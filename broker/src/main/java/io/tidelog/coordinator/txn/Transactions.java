@@ -214,8 +214,11 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
         .exceptionally(failure -> ProducerGrant.of(TransactionErrors.of(failure)));
   }
 
-  /** Only epochs from before startup can be forgotten, so each producer needs one search. */
+  /** A single node forgets only epochs from before startup, so each producer needs one search. */
   private int usedEpoch(long producerId) {
+    if (others != null) {
+      return highestEpochInPartitions(producerId); // A replica may have caught up since.
+    }
     if (usedEpochs.size() >= MAX_USED_EPOCHS) {
       usedEpochs.clear();
     }
