@@ -3,7 +3,6 @@ package io.tidelog.recovery;
 import io.tidelog.checkpoint.LeaderEpochCheckpoint;
 import io.tidelog.checkpoint.TieredMarker;
 import io.tidelog.checkpoint.TopicPartition;
-import io.tidelog.log.Durability;
 import io.tidelog.log.LeaderEpochs;
 import io.tidelog.log.LogContents;
 import io.tidelog.log.LogProducers;
@@ -115,7 +114,7 @@ public final class LogOpener {
       boolean isClean = state.stop() == KnownState.Stop.CLEAN;
       if (!isClean) {
         producers.removeTorn(state.recoveryPoint(), warnings);
-        lost.crashedAt(settings.durability() == Durability.FSYNC ? 0 : end);
+        lost.crashedAt(end); // Also with fsync, which the run that crashed may have lacked.
       }
       OffsetRange offsets = new OffsetRange(start, end);
       epochRecovery.complete(segments, offsets);

@@ -17,8 +17,9 @@ import java.util.Optional;
 
 /**
  * Corrects a base offset that is too high in the last batch of a log, which no later batch can
- * contradict. A gap before it proves the error if the log is not compacted. In a compacted log the
- * batch must fit exactly between its predecessor and the end offset saved by a clean shutdown.
+ * contradict. A gap before it proves the error if the log is not compacted and its end is unknown.
+ * Otherwise the batch must fit exactly between its predecessor and the end offset saved by a clean
+ * shutdown.
  */
 final class LastBatchRepair {
   private final Target target;
