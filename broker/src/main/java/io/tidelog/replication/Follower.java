@@ -292,8 +292,14 @@ public final class Follower {
   /**
    * The leader knows where the log ends. Until it leads, it may need this replica's evidence for
    * that. If this replica is elected before it has caught up, it asks the others again.
+   *
+   * <p>The invariant: only unreadable offsets are truncated, and only after the log has recorded
+   * that its end is unknown.
    */
   private void dropOpenEnd() throws IOException {
+    if (!log.healing().isEndUnknown()) {
+      throw new IllegalStateException(log.topicPartition() + " would forget that it lost its end");
+    }
     OffsetRange tail = log.healing().rangeAfter(log.view().end() - 1);
     if (tail != null) {
       LOG.info("{}: {} are missing, and are fetched again", log.topicPartition(), tail.describe());
