@@ -1,5 +1,11 @@
 package io.tidelog.broker;
 
+import io.tidelog.config.FeatureSettings;
+import io.tidelog.feature.NodeFeature;
+import java.util.ServiceLoader;
+
+import io.tidelog.feature.NodeFeature.Phase;
+
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ClusterSettings;
 import io.tidelog.config.Limits;
@@ -59,7 +65,6 @@ public final class Broker implements AutoCloseable {
   private static final int BACKGROUND_THREADS = 3;
 
   private final String clusterId;
-  private final List<Closeable> waits;
   private final Parts parts;
   private final List<InetSocketAddress> addresses;
   private final CompletableFuture<String> failure = new CompletableFuture<>();
@@ -72,24 +77,15 @@ public final class Broker implements AutoCloseable {
 
   private boolean isClosed;
 
-  /** The store and the metadata of a node with the broker role. */
-  private record Storage(LogStore store, CombinedNode node) {}
-
-  /**
-   * @param waits the components that hold delayed requests. They are closed while the listeners
-   *     still run, so that clients get their responses.
-   */
   private Broker(
       String clusterId,
       BrokerInternals internals,
       ClusterMember member,
-      List<Closeable> waits,
       Parts parts,
       List<InetSocketAddress> addresses) {
     this.clusterId = clusterId;
     this.internals = internals;
     this.member = member;
-    this.waits = waits;
     this.parts = parts;
     this.addresses = addresses;
   }
@@ -169,44 +165,33 @@ public final class Broker implements AutoCloseable {
     AccessControl access = Authorization.open(settings, parts);
     hooks.gateOpened(connections);
     LOG.info(limits.describe());
-    ClusterHost host =
-        settings.cluster() == null
-            ? null
-            : new ClusterHost(settings, around, limits, hooks, listeners, parts);
-    ClusterMember member = host == null ? null : parts.add(host.createMember());
-    Storage storage;
-    if (member == null) {
-      storage = openAlone(settings, around, access, limits, parts);
+    List<NodeFeature.Provider> providers = providers(server);
+    for (NodeFeature.Provider provider : providers) {
+      provider.prepare(server, settings.dataDirectories(), around);
+    }
+    NodeStartup startup;
+    if (settings.cluster() == null) {
+      startup = new NodeStartup.Alone(settings, around, limits, parts);
     } else {
+      ClusterHost host = new ClusterHost(settings, around, limits, hooks, listeners, parts);
+      ClusterMember member = parts.add(host.createMember());
       NodeIdentity joined = member.start();
       if (!settings.cluster().isBroker()) {
         LOG.info("Node {} started as a controller", joined.nodeId());
-        return new Broker(
-                joined.clusterId(), null, member, List.of(), parts, host.controllerAddresses())
+        return new Broker(joined.clusterId(), null, member, parts, host.controllerAddresses())
             .stoppedBy(host.fault(), around);
       }
-      storage = openInCluster(settings, host, member, joined, access, parts);
+      startup = new NodeStartup.InCluster(settings, host, member, joined, parts);
     }
-    LogStore store = storage.store();
-    CombinedNode node = storage.node();
+    CombinedNode node = startup.open(access, listeners);
+    LogStore store = node.store();
     NodeIdentity identity = node.cache().node();
-    CompletableFuture<String> fault = host == null ? new CompletableFuture<>() : host.fault();
-    if (host == null) {
-      Path metadata = store.find(TopicPartition.METADATA).orElseThrow().directory().getParent();
-      watchDirectories(store.health(), metadata, fault::complete);
-      fault.thenAccept(sentence -> LOG.error("Node {} stops: {}", identity.nodeId(), sentence));
-    } else {
-      watchDirectories(store.health(), member.metadataDirectory(), why -> host.fail(why, null));
-    }
     Authorization.start(access, settings, identity);
-    node.cache().addListener(new LoggedChanges(member != null));
+    node.cache().addListener(new LoggedChanges(node.cluster().isPresent()));
     listeners.follow(node.cache());
-    node.takeCertificatesFrom(host == null ? listeners::certificates : host::certificates);
-    node.control()
-        .checkBrokerConfigsWith(host == null ? listeners::validate : host::validateListeners);
-    Tiering.startIfConfigured(node, around, parts);
-    Transactions transactions = parts.add(Transactions.over(node, settings.transactions(), around));
-    Groups groups = parts.add(Groups.over(node, settings.groups(), transactions, around));
+    Transactions transactions =
+        parts.add(Phase.REQUESTS, Transactions.over(node, settings.transactions(), around));
+    Groups groups = parts.add(Phase.REQUESTS, Groups.over(node, settings.groups(), transactions, around));
     BrokerApis apis =
         new BrokerApis(
             node,
@@ -220,6 +205,15 @@ public final class Broker implements AutoCloseable {
                 settings.fetchSessionSlots(),
                 settings.fetchMaxBytes()));
     metrics.setWorkers(parts.add(apis.workers()));
+    for (NodeFeature builtIn : node.features().all(NodeFeature.class)) {
+      parts.add(builtIn.shutdownPhase(), builtIn);
+    }
+    parts.add(Phase.REQUESTS, apis);
+    parts.add(Phase.METADATA, metrics);
+    for (NodeFeature.Provider provider : providers) {
+      NodeFeature feature = provider.start(new NodeFeature.Host(node, transactions, around));
+      node.features().add(parts.add(feature.shutdownPhase(), feature));
+    }
     RemovedConfigs.warnings(node.cache().image().configs()).forEach(LOG::warn);
     BrokerHooks.Components components =
         new BrokerHooks.Components(store, node, transactions, groups, metrics);
@@ -234,22 +228,14 @@ public final class Broker implements AutoCloseable {
     BrokerInternals internals =
         new BrokerInternals(
             settings, around, components, routing, quotas, listeners.byName(), connections);
-    List<Closeable> waits = new ArrayList<>(List.of(metrics, apis, transactions, groups));
-    if (member != null) {
-      // No metadata change may reach a coordinator that is already closed.
-      waits.add(1, parts.add(member.serve(node, store)));
-    }
-    // Its last restore point needs the transaction coordinator.
-    waits.addAll(0, Tiering.startBackupIfConfigured(node, transactions, around, parts));
+    startup.serve(node);
     List<InetSocketAddress> addresses = listen(settings, listeners, quotas, metrics, hooks, parts);
-    if (member != null) {
-      member.unfence();
-    }
+    startup.listening();
     transactions.resume();
     metrics.started();
     LOG.info("Node {} started with data directories {}", identity.nodeId(), store.directories());
-    Broker broker = new Broker(identity.clusterId(), internals, member, waits, parts, addresses);
-    return broker.stoppedBy(fault, around);
+    Broker broker = new Broker(identity.clusterId(), internals, startup.member(), parts, addresses);
+    return broker.stoppedBy(startup.fault(), around);
   }
 
   /**
@@ -264,78 +250,19 @@ public final class Broker implements AutoCloseable {
         && access.authorizer().map(authorizer -> authorizer.mayActAsNode(request)).orElse(true);
   }
 
-  /** As in Kafka, a node stops when its metadata directory or its last data directory fails. */
-  private static void watchDirectories(
-      DirectoryHealth health, Path metadata, Consumer<String> stop) {
-    health.addListener(
-        directory -> {
-          String reason = health.failureOf(directory).orElseThrow();
-          if (directory.equals(metadata)) {
-            stop.accept("%s holds the metadata log, and %s.".formatted(directory, reason));
-          } else if (health.directories().stream().allMatch(health::isOffline)) {
-            stop.accept(
-                "%s was the last online data directory, and %s.".formatted(directory, reason));
-          }
-        });
-    health.watch();
-  }
-
-  private static Storage openAlone(
-      BrokerSettings settings,
-      Surroundings around,
-      AccessControl access,
-      Limits limits,
-      Parts parts)
-      throws IOException {
-    ServerSettings server = settings.server();
-    StartupValidator validator =
-        new StartupValidator(around.disk(), settings.dataDirectories(), server);
-    StoreSettings storeSettings =
-        settings.store(validator.admit(settings.nodeId())).withTopicIds(validator.topicIds());
-    LogStore store = parts.add(openStore(settings, storeSettings, around, limits));
-    NodeIdentity identity =
-        new IdentityFiles(around.disk(), store.directories(), around.random())
-            .readOrCreate(settings.nodeId(), server.clusterId());
-    return new Storage(
-        store, parts.add(CombinedNode.open(store, identity, server, around, access, limits)));
-  }
-
-  /** The logs are opened with the cluster's current configs, because retention starts at once. */
-  private static Storage openInCluster(
-      BrokerSettings settings,
-      ClusterHost host,
-      ClusterMember member,
-      NodeIdentity identity,
-      AccessControl access,
-      Parts parts)
-      throws IOException {
-    Map<Path, String> unusable = member.unusableDirectories();
-    List<Path> usable =
-        settings.dataDirectories().stream().filter(path -> !unusable.containsKey(path)).toList();
-    StartupValidator validator =
-        new StartupValidator(host.around().disk(), usable, settings.server());
-    StoreSettings storeSettings =
-        settings
-            .store(validator.admitReplicas(identity, member.awaitMetadata()))
-            .withTopicIds(validator.topicIds())
-            .inCluster(
-                new ReplicaSettings(
-                    settings.server().number("replica.high.watermark.checkpoint.interval.ms"),
-                    settings.server().text("tidelog.durability").equalsIgnoreCase("fsync"),
-                    unusable));
-    LogStore store = parts.add(openStore(settings, storeSettings, host.around(), host.limits()));
-    parts.add(member); // Again, so that the metadata log is closed while the store has the locks.
-    return new Storage(store, parts.add(member.register(store, access)));
-  }
-
-  private static LogStore openStore(
-      BrokerSettings settings, StoreSettings storeSettings, Surroundings around, Limits limits)
-      throws IOException {
-    FileLimits files = new FileLimits(limits.openSegments(), limits.indexCacheBytes());
-    LogStore store =
-        LogStore.open(settings.dataDirectories(), storeSettings.withFileLimits(files), around);
-    store.scrub(settings.server().number("tidelog.scrub.bytes.per.second"));
-    return store;
+  /** The modules of the features are loaded only if the settings ask for one. */
+  private static List<NodeFeature.Provider> providers(ServerSettings settings) throws IOException {
+    List<NodeFeature.Provider> providers = new ArrayList<>();
+    for (String name : FeatureSettings.enabledIn(settings)) {
+      providers.add(
+          ServiceLoader.load(NodeFeature.Provider.class, Broker.class.getClassLoader()).stream()
+              .map(ServiceLoader.Provider::get)
+              .filter(provider -> provider.name().equals(name))
+              .findFirst()
+              .orElseThrow(
+                  () -> new IOException("The settings turn on " + name + ", but tidelog-tiered is not on the class path")));
+    }
+    return providers;
   }
 
   /** A fatal fault stops the node on a new thread, because shutdown joins the one that failed. */
@@ -476,12 +403,6 @@ public final class Broker implements AutoCloseable {
   @Internal
   public synchronized void closeWithoutHandover() throws IOException {
     isClosed = true;
-    try {
-      for (Closeable wait : waits) {
-        wait.close();
-      }
-    } finally {
-      parts.close();
-    }
+    parts.close();
   }
 }

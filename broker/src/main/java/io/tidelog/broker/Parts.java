@@ -1,19 +1,29 @@
 package io.tidelog.broker;
 
+import java.util.EnumMap;
+import java.util.Map;
+
+import io.tidelog.feature.NodeFeature.Phase;
+
 import io.tidelog.disk.Internal;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/** The components that startup has opened. They are closed in reverse order. */
+/** The components that startup has opened. They are closed by phase, and within one in reverse order. */
 @Internal
 public final class Parts implements Closeable {
-  private final Deque<Closeable> opened = new ArrayDeque<>();
+  private final Map<Phase, Deque<Closeable>> phases = new EnumMap<>(Phase.class);
 
-  /** Registers a component and returns it. */
+  /** Registers a component for the last phase, and returns it. */
   public <T extends Closeable> T add(T part) {
-    opened.push(part);
+    return add(Phase.STORAGE, part);
+  }
+
+  <T extends Closeable> T add(Phase phase, T part) {
+    phases.putIfAbsent(phase, new ArrayDeque<>());
+    phases.get(phase).push(part);
     return part;
   }
 
@@ -21,7 +31,8 @@ public final class Parts implements Closeable {
   @Override
   public void close() throws IOException {
     IOException failure = null;
-    while (!opened.isEmpty()) {
+    for (Deque<Closeable> opened : phases.values()) {
+while (!opened.isEmpty()) {
       try {
         opened.pop().close();
       } catch (IOException | RuntimeException e) {
@@ -33,6 +44,7 @@ public final class Parts implements Closeable {
         }
       }
     }
+}
     if (failure != null) {
       throw failure;
     }

@@ -1,5 +1,7 @@
 package io.tidelog.coordinator;
 
+import io.tidelog.replica.Leaders;
+
 import io.tidelog.controller.ClusterControl;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.replica.MetadataCache;
@@ -16,32 +18,24 @@ import org.apache.kafka.common.protocol.Errors;
  * lead, and verification by their coordinators. Thread-safe.
  */
 public final class OtherBrokers {
-  private static final int NO_LEADER = -1;
-
-  private final MetadataCache topics;
+  private final Leaders leaders;
   private final LeaderRequests<EndTransactionMarker> markers;
   private final LeaderRequests<VerificationRequests.Entry> verifications;
 
-  public OtherBrokers(MetadataCache topics, ClusterControl control) {
-    this.topics = topics;
-    this.markers = new LeaderRequests<>(new MarkerRequests(), this::leader, control::sendToBroker);
-    this.verifications =
-        new LeaderRequests<>(new VerificationRequests(), this::leader, control::sendToBroker);
+  public OtherBrokers(Leaders leaders) {
+    this.leaders = leaders;
+    LeaderRequests.Network network = (id, request) -> leaders.send(id, request, Leaders.Lane.NODE);
+    this.markers = new LeaderRequests<>(new MarkerRequests(), this::leader, network);
+    this.verifications = new LeaderRequests<>(new VerificationRequests(), this::leader, network);
   }
 
   /** Whether one of them leads this partition now. */
   public boolean lead(TopicPartition partition) {
-    return leader(partition) != NO_LEADER;
+    return leader(partition) != Leaders.NONE;
   }
 
   private int leader(TopicPartition name) {
-    int self = topics.node().nodeId();
-    return topics
-        .find(name.topic())
-        .flatMap(topic -> topic.partition(name.partition()))
-        .map(partition -> partition.state().leader)
-        .filter(id -> id != self)
-        .orElse(NO_LEADER);
+    return leaders.otherLeaderOf(name.topic(), name.partition());
   }
 
   /** Each future completes when the partition's leader has committed the marker. */

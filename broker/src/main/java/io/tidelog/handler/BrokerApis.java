@@ -30,7 +30,6 @@ import org.apache.kafka.common.protocol.Errors;
 public final class BrokerApis implements Closeable {
   private final Workers workers;
   private final FetchApis fetch;
-  private final ShareApis shares;
   private final RequestDispatcher dispatcher;
 
   /**
@@ -61,9 +60,10 @@ public final class BrokerApis implements Closeable {
     fetch =
         new FetchApis(
             node, address, config.fetchSessionSlots(), config.fetchMaxBytes(), around, workers);
-    shares =
+    ShareApis shares =
         new ShareApis(
             node, groups::shareServices, address, config.fetchMaxBytes(), around, workers);
+    node.features().add(shares);
     SlowRequests slow = new SlowRequests(cache, workers);
     dispatcher =
         new RequestDispatcher(
@@ -112,6 +112,5 @@ public final class BrokerApis implements Closeable {
   @Override
   public void close() {
     fetch.close();
-    shares.close();
   }
 }

@@ -451,7 +451,7 @@ public final class Diagnosis {
       return;
     }
     for (Broker broker : facts.brokers()) {
-      BackupProbe.Status backup = broker.report().features().backup();
+      BackupStatus backup = broker.report().features().backup();
       if (backup == null && broker.report().isComplete()) {
         onBroker(
             Kind.BACKUP_STALE,

@@ -1,5 +1,9 @@
 package io.tidelog.health;
 
+import java.util.Map;
+
+import static io.tidelog.health.Fields.config;
+
 import io.tidelog.health.FeatureReport.Problem;
 import io.tidelog.health.NodeReport.Certificate;
 import io.tidelog.health.NodeReport.Damage;
@@ -45,9 +49,6 @@ public final class ReportConfigs {
    * the producer ids in the following keys. Their start offset is -1.
    */
   static final String TRACKED = "tidelog.health.tracked";
-
-  private static final String PREFIX = "tidelog.health.";
-  private static final int MAX_FIELD_CHARS = 1_000;
 
   private ReportConfigs() {}
 
@@ -103,24 +104,14 @@ public final class ReportConfigs {
     for (Problem p : report.features().problems()) {
       all.add(config("problem", p.kind(), p.topic(), p.detail(), p.advice()));
     }
-    BackupProbe.Status b = report.features().backup();
+    BackupStatus b = report.features().backup();
     if (b != null) {
       all.add(config("backup", b.writer(), b.point(), b.ageMs(), b.isStale(), b.error()));
     }
     return response(broker, all);
   }
 
-  /** The response to a step of the backup's barrier. */
-  public static DescribeConfigsResponseData barrierResponse(int broker, List<String> lines) {
-    return response(broker, lines.stream().map(line -> config("barrier", line)).toList());
-  }
-
-  /** The lines of such a response; none from a broker that takes no part. */
-  public static List<String> barrierLines(DescribeConfigsResponseData response) {
-    return fields(response.results().get(0).configs(), "barrier").map(f -> f[0]).toList();
-  }
-
-  private static DescribeConfigsResponseData response(
+  public static DescribeConfigsResponseData response(
       int broker, List<DescribeConfigsResourceResult> all) {
     return new DescribeConfigsResponseData()
         .setResults(
@@ -138,104 +129,59 @@ public final class ReportConfigs {
    * @throws RuntimeException if it is malformed
    */
   static Optional<NodeReport> read(List<DescribeConfigsResourceResult> configs) {
-    return fields(configs, "node")
+    return Fields.in(configs, "node")
         .findFirst()
         .map(
             node ->
                 new NodeReport(
                     NodeReport.Coverage.COMPLETE,
-                    Long.parseLong(node[0]),
-                    node[1].isEmpty() ? null : Integer.valueOf(node[1]),
-                    ids(node[2]),
-                    fields(configs, "directory").map(ReportConfigs::directory).toList(),
-                    fields(configs, "damage").map(ReportConfigs::damage).toList(),
-                    fields(configs, "open").map(ReportConfigs::open).toList(),
-                    fields(configs, "certificate").map(ReportConfigs::certificate).toList(),
-                    fields(configs, "factor")
-                        .collect(Collectors.toMap(f -> f[0], f -> Integer.valueOf(f[1]))),
+                    node.number(),
+                    node.ids().stream().findFirst().orElse(null),
+                    node.ids(),
+                    Fields.in(configs, "directory").map(ReportConfigs::directory).toList(),
+                    Fields.in(configs, "damage").map(ReportConfigs::damage).toList(),
+                    Fields.in(configs, "open").map(ReportConfigs::open).toList(),
+                    Fields.in(configs, "certificate").map(ReportConfigs::certificate).toList(),
+                    Fields.in(configs, "factor")
+                        .map(f -> Map.entry(f.text(), f.integer()))
+                        .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)),
                     features(configs)));
   }
 
   private static FeatureReport features(List<DescribeConfigsResourceResult> configs) {
     return new FeatureReport(
-        fields(configs, "uses")
-            .flatMap(f -> known(Finding.Check.values(), f[0]))
+        Fields.in(configs, "uses")
+            .flatMap(f -> f.known(Finding.Check.values()))
             .collect(Collectors.toSet()),
-        fields(configs, "problem")
+        Fields.in(configs, "problem")
             .flatMap(
                 f ->
-                    known(Finding.Kind.values(), f[0])
-                        .map(kind -> new Problem(kind, f[1], f[2], f.length > 3 ? f[3] : "")))
+                    f.known(Finding.Kind.values())
+                        .map(kind -> new Problem(kind, f.text(), f.text(), f.text())))
             .toList(),
-        fields(configs, "backup").map(ReportConfigs::backup).findFirst().orElse(null));
+        Fields.in(configs, "backup")
+            .map(f -> new BackupStatus(f.integer(), f.number(), f.number(), f.flag(), f.text()))
+            .findFirst()
+            .orElse(null));
   }
 
-  private static BackupProbe.Status backup(String[] f) {
-    return new BackupProbe.Status(
-        Integer.parseInt(f[0]),
-        Long.parseLong(f[1]),
-        Long.parseLong(f[2]),
-        Boolean.parseBoolean(f[3]),
-        f[4]);
+  private static Directory directory(Fields f) {
+    return new Directory(f.text(), f.number(), f.number(), f.flag(), f.textOrNull());
   }
 
-  /** Leaves out a name of a later version. */
-  private static <T extends Enum<T>> Stream<T> known(T[] all, String name) {
-    return Stream.of(all).filter(one -> one.name().equals(name));
+  private static Damage damage(Fields f) {
+    return new Damage(f.text(), f.integer(), Damage.State.valueOf(f.text()), f.text(), f.ids());
   }
 
-  private static Directory directory(String[] f) {
-    return new Directory(
-        f[0],
-        Long.parseLong(f[1]),
-        Long.parseLong(f[2]),
-        Boolean.parseBoolean(f[3]),
-        f[4].isEmpty() ? null : f[4]);
+  private static OpenTransaction open(Fields f) {
+    return new OpenTransaction(f.text(), f.integer(), f.number(), f.number(), f.flag());
   }
 
-  private static Damage damage(String[] f) {
-    return new Damage(f[0], Integer.parseInt(f[1]), Damage.State.valueOf(f[2]), f[3], ids(f[4]));
-  }
-
-  private static OpenTransaction open(String[] f) {
-    return new OpenTransaction(
-        f[0],
-        Integer.parseInt(f[1]),
-        Long.parseLong(f[2]),
-        Long.parseLong(f[3]),
-        f.length > 4 && Boolean.parseBoolean(f[4]));
-  }
-
-  private static Certificate certificate(String[] f) {
-    return new Certificate(f[0], f[1], Long.parseLong(f[2]), Long.parseLong(f[3]));
-  }
-
-  static DescribeConfigsResourceResult config(String kind, Object... fields) {
-    String value =
-        Stream.of(fields)
-            .map(field -> field == null ? "" : field.toString().replace('\n', ' '))
-            .map(text -> text.substring(0, Math.min(text.length(), MAX_FIELD_CHARS)))
-            .collect(Collectors.joining("\n"));
-    return new DescribeConfigsResourceResult()
-        .setName(PREFIX + kind)
-        .setValue(value)
-        .setReadOnly(true);
-  }
-
-  /** A config that a user has stored under such a name is not read-only. */
-  static Stream<String[]> fields(List<DescribeConfigsResourceResult> all, String kind) {
-    return all.stream()
-        .filter(config -> config.name().equals(PREFIX + kind) && config.readOnly())
-        .map(config -> config.value().split("\n", -1));
+  private static Certificate certificate(Fields f) {
+    return new Certificate(f.text(), f.text(), f.number(), f.number());
   }
 
   private static String ids(List<Integer> ids) {
     return ids.stream().map(String::valueOf).collect(Collectors.joining(","));
-  }
-
-  private static List<Integer> ids(String list) {
-    return list.isEmpty()
-        ? List.of()
-        : Stream.of(list.split(",", -1)).map(Integer::valueOf).toList();
   }
 }

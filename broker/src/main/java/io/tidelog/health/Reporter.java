@@ -1,5 +1,7 @@
 package io.tidelog.health;
 
+import java.util.Set;
+
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ClusterSettings;
 import io.tidelog.controller.ClusterControl;
@@ -93,7 +95,9 @@ public final class Reporter {
         open,
         certificates(),
         cluster.isPresent() ? replicationFactors() : Map.of(),
-        FeatureReport.of(node.cache().probes(), problems()));
+        node.features().all(Reporting.class).stream()
+            .map(Reporting::report)
+            .reduce(new FeatureReport(Set.of(), problems(), null), FeatureReport::and));
   }
 
   private List<Problem> problems() {

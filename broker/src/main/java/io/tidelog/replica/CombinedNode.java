@@ -32,6 +32,7 @@ public final class CombinedNode implements Closeable {
   private final AutoTopicCreator autoCreator;
   private final LogDirAssignments logDirs;
   private final AccessControl access;
+  private final Features features = new Features();
 
   /** Null on a single node. */
   private final ReplicaManager replicas;
@@ -173,6 +174,15 @@ public final class CombinedNode implements Closeable {
   /** The replicas of a node of a cluster; empty on a single node. */
   public Optional<ReplicaManager> replicas() {
     return Optional.ofNullable(replicas);
+  }
+
+  public Leaders leaders() {
+    return new Leaders(cache, cluster().orElse(null), around.scheduler());
+  }
+
+  /** The features that have started. */
+  public Features features() {
+    return features;
   }
 
   /** What restores lost offsets, or gives them up. */

@@ -6,7 +6,6 @@ import io.tidelog.config.ServerSettings;
 import io.tidelog.config.TierSettings;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.metadata.RetentionHold;
-import io.tidelog.metrics.Probes;
 import io.tidelog.metrics.TopicTraffic;
 import io.tidelog.store.LogStore;
 import java.util.Collection;
@@ -38,7 +37,6 @@ public final class MetadataCache {
   private final Map<Uuid, Topic> byId = new ConcurrentHashMap<>();
   private final List<TopicsListener> listeners = new CopyOnWriteArrayList<>();
   private final TopicTraffic totalTraffic = new TopicTraffic();
-  private final Probes probes = new Probes();
 
   /** Oldest first. Guarded by this. */
   private final Set<String> deletedNames = new LinkedHashSet<>();
@@ -129,10 +127,6 @@ public final class MetadataCache {
 
   public RemoteLogs remote() {
     return remote;
-  }
-
-  public Probes probes() {
-    return probes;
   }
 
   /** The counters of a known topic, or new ones. */

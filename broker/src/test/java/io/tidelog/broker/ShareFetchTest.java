@@ -162,7 +162,7 @@ class ShareFetchTest {
   }
 
   private static ShareProbe probe() {
-    return broker.topics().probes().shares().orElseThrow();
+    return broker.broker().internals().node().features().find(ShareProbe.class).orElseThrow();
   }
 
   private ShareWindow window() {

@@ -1,5 +1,7 @@
 package io.tidelog.cluster;
 
+import io.tidelog.backup.write.BackupAgent;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -8,7 +10,6 @@ import io.tidelog.backup.format.Archive;
 import io.tidelog.backup.format.Run;
 import io.tidelog.broker.Broker;
 import io.tidelog.disk.NioDisk;
-import io.tidelog.metrics.BackupProbe;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -63,8 +64,8 @@ class BackupInClusterTest {
     }
   }
 
-  private static BackupProbe backupOf(Broker broker) {
-    return broker.internals().node().cache().probes().backup().orElseThrow();
+  private static BackupAgent backupOf(Broker broker) {
+    return broker.internals().node().features().find(BackupAgent.class).orElseThrow();
   }
 
   private static void writePoint(Broker broker) {

@@ -1,5 +1,7 @@
 package io.tidelog.cluster;
 
+import io.tidelog.metrics.RemoteProbe;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -75,9 +77,7 @@ class TieredReplicationTest {
                   .broker(3)
                   .internals()
                   .node()
-                  .cache()
-                  .probes()
-                  .remote()
+                  .features().find(RemoteProbe.class)
                   .orElseThrow()
                   .counters()
                   .get("orders")

@@ -1,5 +1,7 @@
 package io.tidelog.simulation;
 
+import io.tidelog.metrics.ShareProbe;
+
 import io.tidelog.metrics.ShareWindow;
 import io.tidelog.protocol.SliceRecords;
 import java.io.IOException;
@@ -210,7 +212,7 @@ final class ShareWorkload extends Client implements Workload {
     if (leader < 0 || sim.machine(leader).components == null) {
       return null;
     }
-    return sim.machine(leader).components.node().cache().probes().shares().stream()
+    return sim.machine(leader).components.node().features().find(ShareProbe.class).stream()
         .flatMap(probe -> probe.windows(GROUP::equals, 5).stream())
         .filter(each -> each.topic().equals(partition.topic.name()))
         .filter(each -> each.partition() == partition.index)

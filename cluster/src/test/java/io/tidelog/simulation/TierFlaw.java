@@ -1,5 +1,7 @@
 package io.tidelog.simulation;
 
+import io.tidelog.metrics.RemoteProbe;
+
 import io.tidelog.log.LogView;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.RemoteTier;
@@ -33,7 +35,7 @@ enum TierFlaw implements Flaw {
   IGNORES_THE_REMOTE_LOG {
     @Override
     public void afterEvent(Simulation sim, Machine machine) {
-      Object real = machine.components.node().cache().probes().remote().orElseThrow();
+      Object real = machine.components.node().features().find(RemoteProbe.class).orElseThrow();
       machine
           .components
           .node()

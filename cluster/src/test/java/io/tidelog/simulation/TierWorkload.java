@@ -180,7 +180,7 @@ final class TierWorkload implements Workload {
     int leader = sim.controller.state(history).leader;
     return leader < 0 || !sim.machine(leader).isServing()
         ? null
-        : sim.machine(leader).components.node().cache().probes().remote().orElseThrow();
+        : sim.machine(leader).components.node().features().find(RemoteProbe.class).orElseThrow();
   }
 
   private RemoteProbe.Uploads leaderStats() {

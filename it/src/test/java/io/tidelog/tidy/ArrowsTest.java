@@ -46,9 +46,10 @@ class ArrowsTest {
           Set.of("coordinator.txn"),
           Set.of("coordinator.share"),
           Set.of("coordinator.group"),
-          Set.of("share"),
           Set.of("handler.common", "metrics.snapshot"),
           Set.of("health"),
+          Set.of("feature"),
+          Set.of("share"),
           Set.of(
               "handler.produce",
               "handler.fetch",
@@ -66,7 +67,7 @@ class ArrowsTest {
           Set.of("tiered.log", "tiered.inspect"),
           Set.of("backup.format"),
           Set.of("backup.write", "backup.restore"),
-          Set.of("tiered"),
+          Set.of("tiered", "backup"),
           Set.of("cluster.net"),
           Set.of("cluster.raft"),
           Set.of("cluster.broker", "cluster.controller", "cluster.fetch", "cluster.txn"),
@@ -234,6 +235,36 @@ class ArrowsTest {
             "io.tidelog.(log.PartitionLog|replication.(Leader|Follower)|replica.[A-Za-z]+Replica)")
         .orShould()
         .callMethod("io.tidelog.replica.Partition", "log")
+        .check(classes);
+  }
+
+  /** The handlers of the share APIs are that feature's own entry point. */
+  @Test
+  void the_broker_the_handlers_and_health_know_features_only_through_the_seam() {
+    noClasses()
+        .that()
+        .resideInAnyPackage("io.tidelog.handler..", "io.tidelog.health", "io.tidelog.feature")
+        .and()
+        .resideOutsideOfPackage("io.tidelog.handler.share")
+        .or()
+        .haveNameMatching("io.tidelog.broker.(Broker|NodeStartup|Parts)(\\$.*)?")
+        .should()
+        .dependOnClassesThat()
+        .haveNameMatching(
+            "io.tidelog.((share|tiered|backup)\\..*|metrics.\\w+Probe.*|config.(Tier|Backup)Settings)")
+        .check(classes);
+  }
+
+  @Test
+  void features_reach_other_brokers_only_through_leaders() {
+    noClasses()
+        .that()
+        .resideInAnyPackage("io.tidelog.tiered..", "io.tidelog.backup..", "io.tidelog.share", "io.tidelog.coordinator.share")
+        .should()
+        .callMethodWhere(
+            DescribedPredicate.describe(
+                "sends to a broker",
+                call -> Set.of("sendToBroker", "sendForUser").contains(call.getName())))
         .check(classes);
   }
 

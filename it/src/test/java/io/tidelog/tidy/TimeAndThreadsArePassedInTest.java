@@ -61,12 +61,13 @@ class TimeAndThreadsArePassedInTest {
           entry("broker/Authorization", "it waits for a plugin, which has its own threads"),
           entry("coordinator/group/GroupServices", "Kafka's group coordinator needs its own pool"),
           entry("broker/OfflineCredentials", NOT_A_NODE),
-          entry("library/RecordReader", NOT_A_NODE));
+          entry("backup/restore/Download", NOT_A_NODE),
+ entry("library/RecordReader", NOT_A_NODE));
 
   @Test
   void only_the_listed_classes_use_the_system_clock_or_create_threads() throws IOException {
     Set<String> users = new TreeSet<>();
-    for (String module : List.of("storage", "broker", "cluster")) {
+    for (String module : List.of("storage", "broker", "tiered", "cluster")) {
       Path root = Path.of("..", module, "src/main/java/io/tidelog");
       try (Stream<Path> files = Files.walk(root)) {
         for (Path file : files.filter(each -> each.toString().endsWith(".java")).toList()) {

@@ -3,7 +3,7 @@
  *
  * <p>This package is internal and may change in any release.
  *
- * <p>Start reading at: {@link io.tidelog.tiered.TieredProvider}, then {@link
+ * <p>Start reading at: {@link io.tidelog.tiered.TierProvider}, then {@link
  * io.tidelog.tiered.log.Tier}.
  *
  * <p>Uses: backup.write, coordinator.txn, broker, config, metadata, replica, store, tiered.layout,

@@ -204,7 +204,7 @@ final class TieredNode implements AutoCloseable {
   }
 
   RemoteProbe probe() {
-    return broker.internals().node().cache().probes().remote().orElseThrow();
+    return broker.internals().node().features().find(RemoteProbe.class).orElseThrow();
   }
 
   /** Runs rounds until the condition holds. */

@@ -1,5 +1,7 @@
 package io.tidelog.coordinator.share;
 
+import io.tidelog.replica.Leaders;
+
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.Printable;
 import io.tidelog.controller.Controller;
@@ -92,86 +94,13 @@ record DeadLetterTopics(CombinedNode node, ShareSettings settings, Scheduler sch
   }
 
   CompletableFuture<Void> append(TopicPartition name, MemoryRecords batch) {
-    Optional<Topic> topic = node.cache().find(name.topic());
-    Partition partition = topic.flatMap(found -> found.partition(name.partition())).orElse(null);
-    if (partition == null) {
-      return CompletableFuture.failedFuture(missing(name.topic()));
-    } else if (partition.isLeader()) {
-      return CompletableFuture.supplyAsync(() -> appendHere(partition, batch), scheduler::execute)
-          .thenCompose(lastOffset -> awaitCommit(partition, lastOffset));
-    } else if (node.cluster().isEmpty() || partition.state().leader < 0) {
-      return CompletableFuture.failedFuture(
-          new LeaderNotAvailableException(name + " has no leader."));
-    }
-    return send(topic.get(), partition, batch);
-  }
-
-  private static long appendHere(Partition partition, MemoryRecords batch) {
-    partition.requireMinIsr();
-    // A copy, because the log writes the offset into it and the caller may send the batch again.
-    ByteBuffer copy = ByteBuffer.allocate(batch.sizeInBytes()).put(batch.buffer()).flip();
-    Offer offer = new Offer(copy, partition.leaderEpoch());
-    partition.appender().appendAll(List.of(offer));
-    try {
-      return offer.outcome().lastOffset();
-    } catch (IOException e) {
-      throw new KafkaStorageException(e.getMessage(), e);
-    }
-  }
-
-  private CompletableFuture<Void> awaitCommit(Partition partition, long lastOffset) {
-    CompletableFuture<Void> commit = partition.awaitCommit(lastOffset);
-    if (!commit.isDone()) {
-      scheduler.after(
-          COMMIT_TIMEOUT_MS,
-          () ->
-              commit.completeExceptionally(
-                  new TimeoutException(
-                      "The replicas of %s did not confirm the write in time."
-                          .formatted(partition.topicPartition()))));
-    }
-    return commit;
-  }
-
-  private CompletableFuture<Void> send(Topic topic, Partition partition, MemoryRecords batch) {
-    ProduceRequestData request =
-        new ProduceRequestData().setAcks((short) -1).setTimeoutMs(COMMIT_TIMEOUT_MS);
-    request
-        .topicData()
-        .add(
-            new TopicProduceData()
-                .setName(topic.name())
-                .setTopicId(topic.id())
-                .setPartitionData(
-                    List.of(
-                        new PartitionProduceData().setIndex(partition.index()).setRecords(batch))));
-    int leader = partition.state().leader;
-    return node.cluster()
-        .orElseThrow()
-        .sendToBroker(leader, ProduceRequest.builder(request))
-        .thenAccept(
-            response -> {
-              var result =
-                  ((ProduceResponse) response)
-                      .data()
-                      .responses()
-                      .iterator()
-                      .next()
-                      .partitionResponses()
-                      .get(0);
-              Errors error = Errors.forCode(result.errorCode());
-              if (error != Errors.NONE) {
-                throw error.exception(
-                    "Broker %d returned %s for %s-%d.%s"
-                        .formatted(
-                            leader,
-                            error,
-                            topic.name(),
-                            partition.index(),
-                            error == Errors.TOPIC_AUTHORIZATION_FAILED
-                                ? " Allow the brokers' principal to write to the topic."
-                                : ""));
-              }
-            });
+    return CompletableFuture.supplyAsync(
+            () -> node.cache().find(name.topic()).orElseThrow(() -> missing(name.topic())),
+            scheduler::execute)
+        .thenCompose(
+            topic ->
+                node.leaders()
+                    .of(topic, name.partition(), Leaders.Lane.NODE)
+                    .append(batch, COMMIT_TIMEOUT_MS));
   }
 }

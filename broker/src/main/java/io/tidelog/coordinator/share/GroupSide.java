@@ -1,5 +1,7 @@
 package io.tidelog.coordinator.share;
 
+import io.tidelog.replica.Leaders;
+
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.Partition;
 import java.util.ArrayList;
@@ -76,76 +78,16 @@ public final class GroupSide implements Persister, PartitionMetadataClient {
   public Map<TopicPartition, CompletableFuture<OffsetResponse>> listLatestOffsets(
       Set<TopicPartition> names) {
     Map<TopicPartition, CompletableFuture<OffsetResponse>> results = new HashMap<>();
-    Map<Integer, List<TopicPartition>> elsewhere = new HashMap<>();
-    for (TopicPartition name : names) {
-      Partition partition =
-          node.cache()
-              .find(name.topic())
-              .flatMap(topic -> topic.partition(name.partition()))
-              .orElse(null);
-      int leader = partition == null ? -1 : partition.state().leader;
-      if (node.cluster().isPresent() && leader >= 0 && leader != node.cache().node().nodeId()) {
-        elsewhere.computeIfAbsent(leader, id -> new ArrayList<>()).add(name);
-      } else {
-        results.put(name, CompletableFuture.completedFuture(highWatermarkOf(partition)));
-      }
-    }
-    elsewhere.forEach(
-        (leader, partitions) -> {
-          CompletableFuture<Map<TopicPartition, OffsetResponse>> response = ask(leader, partitions);
-          OffsetResponse missing = failure(Errors.LEADER_NOT_AVAILABLE);
-          for (TopicPartition name : partitions) {
-            results.put(
-                name,
-                response.handle(
-                    (all, failure) -> all == null ? missing : all.getOrDefault(name, missing)));
-          }
-        });
+    node.leaders()
+        .highWatermarks(names, Leaders.Lane.USER)
+        .forEach((name, offset) -> results.put(name, offset.handle(GroupSide::response)));
     return results;
   }
 
-  private static OffsetResponse highWatermarkOf(Partition partition) {
-    if (partition == null) {
-      return failure(Errors.UNKNOWN_TOPIC_OR_PARTITION);
-    }
-    return partition.isLeader() && partition.isHighWatermarkCurrent()
-        ? new OffsetResponse(partition.offsets().highWatermark(), Errors.NONE)
-        : failure(Errors.LEADER_NOT_AVAILABLE);
-  }
-
-  private CompletableFuture<Map<TopicPartition, OffsetResponse>> ask(
-      int leader, List<TopicPartition> partitions) {
-    Map<TopicPartition, ListOffsetsPartition> wanted = new HashMap<>();
-    for (TopicPartition name : partitions) {
-      wanted.put(
-          name,
-          new ListOffsetsPartition()
-              .setPartitionIndex(name.partition())
-              .setTimestamp(ListOffsetsRequest.LATEST_TIMESTAMP));
-    }
-    return node.cluster()
-        .orElseThrow()
-        .sendForUser(
-            leader,
-            ListOffsetsRequest.Builder.forConsumer(true, IsolationLevel.READ_UNCOMMITTED)
-                .setTargetTimes(ListOffsetsRequest.toListOffsetsTopics(wanted)))
-        .thenApply(GroupSide::offsetsIn);
-  }
-
-  private static Map<TopicPartition, OffsetResponse> offsetsIn(AbstractResponse response) {
-    Map<TopicPartition, OffsetResponse> offsets = new HashMap<>();
-    for (var topic : ((ListOffsetsResponse) response).topics()) {
-      for (var each : topic.partitions()) {
-        offsets.put(
-            new TopicPartition(topic.name(), each.partitionIndex()),
-            new OffsetResponse(each.offset(), Errors.forCode(each.errorCode())));
-      }
-    }
-    return offsets;
-  }
-
-  private static OffsetResponse failure(Errors error) {
-    return new OffsetResponse(-1, error);
+  private static OffsetResponse response(Long offset, Throwable failure) {
+    return failure == null
+        ? new OffsetResponse(offset, Errors.NONE)
+        : new OffsetResponse(-1, Errors.forException(failure));
   }
 
   /** {@link ShareCoordination} owns all that could be stopped. */

@@ -1,5 +1,7 @@
 package io.tidelog.coordinator.share;
 
+import io.tidelog.replica.Leaders;
+
 import io.tidelog.coordinator.LazyCoordinator;
 import io.tidelog.coordinator.share.StateApi.Result;
 import io.tidelog.replica.CombinedNode;
@@ -158,9 +160,7 @@ final class StateCalls<P, R> {
     calls.forEach(
         (key, call) -> topics.computeIfAbsent(key.topicId, id -> new ArrayList<>()).add(call.body));
     CompletableFuture<?> unused =
-        node.cluster()
-            .orElseThrow()
-            .sendToBroker(lane.brokerId, api.request().apply(lane.group, topics))
+        node.leaders().send(lane.brokerId, api.request().apply(lane.group, topics), Leaders.Lane.NODE)
             .whenComplete(
                 (response, failure) -> {
                   if (failure == null) {

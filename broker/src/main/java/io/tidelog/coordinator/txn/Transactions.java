@@ -85,7 +85,7 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
     this.markers =
         new MarkerWriter(
             topics, (partition, marker) -> offsetMarkers.get().apply(partition, marker));
-    this.others = node.cluster().isEmpty() ? null : new OtherBrokers(topics, node.cluster().get());
+    this.others = node.cluster().isEmpty() ? null : new OtherBrokers(node.leaders());
     this.host =
         new LazyCoordinator<>(
             node,

@@ -91,7 +91,7 @@ public final class ConfigApis {
         credentials);
   }
 
-  /** The same handlers, of which the one for DescribeConfigs also serves the health report. */
+  /** The same handlers, of which the one for DescribeConfigs also serves private calls. */
   public static Map<ApiKeys, RequestHandler> handlers(
       CombinedNode node,
       GroupSettings groupSettings,
@@ -103,7 +103,7 @@ public final class ConfigApis {
     handlers.compute(
         ApiKeys.DESCRIBE_CONFIGS,
         (api, configs) ->
-            new HealthReportHandler(node, transactions, around, diskWorkers, configs));
+            new NodeCalls(node, transactions, around, diskWorkers, configs));
     return handlers;
   }
 

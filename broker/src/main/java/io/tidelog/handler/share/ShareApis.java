@@ -1,5 +1,13 @@
 package io.tidelog.handler.share;
 
+import io.tidelog.health.FeatureReport;
+import io.tidelog.share.InFlight;
+import java.util.List;
+import io.tidelog.feature.NodeCall;
+import io.tidelog.feature.NodeFeature;
+import io.tidelog.share.ShareFindings;
+import io.tidelog.metrics.ShareProbe;
+
 import io.tidelog.coordinator.share.ShareServices;
 import io.tidelog.handler.common.AdvertisedAddress;
 import io.tidelog.protocol.RequestHandler;
@@ -13,7 +21,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
 /** The entry point of this package. It loads the rest at the first request. */
-public final class ShareApis implements Closeable {
+public final class ShareApis implements NodeFeature {
   private final CombinedNode node;
   private final Supplier<? extends ShareServices> services;
   private final AdvertisedAddress address;
@@ -55,6 +63,21 @@ public final class ShareApis implements Closeable {
       handler = new ShareHandler(node, services.get(), address, maxBytes, around, workers.disk());
     }
     return handler;
+  }
+
+  @Override
+  public Phase shutdownPhase() {
+    return Phase.REQUESTS;
+  }
+
+  @Override
+  public List<NodeCall> calls() {
+    return List.of(InFlight::accept);
+  }
+
+  @Override
+  public FeatureReport report() {
+    return node.features().find(ShareProbe.class).map(ShareFindings::of).orElse(FeatureReport.NONE);
   }
 
   /** Completes the fetches that wait for records, and unloads the share partitions. */

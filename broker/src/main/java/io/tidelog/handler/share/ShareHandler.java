@@ -76,7 +76,7 @@ final class ShareHandler implements RequestHandler {
             services::maxSessions,
             () -> around.scheduler().elapsedMs(around.clock()));
     cache.addListener(shares);
-    cache.probes().setShares(shares);
+    node.features().add(shares);
   }
 
   @Override

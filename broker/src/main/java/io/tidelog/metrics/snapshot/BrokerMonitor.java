@@ -1,5 +1,9 @@
 package io.tidelog.metrics.snapshot;
 
+import io.tidelog.replica.Leaders;
+
+import io.tidelog.replica.Features;
+
 import io.tidelog.controller.ClusterControl;
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.coordinator.txn.Transactions;
@@ -7,7 +11,6 @@ import io.tidelog.metrics.ApiStats;
 import io.tidelog.metrics.BrokerMetrics;
 import io.tidelog.metrics.Distribution;
 import io.tidelog.metrics.ListenerStats;
-import io.tidelog.metrics.Probes;
 import io.tidelog.metrics.Traffic;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
@@ -33,7 +36,9 @@ import org.apache.kafka.metadata.BrokerRegistration;
 public final class BrokerMonitor {
   private final LogStore store;
   private final MetadataCache cache;
+  private final Features features;
   private final Optional<ClusterControl> cluster;
+  private final Leaders leaders;
   private final Optional<ReplicaManager> replicas;
   private final Transactions transactions;
   private final Groups groups;
@@ -47,16 +52,17 @@ public final class BrokerMonitor {
       BrokerMetrics metrics) {
     this.store = store;
     this.cache = node.cache();
+    this.features = node.features();
     this.cluster = node.cluster();
+    this.leaders = node.leaders();
     this.replicas = node.replicas();
     this.transactions = transactions;
     this.groups = groups;
     this.metrics = metrics;
   }
 
-  /** Share partitions and tiered storage, as far as they have started. */
-  public Probes probes() {
-    return cache.probes();
+  public Features features() {
+    return features;
   }
 
   /** The traffic of all topics, including deleted ones. */
@@ -140,7 +146,7 @@ public final class BrokerMonitor {
    * coordinator only if {@code __consumer_offsets} has records.
    */
   public GroupLags groups(Duration wait) {
-    return new LagReader(groups, cache, cluster, metrics.nanoClock(), wait.toNanos()).read();
+    return new LagReader(groups, cache, cluster.map(any -> leaders), metrics.nanoClock(), wait.toNanos()).read();
   }
 
   /** Empty if the transaction coordinator is still loading, or does not respond in time. */

@@ -1,5 +1,12 @@
 package io.tidelog.metrics.snapshot;
 
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import io.tidelog.replica.Leaders;
+import java.util.concurrent.TimeUnit;
+
+import java.util.concurrent.TimeoutException;
+
 import io.tidelog.controller.ClusterControl;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
@@ -17,46 +24,51 @@ import org.apache.kafka.common.TopicPartition;
  * One reading of the high watermarks of partitions in a cluster. It asks their leaders, because a
  * local follower may be far behind. Not thread-safe.
  */
-public final class HighWatermarks {
-  private final MetadataCache cache;
-  private final ClusterControl cluster;
+final class HighWatermarks {
+  private static final long MAX_WAIT_MS = 1_000;
+
+  private final Leaders leaders;
   private final Set<TopicPartition> asked = new HashSet<>();
   private final Map<TopicPartition, Long> known = new HashMap<>();
 
   /** These brokers are not asked again, so that each delays the reading only once. */
   private final Set<Integer> silent = new HashSet<>();
 
-  public HighWatermarks(MetadataCache cache, ClusterControl cluster) {
-    this.cache = cache;
-    this.cluster = cluster;
+  HighWatermarks(Leaders leaders) {
+    this.leaders = leaders;
   }
 
   /** Reads those of these partitions that it has not read before. Waits at most a second. */
-  public void read(Collection<TopicPartition> partitions) throws InterruptedException {
-    Map<Integer, List<TopicPartition>> byLeader = new HashMap<>();
-    for (TopicPartition name : partitions) {
-      Partition partition =
-          cache.find(name.topic()).flatMap(topic -> topic.partition(name.partition())).orElse(null);
-      if (partition == null || !asked.add(name)) {
-        continue;
-      }
-      int leaderId = partition.state().leader;
-      if (partition.isLeader()) {
-        if (partition.isHighWatermarkCurrent()) {
-          known.put(name, partition.log().view().highWatermark());
-        }
-      } else if (leaderId >= 0 && !silent.contains(leaderId)) {
-        byLeader.computeIfAbsent(leaderId, first -> new ArrayList<>()).add(name);
-      }
+  void read(Collection<TopicPartition> partitions) throws InterruptedException {
+    Map<TopicPartition, CompletableFuture<Long>> offsets =
+        leaders.highWatermarks(
+            partitions.stream().filter(name -> asked.add(name) && !silent.contains(leaderOf(name))).toList(),
+            Leaders.Lane.NODE);
+    try {
+      CompletableFuture.allOf(offsets.values().toArray(CompletableFuture<?>[]::new))
+          .get(MAX_WAIT_MS, TimeUnit.MILLISECONDS);
+    } catch (ExecutionException | TimeoutException someAreUnknown) {
+      offsets.forEach(
+          (name, offset) -> {
+            if (offset.cancel(false) && leaderOf(name) != Leaders.NONE) {
+              silent.add(leaderOf(name));
+            }
+          });
     }
-    Map<Integer, Map<TopicPartition, Long>> reported =
-        RemoteOffsets.highWatermarks(cluster, byLeader);
-    reported.values().forEach(known::putAll);
-    byLeader.keySet().stream().filter(id -> !reported.containsKey(id)).forEach(silent::add);
+    offsets.forEach(
+        (name, offset) -> {
+          if (!offset.isCompletedExceptionally()) {
+            known.put(name, offset.join());
+          }
+        });
+  }
+
+  private int leaderOf(TopicPartition name) {
+    return leaders.otherLeaderOf(name.topic(), name.partition());
   }
 
   /** Empty if the partition has no leader, or its leader did not report it. */
-  public OptionalLong of(TopicPartition partition) {
+  OptionalLong of(TopicPartition partition) {
     Long offset = known.get(partition);
     return offset == null ? OptionalLong.empty() : OptionalLong.of(offset);
   }

@@ -1,5 +1,7 @@
 package io.tidelog.metrics.snapshot;
 
+import io.tidelog.replica.Leaders;
+
 import io.tidelog.controller.ClusterControl;
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.replica.MetadataCache;
@@ -68,10 +70,10 @@ final class LagReader {
   LagReader(
       Groups groups,
       MetadataCache cache,
-      Optional<ClusterControl> cluster,
+      Optional<Leaders> cluster,
       LongSupplier nanoClock,
       long waitNanos) {
-    this.leaders = cluster.map(control -> new HighWatermarks(cache, control)).orElse(null);
+    this.leaders = cluster.map(HighWatermarks::new).orElse(null);
     this.groups = groups;
     this.cache = cache;
     this.nanoClock = nanoClock;

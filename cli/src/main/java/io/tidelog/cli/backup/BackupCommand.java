@@ -1,5 +1,7 @@
 package io.tidelog.cli.backup;
 
+import io.tidelog.health.BackupStatus;
+
 import io.tidelog.backup.format.Archive;
 import io.tidelog.backup.format.Point;
 import io.tidelog.backup.format.SecretBox;
@@ -85,7 +87,7 @@ public final class BackupCommand {
     @Override
     public Integer call() {
       for (Facts.Broker one : ClusterSurvey.read(broker).brokers()) {
-        BackupProbe.Status backup = one.report().features().backup();
+        BackupStatus backup = one.report().features().backup();
         if (backup != null && backup.writer() == one.id()) {
           String status =
               !backup.error().isEmpty()

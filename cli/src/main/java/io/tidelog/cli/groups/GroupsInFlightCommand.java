@@ -11,7 +11,7 @@ import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.health.Facts;
 import io.tidelog.health.Finding;
-import io.tidelog.health.InFlight;
+import io.tidelog.share.InFlight;
 import io.tidelog.metrics.ShareWindow;
 import java.time.Instant;
 import java.time.InstantSource;

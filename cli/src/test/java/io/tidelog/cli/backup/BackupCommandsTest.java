@@ -1,5 +1,8 @@
 package io.tidelog.cli.backup;
 
+import io.tidelog.backup.write.BackupAgent;
+import io.tidelog.metrics.RemoteProbe;
+
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -8,7 +11,6 @@ import static org.awaitility.Awaitility.await;
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.cli.CommandRun;
-import io.tidelog.metrics.BackupProbe;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.testkit.KafkaNode;
 import io.tidelog.testkit.Ports;
@@ -69,7 +71,7 @@ class BackupCommandsTest {
   }
 
   private static long point(Broker of) {
-    BackupProbe backup = of.internals().node().cache().probes().backup().orElseThrow();
+    BackupAgent backup = of.internals().node().features().find(BackupAgent.class).orElseThrow();
     backup.runNow().join();
     return backup.status().point();
   }
@@ -354,7 +356,7 @@ class BackupCommandsTest {
         .atMost(Duration.ofMinutes(1))
         .until(
             () -> {
-              cache.probes().remote().orElseThrow().runNow().get();
+              broker.internals().node().features().find(RemoteProbe.class).orElseThrow().runNow().get();
               return cache.find("orders").orElseThrow().partitions().get(0).isRemote(0);
             });
     broker.close();

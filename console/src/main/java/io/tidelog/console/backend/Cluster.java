@@ -4,7 +4,7 @@ import io.tidelog.console.backend.Measures.Measure;
 import io.tidelog.console.backend.PartitionData.OpenTransaction;
 import io.tidelog.console.http.HttpException;
 import io.tidelog.console.http.User;
-import io.tidelog.health.InFlight;
+import io.tidelog.share.InFlight;
 import io.tidelog.inspect.GroupMember;
 import io.tidelog.inspect.GroupSummary;
 import io.tidelog.inspect.Lag;

@@ -1,5 +1,7 @@
 package io.tidelog.console.backend;
 
+import io.tidelog.replica.Features;
+
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.console.http.User;
 import io.tidelog.disk.Disk;
@@ -92,7 +94,7 @@ final class LiveBackend implements Backend {
     List<PartitionData> partitions = new ArrayList<>(topic.partitionCount());
     topic
         .localPartitions()
-        .forEach(partition -> partitions.add(new LivePartition(disk, partition, cache.probes())));
+        .forEach(partition -> partitions.add(new LivePartition(disk, partition, node.features())));
     return new TopicData(
         topic.name(),
         topic.id().toString(),

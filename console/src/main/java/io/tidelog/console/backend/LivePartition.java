@@ -1,5 +1,10 @@
 package io.tidelog.console.backend;
 
+import io.tidelog.controller.Outcome;
+import io.tidelog.metrics.RemoteProbe;
+
+import io.tidelog.replica.Features;
+
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.console.http.HttpException;
 import io.tidelog.disk.Disk;
@@ -11,7 +16,6 @@ import io.tidelog.log.OffsetOutOfRangeException;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.log.SegmentInfo;
-import io.tidelog.metrics.Probes;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.replica.Partition;
@@ -30,12 +34,12 @@ import java.util.stream.LongStream;
 /** A partition of the running broker. It is read up to the high watermark, as a consumer would. */
 final class LivePartition implements PartitionData {
   private final Disk disk;
-  private final Probes probes;
+  private final Features features;
   private final Partition partition;
   private final PartitionLog log;
 
-  LivePartition(Disk disk, Partition partition, Probes probes) {
-    this.probes = probes;
+  LivePartition(Disk disk, Partition partition, Features features) {
+    this.features = features;
     this.disk = disk;
     this.partition = partition;
     this.log = partition.log();
@@ -114,7 +118,7 @@ final class LivePartition implements PartitionData {
 
   private long endOfSegment(long offset) {
     return LongStream.concat(
-            probes.remote().stream()
+            features.find(RemoteProbe.class).stream()
                 .flatMap(remote -> remote.segments(id().topic(), id().partition()).stream())
                 .mapToLong(one -> one.endOffset() + 1),
             log.segmentInfos().stream().mapToLong(SegmentInfo::baseOffset))

@@ -9,7 +9,7 @@ import static io.tidelog.security.acl.Permission.READ_TOPIC;
 import static io.tidelog.security.acl.Permission.WRITE_TOPIC;
 
 import io.tidelog.console.http.User;
-import io.tidelog.health.InFlight;
+import io.tidelog.share.InFlight;
 import java.util.List;
 import java.util.stream.Stream;
 import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;

@@ -1,6 +1,6 @@
 package io.tidelog.console.backend;
 
-import io.tidelog.health.InFlight;
+import io.tidelog.share.InFlight;
 import io.tidelog.inspect.GroupMember;
 import io.tidelog.inspect.Lag;
 import io.tidelog.metrics.ShareWindow;

@@ -154,7 +154,7 @@ final class LogOverviews {
     List<RemoteProbe.Segment> remote =
         source
             .live()
-            .flatMap(broker -> broker.node().cache().probes().remote())
+            .flatMap(broker -> broker.node().features().find(RemoteProbe.class))
             .map(probe -> probe.segments(log.partition().topic(), log.partition().partition()))
             .orElse(List.of());
     long remoteEnd = remote.stream().mapToLong(one -> one.endOffset() + 1).max().orElse(-1);

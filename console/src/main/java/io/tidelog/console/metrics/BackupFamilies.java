@@ -13,7 +13,7 @@ final class BackupFamilies {
         "1 on the broker that writes the backup.",
         backup.isWriter() ? 1 : 0);
     if (backup.isWriter()) {
-      long ageMs = backup.status().ageMs();
+      long ageMs = backup.ageMs();
       out.gauge(
           "tidelog_backup_age_seconds",
           "The time since the last moment whose state the newest restore point has.",

@@ -1,5 +1,9 @@
 package io.tidelog.console.metrics;
 
+import io.tidelog.metrics.BackupProbe;
+import io.tidelog.metrics.RemoteProbe;
+import io.tidelog.metrics.ShareProbe;
+
 import io.tidelog.console.http.User;
 import io.tidelog.disk.Disk;
 import io.tidelog.health.NodeSurvey;
@@ -55,15 +59,15 @@ final class Scraper {
     CoordinatorFamilies.writeGroups(
         out, monitor.groups(GROUPS_WAIT), id -> user.may(Permission.DESCRIBE_GROUP, id));
     CoordinatorFamilies.writeTransactions(out, monitor.transactions(TRANSACTIONS_WAIT));
-    if (monitor.probes().shares().isPresent()) {
+    if (monitor.features().find(ShareProbe.class).isPresent()) {
       ShareFamilies.write(
-          out, monitor.probes().shares().get(), id -> user.may(Permission.DESCRIBE_GROUP, id));
+          out, monitor.features().find(ShareProbe.class).get(), id -> user.may(Permission.DESCRIBE_GROUP, id));
     }
-    if (monitor.probes().remote().isPresent()) {
-      RemoteFamilies.write(out, monitor.probes().remote().get());
+    if (monitor.features().find(RemoteProbe.class).isPresent()) {
+      RemoteFamilies.write(out, monitor.features().find(RemoteProbe.class).get());
     }
-    if (monitor.probes().backup().isPresent()) {
-      BackupFamilies.write(out, monitor.probes().backup().get());
+    if (monitor.features().find(BackupProbe.class).isPresent()) {
+      BackupFamilies.write(out, monitor.features().find(BackupProbe.class).get());
     }
     StorageFamilies.write(out, monitor);
     BudgetFamilies.write(out, monitor);

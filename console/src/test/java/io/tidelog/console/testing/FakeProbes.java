@@ -1,7 +1,15 @@
 package io.tidelog.console.testing;
 
+import io.tidelog.health.BackupStatus;
+import io.tidelog.health.FeatureReport;
+import io.tidelog.health.Reporting;
+import io.tidelog.segment.Segment;
+import java.util.Set;
+import io.tidelog.tiered.log.TierFindings;
+
+import io.tidelog.replica.Features;
+
 import io.tidelog.metrics.BackupProbe;
-import io.tidelog.metrics.Probes;
 import io.tidelog.metrics.RemoteProbe;
 import io.tidelog.metrics.ShareProbe;
 import io.tidelog.metrics.ShareWindow;
@@ -23,11 +31,11 @@ public final class FakeProbes {
 
   private static final class Backup implements BackupProbe {
     @Override
-    public BackupProbe.Status status() {
-      return new BackupProbe.Status(1, 7, 4500, false, "");
-    }
+    public long ageMs() {
+ return 4500;
+}
 
-    @Override
+@Override
     public boolean isWriter() {
       return true;
     }
@@ -42,23 +50,17 @@ public final class FakeProbes {
       return 4;
     }
 
-    @Override
-    public CompletableFuture<List<String>> barrier(List<String> step) {
-      return CompletableFuture.completedFuture(List.of());
     }
 
-    @Override
-    public CompletableFuture<Void> runNow() {
-      return CompletableFuture.completedFuture(null);
-    }
-  }
-
-  public static FakeProbes in(TestConsole console) {
+public static FakeProbes in(TestConsole console) {
     FakeProbes fake = new FakeProbes();
-    Probes probes = console.broker().internals().node().cache().probes();
-    probes.setShares(fake.new Shares());
-    probes.setBackup(new Backup());
-    probes.setRemote(fake.new Remote());
+    Features features = console.broker().internals().node().features();
+    Remote remote = fake.new Remote();
+    features.add(fake.new Shares());
+    features.add(new Backup());
+    features.add(remote);
+    features.add((Reporting) () -> TierFindings.of(remote));
+    features.add((Reporting) () -> new FeatureReport(Set.of(), List.of(), new BackupStatus(1, 7, 4500, false, "")));
     return fake;
   }
 

@@ -35,8 +35,8 @@ record ClockAdvance(
     // An open transaction held back retention and compaction until now.
     if (!disk.isFull()) {
       compact();
-      broker.node().cache().probes().remote().ifPresent(this::tier);
-      broker.node().cache().probes().shares().ifPresent(ClockAdvance::awaitDeadLetters);
+      broker.node().features().find(RemoteProbe.class).ifPresent(this::tier);
+      broker.node().features().find(ShareProbe.class).ifPresent(ClockAdvance::awaitDeadLetters);
     }
     scheduler.runPeriodicTasks();
     Waiting.until("retention", scheduler::isIdle);

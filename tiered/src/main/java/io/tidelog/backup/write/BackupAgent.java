@@ -1,5 +1,11 @@
 package io.tidelog.backup.write;
 
+import io.tidelog.health.BackupStatus;
+import io.tidelog.health.FeatureReport;
+import io.tidelog.feature.NodeCall;
+import io.tidelog.feature.NodeFeature;
+import java.util.Set;
+
 import io.tidelog.backup.format.Archive;
 import io.tidelog.config.BackupSettings;
 import io.tidelog.config.ServerSettings;
@@ -23,7 +29,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Runs the backup on the live broker with the lowest id. The others only serve the barrier. */
-public final class BackupAgent implements BackupProbe, Closeable {
+public final class BackupAgent implements BackupProbe, NodeFeature {
   private static final Logger LOG = LoggerFactory.getLogger(BackupAgent.class);
   private static final long FIRST_RETRY_MS = 50;
   private static final long STANDBY_MS = 500;
@@ -86,7 +92,6 @@ public final class BackupAgent implements BackupProbe, Closeable {
       throw new IOException(e.getMessage(), e);
     }
     BackupAgent agent = new BackupAgent(node, transactions, around, archive);
-    node.cache().probes().setBackup(agent);
     agent.schedule(Math.min(STANDBY_MS, agent.intervalMs));
     return agent;
   }
@@ -194,11 +199,31 @@ public final class BackupAgent implements BackupProbe, Closeable {
   }
 
   @Override
-  public BackupProbe.Status status() {
-    return new BackupProbe.Status(
+  public long ageMs() {
+    return point == 0 ? -1 : Math.max(0, around.clock().millis() - currentMs);
+  }
+
+  @Override
+  public FeatureReport report() {
+    return new FeatureReport(Set.of(), List.of(), status());
+  }
+
+  /** Its last restore point needs the transaction coordinator. */
+  @Override
+  public Phase shutdownPhase() {
+    return Phase.LAST_WRITES;
+  }
+
+  @Override
+  public List<NodeCall> calls() {
+    return node.cluster().isEmpty() ? List.of() : List.of(Barrier.CALL.servedBy(this::barrier));
+  }
+
+  public BackupStatus status() {
+    return new BackupStatus(
         writer(),
         point,
-        point == 0 ? -1 : Math.max(0, around.clock().millis() - currentMs),
+        ageMs(),
         elapsedMs() - lastGoodMs > Math.max(STALE_MS, 3 * intervalMs),
         error);
   }
@@ -213,15 +238,14 @@ public final class BackupAgent implements BackupProbe, Closeable {
     return archive.requests();
   }
 
-  @Override
-  public CompletableFuture<List<String>> barrier(List<String> step) {
+  private CompletableFuture<List<String>> barrier(List<String> step) {
     if (step.contains(archive.location()) && !expectsPoints.getAndSet(true)) {
       thread.execute(backup::expectPoints);
     }
     return barrier.run(step);
   }
 
-  @Override
+  /** Completes when a restore point has all that is committed now. Only for the writer. */
   public CompletableFuture<Void> runNow() {
     return CompletableFuture.runAsync(
         () -> {

@@ -1,5 +1,8 @@
 package io.tidelog.backup.write;
 
+import io.tidelog.feature.LineCall;
+import io.tidelog.security.acl.Permission;
+
 import io.tidelog.backup.format.LogId;
 import io.tidelog.coordinator.txn.MarkerGate;
 import io.tidelog.coordinator.txn.Transactions;
@@ -23,11 +26,12 @@ import org.apache.kafka.metadata.PartitionRegistration;
 
 /**
  * One broker's side of a cut. The writer takes all brokers through each step before the next. A
- * step is the key, its name, the cut's id and the writer's {@link #viewOf view}. The response is
+ * step is its name, the cut's id and the writer's {@link #viewOf view}. The response is
  * "ok" and a line for each partition, or the reason for a failure. Nodes of different versions
  * exchange these, so only add fields at the end. Thread-safe.
  */
 final class Barrier {
+  static final LineCall CALL = new LineCall("tidelog.backup.barrier", "barrier", Permission.CLUSTER_ACTION);
   static final String OK = "ok";
 
   /** A writer that dies delays the markers for this long. */
@@ -90,7 +94,7 @@ final class Barrier {
   /** The result does not fail. */
   CompletableFuture<List<String>> run(List<String> request) {
     return CompletableFuture.completedFuture(request)
-        .thenCompose(f -> run(Step.valueOf(f.get(1)), f.get(2), f.get(3)))
+        .thenCompose(f -> run(Step.valueOf(f.get(0)), f.get(1), f.get(2)))
         .exceptionally(
             failure -> List.of(String.valueOf(Errors.maybeUnwrapException(failure).getMessage())));
   }

@@ -1,5 +1,10 @@
 package io.tidelog.backup.write;
 
+import io.tidelog.replica.Leaders;
+import io.tidelog.replica.PartitionLeader;
+
+import io.tidelog.replica.Topic;
+
 import io.tidelog.backup.format.LogId;
 import io.tidelog.backup.write.Barrier.Step;
 import io.tidelog.config.BackupSettings;
@@ -119,22 +124,15 @@ final class NodeSource implements Source {
 
   private Map<Integer, CompletableFuture<List<String>>> send(Attempt attempt, Step step) {
     List<String> keys =
-        List.of(BackupProbe.BARRIER, step.name(), attempt.id, attempt.view, storeWithPoint.get());
+        List.of(step.name(), attempt.id, attempt.view, storeWithPoint.get());
     Map<Integer, CompletableFuture<List<String>>> responses = new TreeMap<>();
     for (int broker : attempt.brokers) {
       responses.put(
           broker,
           broker == node().nodeId()
               ? barrier.run(keys)
-              : node.cluster()
-                  .orElseThrow()
-                  .sendToBroker(
-                      broker,
-                      new DescribeConfigsRequest.Builder(ReportConfigs.request(broker, keys)))
-                  .thenApply(
-                      response ->
-                          ReportConfigs.barrierLines(((DescribeConfigsResponse) response).data())));
-    }
+              : node.leaders().send(broker, Barrier.CALL.request(broker, keys), Leaders.Lane.NODE).thenApply(Barrier.CALL::results));
+}
     return responses;
   }
 
@@ -183,11 +181,7 @@ final class NodeSource implements Source {
   }
 
   private ByteBuffer readHere(Source.Log log, long offset, int maxBytes) throws IOException {
-    Partition partition =
-        node.cache()
-            .find(log.id().topicId())
-            .flatMap(topic -> topic.partition(log.id().index()))
-            .orElseThrow(Errors.UNKNOWN_TOPIC_OR_PARTITION::exception);
+    Partition partition = topicOf(log).partitions().get(log.id().index());
     ByteBuffer bytes =
         partition.isRemote(offset)
             ? reader.take(
@@ -203,30 +197,20 @@ final class NodeSource implements Source {
   }
 
   private ByteBuffer fetch(Source.Log log, long offset, int maxBytes) throws IOException {
-    FetchRequestData.FetchPartition wanted =
-        new FetchRequestData.FetchPartition()
-            .setPartition(log.id().index())
-            .setCurrentLeaderEpoch(log.leaderEpoch())
-            .setFetchOffset(offset)
-            .setPartitionMaxBytes(maxBytes);
-    FetchRequestData request = new FetchRequestData().setMaxBytes(maxBytes);
-    request
-        .topics()
-        .add(
-            new FetchRequestData.FetchTopic()
-                .setTopicId(log.id().topicId())
-                .setPartitions(List.of(wanted)));
-    FetchResponse response =
-        (FetchResponse)
-            await(
-                node.cluster()
-                    .orElseThrow()
-                    .sendForUser(log.leader(), new FetchRequest.SimpleBuilder(request)),
-                READ_TIMEOUT_MS,
-                "broker " + log.leader());
-    response.error().maybeThrow();
-    FetchResponseData.PartitionData result = response.data().responses().get(0).partitions().get(0);
-    Errors.forCode(result.errorCode()).maybeThrow();
-    return ((MemoryRecords) FetchResponse.recordsOrFail(result)).buffer();
+    Topic topic = topicOf(log);
+    if (topic.partitions().get(log.id().index()).leaderEpoch() != log.leaderEpoch()) {
+      throw Errors.FENCED_LEADER_EPOCH.exception();
+    }
+    PartitionLeader leader = node.leaders().of(topic, log.id().index(), Leaders.Lane.USER);
+    PartitionLeader.Read read =
+        await(leader.read(offset, maxBytes), READ_TIMEOUT_MS, "broker " + log.leader());
+    if (read.from() != offset) {
+      throw Errors.OFFSET_OUT_OF_RANGE.exception();
+    }
+    return read.records().buffer();
+  }
+
+  private Topic topicOf(Source.Log log) {
+    return node.cache().find(log.id().topicId()).orElseThrow(Errors.UNKNOWN_TOPIC_OR_PARTITION::exception);
   }
 }

@@ -12,8 +12,7 @@
  *
  * <p>Start reading at: {@link io.tidelog.backup.write.Backup}.
  *
- * <p>Uses: backup.format, health, coordinator.txn, replica, controller, metrics, metadata, config,
- * store, log, segment, checkpoint, record, disk.
+ * <p>Uses: backup.format, health, coordinator.txn, replica, metrics, metadata, config, store, log, segment, checkpoint, record, disk, feature, security.acl.
  *
  * <p>Threads: one, {@code tidelog-backup}, does all reading and uploading. The steps of the barrier
  * also run on the broker's workers.

@@ -1,5 +1,9 @@
 package io.tidelog.tiered.log;
 
+import io.tidelog.health.FeatureReport;
+import io.tidelog.feature.NodeFeature;
+import io.tidelog.segment.Segment;
+
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.ConfigValue;
 import io.tidelog.log.LogSlice;
@@ -36,7 +40,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The tiered storage of one broker: finds the tiered replicas and runs their rounds. Thread-safe.
  */
-public final class Tier implements RemoteTier, RemoteProbe, Closeable {
+public final class Tier implements RemoteTier, RemoteProbe, NodeFeature {
   static final String INTERVAL = "remote.log.manager.task.interval.ms";
 
   /** A fast producer would fill a small disk between two rounds. */
@@ -74,7 +78,6 @@ public final class Tier implements RemoteTier, RemoteProbe, Closeable {
     Tier tier = new Tier(new Services(node, around, manager));
     tier.followQuotas();
     node.cache().remote().start(tier);
-    node.cache().probes().setRemote(tier);
     node.cache().addListener(tier.new Changes());
     long intervalMs = tier.services.setting(INTERVAL);
     around.scheduler().every(intervalMs, tier::round);
@@ -226,6 +229,16 @@ public final class Tier implements RemoteTier, RemoteProbe, Closeable {
   }
 
   // ---- For metrics and health
+
+  @Override
+  public FeatureReport report() {
+    return TierFindings.of(this);
+  }
+
+  @Override
+  public Phase shutdownPhase() {
+    return Phase.STORAGE;
+  }
 
   @Override
   public synchronized String storeError() {

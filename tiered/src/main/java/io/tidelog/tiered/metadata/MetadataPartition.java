@@ -1,5 +1,7 @@
 package io.tidelog.tiered.metadata;
 
+import io.tidelog.replica.PartitionLeader;
+
 import static io.tidelog.tiered.metadata.MetadataRecords.TOPIC;
 
 import java.util.ArrayList;
@@ -19,7 +21,7 @@ final class MetadataPartition {
   private static final int READ_BYTES = 1 << 20;
 
   /** The partition as of the current cluster metadata. */
-  record Source(Uuid topicId, MetadataLeader leader) {}
+  record Source(Uuid topicId, PartitionLeader leader) {}
 
   private final int index;
   private final Attempts attempts;
@@ -159,7 +161,7 @@ final class MetadataPartition {
         .thenAcceptAsync(read -> apply(offset, read), attempts);
   }
 
-  private void apply(long offset, MetadataLeader.Read read) {
+  private void apply(long offset, PartitionLeader.Read read) {
     if (offset != catalog.nextOffset()) {
       return; // A response to an attempt that has timed out.
     }

@@ -1,5 +1,7 @@
 package io.tidelog.tiered.metadata;
 
+import io.tidelog.replica.Leaders;
+
 import static io.tidelog.tiered.metadata.MetadataRecords.TOPIC;
 
 import io.tidelog.config.ConfigLookup;
@@ -36,6 +38,8 @@ import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentState;
  * Routes each operation to its partition of {@code __remote_log_metadata}, and creates the topic.
  */
 final class TopicMetadata implements RemoteMetadata {
+  private static final int COMMIT_TIMEOUT_MS = 5_000;
+
   private final CombinedNode node;
   private final ServerSettings settings;
   private final InstantSource clock;
@@ -73,16 +77,7 @@ final class TopicMetadata implements RemoteMetadata {
     if (mismatch.isPresent()) {
       throw new IllegalStateException(mismatch.get());
     }
-    Partition partition = topic.partitions().get(index);
-    int leaderId = partition.state().leader;
-    if (partition.isLeader()) {
-      return Optional.of(new Source(topic.id(), new LocalLeader(partition)));
-    }
-    if (leaderId < 0 || leaderId == node.cache().node().nodeId() || node.cluster().isEmpty()) {
-      throw new LeaderNotAvailableException(TOPIC + "-" + index + " has no leader.");
-    }
-    return Optional.of(
-        new Source(topic.id(), new OtherLeader(node.cluster().get(), topic.id(), partition)));
+    return Optional.of(new Source(topic.id(), node.leaders().of(topic, index, Leaders.Lane.NODE)));
   }
 
   /** The topic is not internal, so a client with access to it decides how much it holds. */
@@ -131,7 +126,8 @@ final class TopicMetadata implements RemoteMetadata {
     Optional<Source> source = source(index);
     if (source.isPresent()) {
       SimpleRecord record = new SimpleRecord(clock.millis(), null, value);
-      return source.get().leader().append(MemoryRecords.withRecords(Compression.NONE, record));
+      // It is flushed, because it may permit the deletion of the only local copy of a segment.
+      return source.get().leader().appendState(MemoryRecords.withRecords(Compression.NONE, record), COMMIT_TIMEOUT_MS);
     }
     if (creation.isDone()) {
       creation = createTopic();

@@ -1,9 +1,9 @@
-package io.tidelog.tiered.metadata;
+package io.tidelog.replica;
 
-import static io.tidelog.tiered.metadata.MetadataRecords.TOPIC;
+import java.util.function.Function;
+
 
 import io.tidelog.controller.ClusterControl;
-import io.tidelog.replica.Partition;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.IsolationLevel;
@@ -30,13 +30,12 @@ import org.apache.kafka.common.requests.ListOffsetsResponse;
 import org.apache.kafka.common.requests.ProduceRequest;
 import org.apache.kafka.common.requests.ProduceResponse;
 
-/**
- * A metadata partition that another broker leads. It may be Kafka, so these are client requests.
- */
-record OtherLeader(ClusterControl control, Uuid topicId, Partition partition)
-    implements MetadataLeader {
-  private static final int PRODUCE_TIMEOUT_MS = 5_000;
-
+/** A partition that another broker leads. That may be Kafka, so these are client requests. */
+record OtherLeader(
+    Function<AbstractRequest.Builder<?>, CompletableFuture<AbstractResponse>> network,
+    Topic topic,
+    Partition partition)
+    implements PartitionLeader {
   /** A new leader returns an error until its high watermark has reached its own epoch. */
   @Override
   public CompletableFuture<Long> committedEnd() {
@@ -49,9 +48,9 @@ record OtherLeader(ClusterControl control, Uuid topicId, Partition partition)
             .setPartitionIndex(partition.index())
             .setCurrentLeaderEpoch(partition.state().leaderEpoch)
             .setTimestamp(timestamp);
-    return send(ListOffsetsRequest.Builder.forConsumer(true, IsolationLevel.READ_UNCOMMITTED)
+    return network.apply(ListOffsetsRequest.Builder.forConsumer(true, IsolationLevel.READ_UNCOMMITTED)
             .setTargetTimes(
-                List.of(new ListOffsetsTopic().setName(TOPIC).setPartitions(List.of(wanted)))))
+                List.of(new ListOffsetsTopic().setName(topic.name()).setPartitions(List.of(wanted)))))
         .thenApply(
             response -> {
               ListOffsetsPartitionResponse result =
@@ -70,8 +69,8 @@ record OtherLeader(ClusterControl control, Uuid topicId, Partition partition)
             .setFetchOffset(offset)
             .setPartitionMaxBytes(maxBytes);
     FetchRequestData request = new FetchRequestData().setMaxBytes(maxBytes);
-    request.topics().add(new FetchTopic().setTopicId(topicId).setPartitions(List.of(wanted)));
-    return send(new FetchRequest.SimpleBuilder(request))
+    request.topics().add(new FetchTopic().setTopicId(topic.id()).setPartitions(List.of(wanted)));
+    return network.apply(new FetchRequest.SimpleBuilder(request))
         .thenCompose(response -> fetched(offset, (FetchResponse) response));
   }
 
@@ -88,19 +87,19 @@ record OtherLeader(ClusterControl control, Uuid topicId, Partition partition)
   }
 
   @Override
-  public CompletableFuture<Void> append(MemoryRecords batch) {
+  public CompletableFuture<Void> append(MemoryRecords batch, int timeoutMs) {
     ProduceRequestData request =
-        new ProduceRequestData().setAcks((short) -1).setTimeoutMs(PRODUCE_TIMEOUT_MS);
+        new ProduceRequestData().setAcks((short) -1).setTimeoutMs(timeoutMs);
     request
         .topicData()
         .add(
             new TopicProduceData()
-                .setName(TOPIC)
-                .setTopicId(topicId)
+                .setName(topic.name())
+                .setTopicId(topic.id())
                 .setPartitionData(
                     List.of(
                         new PartitionProduceData().setIndex(partition.index()).setRecords(batch))));
-    return send(ProduceRequest.builder(request))
+    return network.apply(ProduceRequest.builder(request))
         .thenAccept(
             response -> {
               PartitionProduceResponse result =
@@ -111,11 +110,20 @@ record OtherLeader(ClusterControl control, Uuid topicId, Partition partition)
                       .next()
                       .partitionResponses()
                       .get(0);
-              Errors.forCode(result.errorCode()).maybeThrow();
+              Errors error = Errors.forCode(result.errorCode());
+              if (error != Errors.NONE) {
+                throw error.exception(
+                    "Broker %d returned %s for %s-%d.%s"
+                        .formatted(
+                            partition.state().leader,
+                            error,
+                            topic.name(),
+                            partition.index(),
+                            error == Errors.TOPIC_AUTHORIZATION_FAILED
+                                ? " Allow the brokers' principal to write to the topic."
+                                : ""));
+              }
             });
   }
 
-  private CompletableFuture<AbstractResponse> send(AbstractRequest.Builder<?> request) {
-    return control.sendToBroker(partition.state().leader, request);
   }
-}

@@ -1,9 +1,14 @@
-package io.tidelog.tiered.metadata;
+package io.tidelog.replica;
+
+import org.apache.kafka.common.errors.KafkaStorageException;
+import java.util.List;
+
+import io.tidelog.store.Scheduler;
+import io.tidelog.log.Offer;
 
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.producer.TransactionGuard;
-import io.tidelog.replica.Partition;
 import io.tidelog.segment.LostOffsetsException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -11,8 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
-/** A metadata partition that this broker leads. The calls block on the disk. */
-record LocalLeader(Partition partition) implements MetadataLeader {
+/** A partition that this broker leads. */
+record LocalLeader(Partition partition, Scheduler scheduler) implements PartitionLeader {
   @Override
   public CompletableFuture<Long> committedEnd() {
     long end = partition.offsets().end();
@@ -47,17 +52,44 @@ record LocalLeader(Partition partition) implements MetadataLeader {
     }
   }
 
-  /** Flushes, because the record may permit the deletion of the only local copy of a segment. */
   @Override
-  public CompletableFuture<Void> append(MemoryRecords batch) {
+  public CompletableFuture<Void> append(MemoryRecords batch, int timeoutMs) {
+    partition.requireMinIsr();
+    // A copy, because the log writes the offset into it and the caller may send the batch again.
+    ByteBuffer copy = ByteBuffer.allocate(batch.sizeInBytes()).put(batch.buffer()).flip();
+    Offer offer = new Offer(copy, partition.leaderEpoch());
+    partition.appender().appendAll(List.of(offer));
+    try {
+      return commit(offer.outcome().lastOffset(), timeoutMs);
+    } catch (IOException e) {
+      return CompletableFuture.failedFuture(new KafkaStorageException(e.getMessage(), e));
+    }
+  }
+
+  @Override
+  public CompletableFuture<Void> appendState(MemoryRecords batch, int timeoutMs) {
     try {
       partition.requireMinIsr();
       long offset = partition.appendState(batch.buffer(), TransactionGuard.NONE).lastOffset();
       partition.log().flush();
-      return partition.awaitCommit(offset);
+      return commit(offset, timeoutMs);
     } catch (IOException e) {
       return CompletableFuture.failedFuture(e);
     }
+  }
+
+  private CompletableFuture<Void> commit(long lastOffset, int timeoutMs) {
+    CompletableFuture<Void> commit = partition.awaitCommit(lastOffset);
+    if (!commit.isDone()) {
+      scheduler.after(
+          timeoutMs,
+          () ->
+              commit.completeExceptionally(
+                  Errors.REQUEST_TIMED_OUT.exception(
+                      "The replicas of %s did not confirm the write in time."
+                          .formatted(partition.topicPartition()))));
+    }
+    return commit;
   }
 
   /** Cancelling the result stops the wait. */

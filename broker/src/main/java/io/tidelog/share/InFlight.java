@@ -1,6 +1,18 @@
-package io.tidelog.health;
+package io.tidelog.share;
 
-import io.tidelog.metrics.Probes;
+import io.tidelog.security.acl.AccessControl;
+import io.tidelog.replica.CombinedNode;
+import java.util.concurrent.CompletableFuture;
+import io.tidelog.health.Fields;
+import java.util.Iterator;
+import io.tidelog.security.acl.Permission;
+import io.tidelog.metrics.ShareProbe;
+import java.util.function.Supplier;
+
+import io.tidelog.feature.NodeCall;
+import io.tidelog.protocol.Request;
+import io.tidelog.replica.Features;
+
 import io.tidelog.metrics.ShareWindow;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -15,8 +27,7 @@ import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfi
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
 
 /**
- * Carries the unfinished records of a share group in DescribeConfigs, by the rules of {@link
- * ReportConfigs}. Only the leader of a partition knows them, so a reader asks every leader.
+ * Carries the unfinished records of a share group in DescribeConfigs, by the rules of {@link Fields}. Only the leader of a partition knows them, so a reader asks every leader.
  *
  * <pre>
  * tidelog.health.in-flight  (marks the response, and is the key that asks for it)
@@ -61,15 +72,28 @@ public final class InFlight {
         .findFirst();
   }
 
+  /** A {@link NodeCall}. It needs the permissions of DescribeShareGroupOffsets, or a node's. */
+  public static Optional<Supplier<CompletableFuture<DescribeConfigsResponseData>>> accept(
+      Request request, DescribeConfigsRequestData query, CombinedNode node) {
+    String group = groupOf(query).orElse(null);
+    AccessControl access = node.access();
+    boolean isNode = group != null && access.allowsQuietly(request, Permission.CLUSTER_ACTION);
+    if (group == null || (!isNode && !access.allowsQuietly(request, Permission.DESCRIBE_GROUP, group))) {
+      return Optional.empty();
+    }
+    Predicate<String> showsTopic =
+        topic -> isNode || access.allowsQuietly(request, Permission.DESCRIBE_TOPIC, topic);
+    return Optional.of(() -> CompletableFuture.completedFuture(response(node.features(), group, showsTopic)));
+  }
+
   /** Reports this broker's partitions. Not for event loops. */
   public static DescribeConfigsResponseData response(
-      Probes probes, String group, Predicate<String> showsTopic) {
+      Features features, String group, Predicate<String> showsTopic) {
     List<DescribeConfigsResourceResult> all = new ArrayList<>();
-    all.add(ReportConfigs.config("in-flight"));
+    all.add(Fields.config("in-flight"));
     int left = MAX_RANGES;
     for (ShareWindow w :
-        probes
-            .shares()
+        features.find(ShareProbe.class)
             .map(shares -> shares.windows(group::equals, MAX_RANGES_OF_PARTITION))
             .orElse(List.of())) {
       if (!showsTopic.test(w.topic())) {
@@ -78,7 +102,7 @@ public final class InFlight {
       List<ShareWindow.Range> ranges = w.ranges().stream().limit(Math.max(1, left)).toList();
       left -= ranges.size();
       all.add(
-          ReportConfigs.config(
+          Fields.config(
               "window",
               w.topic(),
               w.partition(),
@@ -93,7 +117,7 @@ public final class InFlight {
               ranges.size()));
       for (ShareWindow.Range r : ranges) {
         all.add(
-            ReportConfigs.config(
+            Fields.config(
                 "range",
                 r.firstOffset(),
                 r.lastOffset(),
@@ -117,17 +141,14 @@ public final class InFlight {
     List<DescribeConfigsResourceResult> configs =
         data.results().stream().flatMap(result -> result.configs().stream()).toList();
     try {
-      if (ReportConfigs.fields(configs, "in-flight").findAny().isEmpty()) {
+      if (Fields.in(configs, "in-flight").findAny().isEmpty()) {
         return Optional.empty();
       }
-      List<ShareWindow.Range> ranges =
-          ReportConfigs.fields(configs, "range").map(InFlight::range).toList();
+      Iterator<Fields> ranges = Fields.in(configs, "range").iterator();
       List<ShareWindow> windows = new ArrayList<>();
-      int from = 0;
-      for (String[] f : ReportConfigs.fields(configs, "window").toList()) {
-        int to = from + Integer.parseInt(f[10]);
-        windows.add(window(group, f, ranges.subList(from, to)));
-        from = to;
+      for (Fields f : Fields.in(configs, "window").toList()) {
+        windows.add(
+            new ShareWindow(group, f.text(), f.integer(), f.number(), f.number(), f.number(), f.number(), f.number(), f.number(), f.number(), f.textOrNull(), take(ranges, f.integer())));
       }
       return Optional.of(windows);
     } catch (RuntimeException malformed) {
@@ -135,29 +156,12 @@ public final class InFlight {
     }
   }
 
-  private static ShareWindow window(String group, String[] f, List<ShareWindow.Range> ranges) {
-    return new ShareWindow(
-        group,
-        f[0],
-        Integer.parseInt(f[1]),
-        Long.parseLong(f[2]),
-        Long.parseLong(f[3]),
-        Long.parseLong(f[4]),
-        Long.parseLong(f[5]),
-        Long.parseLong(f[6]),
-        Long.parseLong(f[7]),
-        Long.parseLong(f[8]),
-        f[9].isEmpty() ? null : f[9],
-        ranges);
-  }
-
-  private static ShareWindow.Range range(String[] f) {
-    return new ShareWindow.Range(
-        Long.parseLong(f[0]),
-        Long.parseLong(f[1]),
-        ShareWindow.State.valueOf(f[2]),
-        Integer.parseInt(f[3]),
-        f[4].isEmpty() ? null : f[4],
-        Long.parseLong(f[5]));
+  private static List<ShareWindow.Range> take(Iterator<Fields> ranges, int count) {
+    List<ShareWindow.Range> taken = new ArrayList<>();
+    while (taken.size() < count) {
+      Fields f = ranges.next();
+      taken.add(new ShareWindow.Range(f.number(), f.number(), ShareWindow.State.valueOf(f.text()), f.integer(), f.textOrNull(), f.number()));
+    }
+    return taken;
   }
 }

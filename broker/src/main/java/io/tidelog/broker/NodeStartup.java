@@ -1,0 +1,189 @@
+package io.tidelog.broker;
+
+import io.tidelog.security.acl.AccessControl;
+import io.tidelog.replica.CombinedNode;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import io.tidelog.store.DirectoryHealth;
+import io.tidelog.store.FileLimits;
+import java.io.IOException;
+import io.tidelog.metadata.IdentityFiles;
+import io.tidelog.config.Limits;
+import java.util.List;
+import io.tidelog.store.LogStore;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import java.util.Map;
+import io.tidelog.feature.NodeFeature;
+import io.tidelog.metadata.NodeIdentity;
+import java.nio.file.Path;
+import io.tidelog.store.ReplicaSettings;
+import io.tidelog.config.ServerSettings;
+import io.tidelog.metadata.StartupValidator;
+import io.tidelog.store.Surroundings;
+
+import io.tidelog.protocol.Request;
+import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.store.StoreSettings;
+
+/** The steps of a broker's startup that differ between a single node and a node of a cluster. */
+abstract class NodeStartup {
+  final BrokerSettings settings;
+  final Surroundings around;
+  final Limits limits;
+  final Parts parts;
+
+  NodeStartup(BrokerSettings settings, Surroundings around, Limits limits, Parts parts) {
+    this.settings = settings;
+    this.around = around;
+    this.limits = limits;
+    this.parts = parts;
+  }
+
+  /** Opens the logs and the metadata. */
+  abstract CombinedNode open(AccessControl access, Listeners listeners) throws IOException;
+
+  /** Completes with a sentence when the node must stop. */
+  abstract CompletableFuture<String> fault();
+
+  /** Null on a single node. */
+  abstract ClusterMember member();
+
+  /** The coordinators exist, and no client can connect yet. */
+  void serve(CombinedNode node) throws IOException {}
+
+  /** The listeners are open. */
+  void listening() throws IOException {}
+
+  LogStore openStore(StoreSettings storeSettings) throws IOException {
+    FileLimits files = new FileLimits(limits.openSegments(), limits.indexCacheBytes());
+    LogStore store =
+        parts.add(LogStore.open(settings.dataDirectories(), storeSettings.withFileLimits(files), around));
+    store.scrub(settings.server().number("tidelog.scrub.bytes.per.second"));
+    return store;
+  }
+
+  /** As in Kafka, a node stops when its metadata directory or its last data directory fails. */
+  static void watchDirectories(
+      DirectoryHealth health, Path metadata, Consumer<String> stop) {
+    health.addListener(
+        directory -> {
+          String reason = health.failureOf(directory).orElseThrow();
+          if (directory.equals(metadata)) {
+            stop.accept("%s holds the metadata log, and %s.".formatted(directory, reason));
+          } else if (health.directories().stream().allMatch(health::isOffline)) {
+            stop.accept(
+                "%s was the last online data directory, and %s.".formatted(directory, reason));
+          }
+        });
+    health.watch();
+  }
+
+
+  /** A node with its own controller. */
+  static final class Alone extends NodeStartup {
+    private static final Logger LOG = LoggerFactory.getLogger(Broker.class);
+    private final CompletableFuture<String> fault = new CompletableFuture<>();
+
+    Alone(BrokerSettings settings, Surroundings around, Limits limits, Parts parts) {
+      super(settings, around, limits, parts);
+    }
+
+    @Override
+    CombinedNode open(AccessControl access, Listeners listeners) throws IOException {
+      ServerSettings server = settings.server();
+      StartupValidator validator =
+          new StartupValidator(around.disk(), settings.dataDirectories(), server);
+      LogStore store =
+          openStore(settings.store(validator.admit(settings.nodeId())).withTopicIds(validator.topicIds()));
+      NodeIdentity identity =
+          new IdentityFiles(around.disk(), store.directories(), around.random())
+              .readOrCreate(settings.nodeId(), server.clusterId());
+      CombinedNode node = parts.add(CombinedNode.open(store, identity, server, around, access, limits));
+      Path metadata = store.find(TopicPartition.METADATA).orElseThrow().directory().getParent();
+      watchDirectories(
+          store.health(),
+          metadata,
+          sentence -> {
+            if (!fault.isDone()) {
+              LOG.error("Node {} stops: {}", identity.nodeId(), sentence);
+            }
+            fault.complete(sentence);
+          });
+      node.takeCertificatesFrom(listeners::certificates);
+      node.control().checkBrokerConfigsWith(listeners::validate);
+      return node;
+    }
+
+    @Override
+    CompletableFuture<String> fault() {
+      return fault;
+    }
+
+    @Override
+    ClusterMember member() {
+      return null;
+    }
+  }
+
+  /** A node that has joined its quorum. */
+  static final class InCluster extends NodeStartup {
+    private final ClusterHost host;
+    private final ClusterMember member;
+    private final NodeIdentity identity;
+
+    InCluster(BrokerSettings settings, ClusterHost host, ClusterMember member, NodeIdentity identity, Parts parts) {
+      super(settings, host.around(), host.limits(), parts);
+      this.host = host;
+      this.member = member;
+      this.identity = identity;
+    }
+
+    /** The logs are opened with the cluster's current configs, because retention starts at once. */
+    @Override
+    CombinedNode open(AccessControl access, Listeners listeners) throws IOException {
+    Map<Path, String> unusable = member.unusableDirectories();
+    List<Path> usable =
+        settings.dataDirectories().stream().filter(path -> !unusable.containsKey(path)).toList();
+    StartupValidator validator =
+        new StartupValidator(around.disk(), usable, settings.server());
+    StoreSettings storeSettings =
+        settings
+            .store(validator.admitReplicas(identity, member.awaitMetadata()))
+            .withTopicIds(validator.topicIds())
+            .inCluster(
+                new ReplicaSettings(
+                    settings.server().number("replica.high.watermark.checkpoint.interval.ms"),
+                    settings.server().text("tidelog.durability").equalsIgnoreCase("fsync"),
+                    unusable));
+
+      LogStore store = openStore(storeSettings);
+      parts.add(member); // Again, so that the metadata log is closed while the store has the locks.
+      CombinedNode node = parts.add(member.register(store, access));
+      watchDirectories(store.health(), member.metadataDirectory(), why -> host.fail(why, null));
+      node.takeCertificatesFrom(host::certificates);
+      node.control().checkBrokerConfigsWith(host::validateListeners);
+      return node;
+    }
+
+    @Override
+    CompletableFuture<String> fault() {
+      return host.fault();
+    }
+
+    @Override
+    ClusterMember member() {
+      return member;
+    }
+
+    @Override
+    void serve(CombinedNode node) throws IOException {
+      parts.add(NodeFeature.Phase.METADATA, member.serve(node, node.store()));
+    }
+
+    @Override
+    void listening() throws IOException {
+      member.unfence();
+    }
+  }
+}

@@ -1,0 +1,55 @@
+package io.tidelog.feature;
+
+import org.apache.kafka.common.requests.AbstractResponse;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.requests.DescribeConfigsRequest;
+import org.apache.kafka.common.requests.DescribeConfigsResponse;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import io.tidelog.health.Fields;
+import java.util.function.Function;
+import java.util.List;
+import java.util.Optional;
+import io.tidelog.security.acl.Permission;
+import io.tidelog.health.ReportConfigs;
+import java.util.stream.Stream;
+
+import io.tidelog.protocol.Request;
+
+/**
+ * A call to one broker whose arguments and results are lines of text.
+ *
+ * @param key the first config name of the request, which the arguments follow
+ * @param kind names the configs of the response
+ */
+public record LineCall(String key, String kind, Permission permission) {
+  public DescribeConfigsRequest.Builder request(int brokerId, List<String> arguments) {
+    List<String> keys = Stream.concat(Stream.of(key), arguments.stream()).toList();
+    return new DescribeConfigsRequest.Builder(ReportConfigs.request(brokerId, keys));
+  }
+
+  /** The results; none from a broker that does not serve the call, or not for this client. */
+  public List<String> results(AbstractResponse response) {
+    return Fields.in(((DescribeConfigsResponse) response).data().results().get(0).configs(), kind)
+        .map(Fields::text)
+        .toList();
+  }
+
+  /** The broker's side. */
+  public NodeCall servedBy(Function<List<String>, CompletableFuture<List<String>>> work) {
+    return (request, query, node) -> {
+      int id = node.cache().node().nodeId();
+      if (!ReportConfigs.startsWith(query, id, key)
+          || !node.access().allowsQuietly(request, permission)) {
+        return Optional.empty();
+      }
+      List<String> keys = query.resources().get(0).configurationKeys();
+      return Optional.of(
+          () -> work.apply(keys.subList(1, keys.size())).thenApply(lines -> response(id, lines)));
+    };
+  }
+
+  private DescribeConfigsResponseData response(int brokerId, List<String> lines) {
+    return ReportConfigs.response(
+        brokerId, lines.stream().map(line -> Fields.config(kind, line)).toList());
+  }
+}

@@ -1,0 +1,53 @@
+package io.tidelog.feature;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.List;
+import java.nio.file.Path;
+import io.tidelog.health.Reporting;
+import io.tidelog.config.ServerSettings;
+import io.tidelog.store.Surroundings;
+import io.tidelog.coordinator.txn.Transactions;
+
+import io.tidelog.replica.CombinedNode;
+
+/**
+ * An optional part of a node that is running. It loads no class until its settings or a request ask
+ * for it. {@link CombinedNode#features} has all that have started.
+ */
+public interface NodeFeature extends Reporting, Closeable {
+  /** The steps of a shutdown, in their order. */
+  enum Phase {
+    /** The coordinators and the replication still run. */
+    LAST_WRITES,
+    /** No metadata change may reach a coordinator that is closed. */
+    METADATA,
+    /** The listeners still run, so that delayed requests get their responses. */
+    REQUESTS,
+    /** No client is left, and the logs are still open. */
+    STORAGE
+  }
+
+  /** What a feature runs on. No client can connect yet. */
+  record Host(CombinedNode node, Transactions transactions, Surroundings around) {}
+
+  /** Found by {@link java.util.ServiceLoader}, if {@link FeatureSettings} names it. */
+  interface Provider {
+    String name();
+
+    /** Runs before anything reads or changes the data directories. */
+    default void prepare(ServerSettings settings, List<Path> directories, Surroundings around)
+        throws IOException {}
+
+    /** Must not wait for another server. */
+    NodeFeature start(Host host) throws IOException;
+  }
+
+  /** When it is closed. A second close must have no effect. */
+  Phase shutdownPhase();
+
+  /** The private calls that it serves. */
+  default List<NodeCall> calls() {
+    return List.of();
+  }
+}

@@ -1,0 +1,14 @@
+/**
+ * Job: the seam between a node and its optional features: how one starts, reports, serves private
+ * calls and shuts down. The broker, the handlers and health know features only through it.
+ *
+ * <p>Start reading at: {@link io.tidelog.feature.NodeFeature}.
+ *
+ * <p>Uses: config, coordinator.txn, health, protocol, replica, security.acl, store, metadata, Kafka's message classes.
+ *
+ * <p>Threads: the thread that starts the broker, and the disk workers for calls.
+ */
+@Internal
+package io.tidelog.feature;
+
+import io.tidelog.disk.Internal;

@@ -1,0 +1,75 @@
+package io.tidelog.handler.config;
+
+import io.tidelog.security.acl.AccessControl;
+import io.tidelog.handler.common.Background;
+import io.tidelog.replica.CombinedNode;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.requests.DescribeConfigsRequest;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import io.tidelog.feature.NodeCall;
+import io.tidelog.feature.NodeFeature;
+import java.util.Optional;
+import io.tidelog.security.acl.Permission;
+import io.tidelog.health.ReportConfigs;
+import io.tidelog.health.Reporter;
+import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.Responder;
+import java.util.stream.Stream;
+import java.util.function.Supplier;
+import io.tidelog.store.Surroundings;
+import io.tidelog.coordinator.txn.Transactions;
+
+import io.tidelog.protocol.Request;
+
+/**
+ * Responds to the DescribeConfigs requests that are private calls: the health report, and those of
+ * the node's features.
+ *
+ * @param configs gets all other requests, and those of a client that may not make the call
+ */
+record NodeCalls(
+    CombinedNode node,
+    Transactions transactions,
+    Surroundings around,
+    Function<Request, Executor> workers,
+    RequestHandler configs)
+    implements RequestHandler {
+
+  @Override
+  public void handle(Request request, Responder responder) {
+    DescribeConfigsRequestData query = request.body(DescribeConfigsRequest.class).data();
+    Stream.concat(
+            Stream.<NodeCall>of(this::report),
+            node.features().all(NodeFeature.class).stream().flatMap(one -> one.calls().stream()))
+        .flatMap(call -> call.accept(request, query, node).stream())
+        .findFirst()
+        .ifPresentOrElse(
+            work ->
+                Background.run(
+                    workers.apply(request), responder, () -> responder.completeWhenDone(work.get())),
+            () -> configs.handle(request, responder));
+  }
+
+  private Optional<Supplier<CompletableFuture<DescribeConfigsResponseData>>> report(
+      Request request, DescribeConfigsRequestData query, CombinedNode asked) {
+    if (!ReportConfigs.isAskedBy(query, asked.cache().node().nodeId())) {
+      return Optional.empty();
+    }
+    AccessControl access = asked.access();
+    // Another node applies the ACLs of its own user.
+    boolean isNode = access.allowsQuietly(request, Permission.CLUSTER_ACTION);
+    if (!isNode && !access.allowsQuietly(request, Permission.DESCRIBE_CLUSTER)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        () ->
+            new Reporter(asked, transactions, around)
+                .respond(
+                    query,
+                    topic -> isNode || access.allowsQuietly(request, Permission.DESCRIBE_TOPIC, topic),
+                    topic -> isNode || access.allowsQuietly(request, Permission.READ_TOPIC, topic)));
+  }
+}

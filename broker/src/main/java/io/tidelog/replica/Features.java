@@ -1,0 +1,27 @@
+package io.tidelog.replica;
+
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The features that have started on a node. Health, metrics and the console find them here by the
+ * interface that they need, and start none. Thread-safe.
+ */
+public final class Features {
+  private final List<Object> started = new CopyOnWriteArrayList<>();
+
+  Features() {}
+
+  public void add(Object feature) {
+    started.add(feature);
+  }
+
+  public <T> List<T> all(Class<T> type) {
+    return started.stream().filter(type::isInstance).map(type::cast).toList();
+  }
+
+  public <T> Optional<T> find(Class<T> type) {
+    return all(type).stream().findFirst();
+  }
+}

@@ -1,0 +1,33 @@
+package io.tidelog.tiered;
+
+import io.tidelog.config.FeatureSettings;
+import java.util.HashMap;
+import java.io.IOException;
+import java.util.Map;
+import io.tidelog.replica.MetadataCache;
+import io.tidelog.feature.NodeFeature;
+import org.apache.kafka.server.log.remote.storage.RemoteStorageManager;
+import io.tidelog.tiered.layout.StorageManagers;
+import io.tidelog.tiered.log.Tier;
+
+/** Starts tiered storage with the store that a broker's settings name. */
+public final class TierProvider implements NodeFeature.Provider {
+  @Override
+  public String name() {
+    return FeatureSettings.TIERED_STORAGE;
+  }
+
+  @Override
+  public NodeFeature start(NodeFeature.Host host) throws IOException {
+    MetadataCache cache = host.node().cache();
+    Map<String, String> settings = new HashMap<>(cache.settings().explicit());
+    settings.put("broker.id", Integer.toString(cache.node().nodeId()));
+    RemoteStorageManager manager;
+    try {
+      manager = StorageManagers.open(settings, host.around().disk());
+    } catch (IllegalArgumentException e) {
+      throw new IOException(e.getMessage(), e);
+    }
+    return Tier.start(host.node(), host.around(), manager);
+  }
+}
