@@ -133,55 +133,22 @@ class HangingStoreTest {
     }
   }
 
-  /** Stops one round after it has listed the finished segments, when it reads the time. */
-  private static final class RoundStopper implements InstantSource {
-    final AtomicBoolean isArmed = new AtomicBoolean();
-    final Semaphore resume = new Semaphore(0);
-
-    @Override
-    public Instant instant() {
-      if (isArmed.get()
-          && Arrays.toString(new Throwable().getStackTrace())
-              .matches(".*Services.nowMs[^,]*, [^,]*TieredLog.apply.*")
-          && isArmed.getAndSet(false)) {
-        resume.acquireUninterruptibly();
-      }
-      return Instant.now();
-    }
-  }
-
   @Test
-  void a_segment_is_not_uploaded_again_if_its_upload_ends_during_a_round(@TempDir Path directory)
-      throws Exception {
-    RoundStopper stopper = new RoundStopper();
-    try (TieredNode node = new TieredNode(directory, Plugin.class, stopper)) {
+  void a_segment_is_uploaded_once_although_rounds_run_during_its_upload(@TempDir Path directory) throws Exception {
+    try (TieredNode node = new TieredNode(directory, Plugin.class, InstantSource.system())) {
       node.create("once", "local.retention.ms", "-2");
+      List<CompletableFuture<Void>> rounds = new ArrayList<>();
+      GATE.acquire();
       try {
-        GATE.acquire();
-        try {
-          node.write("once", 0, 4);
-          await().atMost(PATIENCE).until(GATE::hasQueuedThreads);
-          stopper.isArmed.set(true);
-          await()
-              .atMost(PATIENCE)
-              .until(
-                  () -> {
-                    CompletableFuture<Void> unused = node.probe().runNow();
-                    return stopper.resume.hasQueuedThreads();
-                  });
-        } finally {
-          GATE.release();
+        node.write("once", 0, 4);
+        await().atMost(PATIENCE).until(GATE::hasQueuedThreads);
+        for (int i = 0; i < 20; i++) {
+          rounds.add(node.probe().runNow());
         }
-        // The upload's job ends just after the segment is listed.
-        await()
-            .atMost(PATIENCE)
-            .during(Duration.ofMillis(200))
-            .until(() -> node.list("once", OffsetSpec.latestTiered()) == 2);
       } finally {
-        stopper.resume.release();
+        GATE.release();
       }
-      node.probe().runNow().get();
-
+      rounds.forEach(CompletableFuture::join);
       assertThat(node.objects("once", ".log")).hasSize(1);
     }
   }

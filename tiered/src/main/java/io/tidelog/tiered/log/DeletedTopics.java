@@ -1,5 +1,7 @@
 package io.tidelog.tiered.log;
 
+import org.apache.kafka.image.ConfigurationsImage;
+
 import io.tidelog.metadata.Ids;
 import io.tidelog.replica.Topic;
 import io.tidelog.tiered.metadata.MetadataRecords;
@@ -11,7 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Deletes the remote segments of deleted topics. The leader of the metadata partition that lists
+ * Deletes the remote segments of deleted topics, and finishes the recorded deletions of topics that are no longer tiered. The leader of the metadata partition that lists
  * them does it, so no crash or change of leaders leaks them.
  */
 final class DeletedTopics {
@@ -45,6 +47,11 @@ final class DeletedTopics {
     quietRounds = 0;
   }
 
+  /** A topic may no longer be tiered. */
+  void configsChanged() {
+    quietRounds = 0;
+  }
+
   CompletableFuture<Void> round(boolean isForced) {
     if (!isForced && quietRounds > 0) {
       quietRounds = quietRounds - 1;
@@ -66,7 +73,7 @@ final class DeletedTopics {
 
   private CompletableFuture<Void> sweep(Topic topic, List<RemoteSegments> all) {
     List<RemoteSegments> orphans =
-        all.stream().filter(each -> each.count() > 0 && isDeleted(each)).toList();
+        all.stream().filter(each -> isDeleted(each) || hasLeftovers(each)).toList();
     quietRounds = orphans.isEmpty() ? QUIET_ROUNDS : 0;
     return CompletableFuture.allOf(
         orphans.stream()
@@ -76,8 +83,14 @@ final class DeletedTopics {
                         .partitions()
                         .get(MetadataRecords.partitionOf(each.partition(), topic.partitionCount()))
                         .isStillLeader())
-            .map(each -> deleter.run(each, any -> true))
+            .map(each -> deleter.run(each, isDeleted(each) ? any -> true : none -> false))
             .toArray(CompletableFuture<?>[]::new));
+  }
+
+  private boolean hasLeftovers(RemoteSegments segments) {
+    ConfigurationsImage configs = services.cache.image().configs();
+    return !services.cache.configs().tierPolicy(configs, segments.partition().topic()).isEnabled()
+        && segments.all().stream().anyMatch(Deleter::isMarked);
   }
 
   /**

@@ -1,5 +1,8 @@
 package io.tidelog.tiered.log;
 
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
+
 import io.tidelog.log.EpochEnd;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.tiered.metadata.RemoteSegment;
@@ -19,18 +22,44 @@ final class Lineage {
   /** Ascending and disjoint, from the log start offset on. */
   private final List<Piece> pieces = new ArrayList<>();
 
+  private final ToLongFunction<RemoteSegment> sharedTo;
+  private final boolean knowsEpochs;
+  private final Predicate<RemoteSegment> isLeftOut;
+
+  Lineage(PartitionLog log, List<RemoteSegment> finished) {
+    this(log, finished, none -> false);
+  }
+
+  Lineage(PartitionLog log, List<RemoteSegment> finished, Predicate<RemoteSegment> isLeftOut) {
+    this(log.view().start(), finished, segment -> sharedTo(log, segment), log.tier().epochsBegin() <= log.view().start(), isLeftOut);
+  }
+
   /**
    * @param finished by start offset
+   * @param knowsEpochs whether the log has its leader epochs from the start offset on
+   * @param isLeftOut the segments that must be uploaded again
    */
-  Lineage(PartitionLog log, List<RemoteSegment> finished) {
-    long next = log.view().start();
+  Lineage(long start, List<RemoteSegment> finished, ToLongFunction<RemoteSegment> sharedTo, boolean knowsEpochs, Predicate<RemoteSegment> isLeftOut) {
+    this.sharedTo = sharedTo;
+    this.knowsEpochs = knowsEpochs;
+    this.isLeftOut = isLeftOut;
+    long next = start;
     for (RemoteSegment segment : finished) {
-      long to = segment.endOffset() < next ? next : sharedTo(log, segment);
+      long to = segment.endOffset() < next || isLeftOut.test(segment) ? next : sharedTo.applyAsLong(segment);
       if (to > Math.max(next, segment.startOffset())) {
         pieces.add(new Piece(segment, Math.max(next, segment.startOffset()), to));
         next = to;
       }
     }
+  }
+
+  boolean leavesOut(RemoteSegment segment) {
+    return isLeftOut.test(segment);
+  }
+
+  /** Whether an unclean election has replaced all records of a segment. */
+  boolean isReplaced(RemoteSegment segment) {
+    return knowsEpochs && sharedTo.applyAsLong(segment) == segment.startOffset();
   }
 
   /** The offset up to which a segment has the log's records; its start offset if it has none. */

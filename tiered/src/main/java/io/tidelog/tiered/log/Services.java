@@ -53,6 +53,9 @@ final class Services implements Closeable {
   /** For work on local logs. It never calls the store. */
   final Executor local;
 
+  /** Makes the plans of all partitions, and owns the state of each {@link TieredLog}. */
+  final Executor planner;
+
   final Platform.Pool copiers;
   final Platform.Pool deleters;
   final ScheduledExecutorService timer;
@@ -72,6 +75,7 @@ final class Services implements Closeable {
     this.manager = manager;
     this.owner = new StoreOwner(manager, cache.node().clusterId());
     this.local = around.scheduler()::execute;
+    this.planner = new Serial(local);
     ServerSettings settings = cache.settings();
     Platform platform = around.platform();
     this.metadata = RemoteMetadata.open(node, around);

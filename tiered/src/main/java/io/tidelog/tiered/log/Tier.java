@@ -81,7 +81,7 @@ public final class Tier implements RemoteTier, RemoteProbe, NodeFeature {
     node.cache().addListener(tier.new Changes());
     long intervalMs = tier.services.setting(INTERVAL);
     around.scheduler().every(intervalMs, tier::round);
-    around.scheduler().every(TICK_MS, () -> tier.tick(false));
+    around.scheduler().every(TICK_MS, tier::tickSoon);
     around.scheduler().execute(tier::round);
     return tier;
   }
@@ -91,20 +91,25 @@ public final class Tier implements RemoteTier, RemoteProbe, NodeFeature {
     public void changed(MetadataDelta delta, MetadataImage image) {
       if (delta.configsDelta() != null) {
         followQuotas();
+        deletedTopics.configsChanged();
       }
-      if (!isTickQueued.getAndSet(true)) {
-        services.local.execute(
-            () -> {
-              isTickQueued.set(false);
-              tick(false);
-            });
-      }
+      tickSoon();
     }
 
-    @Override
+@Override
     public void deleted(Topic topic) {
       deletedTopics.deleted(topic.id());
       services.counters.remove(topic.name());
+    }
+  }
+
+  private void tickSoon() {
+    if (!isTickQueued.getAndSet(true)) {
+      services.planner.execute(
+          () -> {
+            isTickQueued.set(false);
+            tick(false);
+          });
     }
   }
 
@@ -129,7 +134,7 @@ public final class Tier implements RemoteTier, RemoteProbe, NodeFeature {
     if (!services.isClosed) {
       checkStore();
       reportMetadata();
-      tick(true);
+      services.planner.execute(() -> tick(true));
       CompletableFuture<?> unused = deletedTopics.round(false);
     }
   }
@@ -292,8 +297,8 @@ public final class Tier implements RemoteTier, RemoteProbe, NodeFeature {
   public CompletableFuture<Void> runNow() {
     checkStore();
     reportMetadata();
-    return CompletableFuture.allOf(
-            tick(true).stream().map(TieredLog::runNow).toArray(CompletableFuture<?>[]::new))
+    return Services.on(services.planner, () -> tick(true).stream().map(TieredLog::runNow).toArray(CompletableFuture<?>[]::new))
+        .thenCompose(CompletableFuture::allOf)
         .thenCompose(none -> deletedTopics.round(true))
         .thenCompose(none -> storeCheck.idle());
   }

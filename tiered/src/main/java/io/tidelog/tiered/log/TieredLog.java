@@ -1,26 +1,48 @@
 package io.tidelog.tiered.log;
 
-import io.tidelog.config.TierPolicy;
-import io.tidelog.log.LogView;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.log.SegmentInfo;
-import io.tidelog.metrics.RemoteProbe.Uploads;
-import io.tidelog.replica.Partition;
-import io.tidelog.tiered.metadata.RemoteSegment;
-import io.tidelog.tiered.metadata.RemoteSegments;
+import java.util.concurrent.CompletableFuture;
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Predicate;
+import io.tidelog.log.LogTier;
+import io.tidelog.log.LogView;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import java.util.Objects;
+import io.tidelog.replica.Partition;
+import io.tidelog.log.PartitionLog;
 import java.util.random.RandomGenerator;
+import io.tidelog.tiered.metadata.RemoteSegment;
+import io.tidelog.tiered.metadata.RemoteSegments;
+import io.tidelog.log.SegmentInfo;
+import java.util.Set;
+import io.tidelog.config.TierPolicy;
+
+import io.tidelog.metrics.RemoteProbe.Uploads;
+import io.tidelog.retention.Verdict;
 
 /**
- * The background work for one local replica of a tiered partition. Retention, uploads and deletions
- * are separate jobs, so that a store that hangs holds up no retention. Thread-safe.
+ * Carries out the plans for one local replica of a tiered partition. Uploads, deletions and checks
+ * are separate jobs, so that a store that hangs holds up no retention. Only for the planner's
+ * thread, apart from {@link #stats} and {@link #lacksRemoteCopy}.
  */
 final class TieredLog {
+  private static final Logger LOG = LoggerFactory.getLogger(TieredLog.class);
   private static final long NEVER = Long.MAX_VALUE;
   private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
+
+  /**
+   * What a leader has last measured.
+   *
+   * @param dueSinceMs since when an upload is due and none has finished
+   */
+  private record Measured(
+      long segments, long bytes, long tookMs, TierPlanner.Backlog backlog, long doomed, long doomedBytes, long dueSinceMs) {
+    static final Measured NOTHING = new Measured(0, 0, 0, new TierPlanner.Backlog(-1, 0, 0), 0, 0, NEVER);
+
+    Measured dueSince(long ms) {
+      return new Measured(segments, bytes, tookMs, backlog, doomed, doomedBytes, ms);
+    }
+  }
 
   private final Services services;
   private final Continuation continuation;
@@ -32,49 +54,32 @@ final class TieredLog {
   private final Job deletions;
   private final CopyCheck copies;
 
-  private volatile Partition partition;
-  private volatile long seenActiveBase = -1;
-  private volatile boolean wasTurningOff;
+  private Partition partition;
+  private long seenActiveBase = -1;
+  private boolean wasTurningOff;
 
   /** When waiting work is tried again before the next round. */
-  private volatile long retryAtMs = NEVER;
+  private long retryAtMs = NEVER;
 
-  private volatile long pauseMs = Tier.TICK_MS;
+  private long pauseMs = Tier.TICK_MS;
 
-  /** Since when an upload is due and none has finished. */
-  private volatile long dueSinceMs = NEVER;
+  /** Old records expire as they arrive, and would each get a segment. */
+  private long nextRollMs = Long.MIN_VALUE;
 
-  private volatile Uploads stats;
+  /** Null unless this broker leads. */
+  private volatile Measured measured;
 
-  TieredLog(
-      Services services,
-      Continuation continuation,
-      Deleter deleter,
-      Partition partition,
-      RandomGenerator random) {
+  TieredLog(Services services, Continuation continuation, Deleter deleter, Partition partition, RandomGenerator random) {
     this.services = services;
     this.continuation = continuation;
     this.deleter = deleter;
     this.partition = partition;
     this.log = partition.log();
-    this.uploader = new Uploader(services, log, random, this::uploaded);
+    this.uploader = new Uploader(services, log, random);
     this.upkeep = new Job(services, log.topicPartition(), "the retention of the tiered log");
     this.uploads = new Job(services, log.topicPartition(), "an upload");
     this.deletions = new Job(services, log.topicPartition(), "the deletion of remote segments");
-    this.copies = new CopyCheck(services, log.topicPartition(), this::retrySoon);
-    this.stats =
-        new Uploads(
-            log.topicPartition().topic(),
-            log.topicPartition().partition(),
-            0,
-            0,
-            0,
-            0,
-            0,
-            0,
-            0,
-            0,
-            null);
+    this.copies = new CopyCheck(services, log.topicPartition(), () -> services.planner.execute(this::retrySoon));
   }
 
   /** Starts the work in a round, and between rounds after a roll or a change of roles. */
@@ -86,10 +91,11 @@ final class TieredLog {
             || now.isLeader() != partition.isLeader();
     partition = now;
     wasTurningOff = isTurningOff;
+    measured = !now.isLeader() ? null : Objects.requireNonNullElse(measured, Measured.NOTHING);
     if (hasChanged || (activeBase() != seenActiveBase && uploads.error() == null)) {
       retrySoon();
     }
-    if ((isRound || services.elapsedMs() >= retryAtMs) && upkeep.idle().isDone()) {
+    if (isRound || services.elapsedMs() >= retryAtMs) {
       CompletableFuture<?> unused = upkeep.start(this::keep);
     }
   }
@@ -106,10 +112,12 @@ final class TieredLog {
 
   /** Does all that is due now. */
   CompletableFuture<Void> runNow() {
+    nextRollMs = Long.MIN_VALUE;
+    uploader.retryNow();
     CompletableFuture<Void> done = upkeep.idle();
     for (int pass = 0; pass < 5; pass++) { // Upload, check, roll and upload, check, delete.
       done =
-          done.thenCompose(none -> upkeep.start(this::keep))
+          done.thenComposeAsync(none -> upkeep.start(this::keep), services.planner)
               .thenCompose(none -> uploads.idle())
               .thenCompose(none -> copies.job.idle());
     }
@@ -131,17 +139,20 @@ final class TieredLog {
     pauseMs = Math.min(2 * pauseMs, services.setting(Tier.INTERVAL));
   }
 
-  private void uploaded() {
-    dueSinceMs = NEVER;
-    uploads.clearError();
-    retrySoon();
+  private void setDue(boolean isDue) {
+    Measured last = measured;
+    if (last != null) {
+      measured = last.dueSince(isDue ? Math.min(last.dueSinceMs, services.elapsedMs()) : NEVER);
+    }
   }
 
-  private TierPolicy policy() {
-    return services
-        .cache
-        .configs()
-        .tierPolicy(services.cache.image().configs(), log.topicPartition().topic());
+  private interface Step<T> {
+    CompletableFuture<Void> apply(T input) throws IOException;
+  }
+
+  /** Continues on the planner's thread. */
+  private <T> CompletableFuture<Void> then(CompletableFuture<T> before, Step<T> step) {
+    return before.thenCompose(input -> Services.on(services.planner, () -> step.apply(input))).thenCompose(next -> next);
   }
 
   private CompletableFuture<?> keep() {
@@ -152,78 +163,83 @@ final class TieredLog {
         log.isHeld() && role.isLeader()
             ? continuation.settle(log, role.leaderEpoch()).thenRun(() -> log.tier().release())
             : DONE;
-    return settled
-        .thenCompose(none -> services.catchUp(log))
-        .thenCompose(segments -> log.isHeld() ? DONE : keep(role, segments))
-        .whenComplete(
+    return then(settled.thenCompose(none -> services.catchUp(log)), remote -> log.isHeld() ? DONE : keep(role, remote))
+        .whenCompleteAsync(
             (none, failure) -> {
               if (failure != null) {
                 retryLater();
-                dueSinceMs = Math.min(dueSinceMs, services.elapsedMs()); // No upload can begin.
+                setDue(true); // No upload can begin.
               }
-            });
+            },
+            services.planner);
   }
 
-  private CompletableFuture<Void> keep(Partition role, RemoteSegments segments) {
-    return Services.on(
-            services.local,
-            () -> {
-              TierRetention.followDeletions(log, segments);
-              return continuation.restoreEpochs(log, segments);
-            })
-        .thenCompose(restored -> restored)
-        .thenCompose(none -> Services.on(services.local, () -> apply(role, segments)))
-        .thenCompose(applied -> applied);
+  private CompletableFuture<Void> keep(Partition role, RemoteSegments remote) throws IOException {
+    long start = TierPlanner.startAfterDeletions(log.view(), remote);
+    if (start > log.view().start()) {
+      log.advanceStart(start);
+    }
+    return then(continuation.restoreEpochs(log, remote), none -> apply(role, remote));
   }
 
-  private CompletableFuture<Void> apply(Partition role, RemoteSegments segments)
-      throws IOException {
+  /** The view must be older than the lineage, which may otherwise be that of other records. */
+  private TierPlanner plan(LogView view, Lineage lineage, TierPolicy policy) {
+    boolean isSole = Services.isSole(log);
+    return new TierPlanner(
+        new TierPlanner.Facts(
+            view.offsets(),
+            LogTier.segmentsOf(view),
+            view.sizeBytes(),
+            log.settings(),
+            policy,
+            lineage,
+            isSole,
+            isSole ? List.of() : log.lostRanges(),
+            log::isLost,
+            uploader.current(),
+            services.nowMs()));
+  }
+
+  private Lineage lineageOf(RemoteSegments remote) {
+    return new Lineage(log, remote.finished());
+  }
+
+  private TierPolicy policy() {
+    return services.cache.configs().tierPolicy(services.cache.image().configs(), log.topicPartition().topic());
+  }
+
+  private CompletableFuture<Void> apply(Partition role, RemoteSegments remote) throws IOException {
     long beganMs = services.elapsedMs();
     TierPolicy policy = policy();
     boolean isTiered = policy.isEnabled() && log.settings().isTiered();
-    boolean dropsAll = !policy.isEnabled() && policy.deletesOnDisable();
     LogView before = log.view();
-    // The lineage may lack what a running upload finishes, so only a later round starts the next.
-    boolean wasUploading = !uploads.idle().isDone();
-    Lineage lineage = new Lineage(log, segments.finished());
-    if (dropsAll) {
+    Lineage lineage = lineageOf(remote);
+    if (!policy.isEnabled() && policy.deletesOnDisable()) {
       log.tier().dropRemote();
     }
-    if (isTiered && segments.isComplete()) {
+    if (isTiered && remote.isComplete()) {
       CompletableFuture<Void> gap = continuation.closeGap(log, before, lineage);
       if (!gap.isDone() || gap.isCompletedExceptionally()) {
         return gap;
       }
     }
-    if (isTiered && role.isStillLeader()) {
-      TierRetention.applyTotal(log, lineage, services.nowMs());
+    // While it restores ranges, their records may not have expired.
+    boolean isRestoring = log.healing() != null && log.healing().holdsProducers();
+    if (isTiered && role.isStillLeader() && !isRestoring) {
+      expire(plan(log.view(), lineage, policy));
     }
     LogView view = log.view();
     if (before.hasRetiredSegment()) {
-      retryLater(); // The lineage may be that of other records.
+      retryLater();
       return DONE;
     }
-    boolean isWaiting =
-        isTiered && TierRetention.applyLocal(log, lineage, copies, view, policy, services.nowMs());
+    TierPlanner plan = plan(view, lineage, policy);
+    boolean isWaiting = isTiered && offload(plan, lineage, view);
     if (role.isStillLeader()) {
-      long uploadedTo = TierRetention.uploadedTo(log, view, lineage);
-      Uploader.Backlog backlog = uploader.backlog(log.view(), uploadedTo, policy);
-      Predicate<RemoteSegment> isDoomed = dropsAll ? any -> true : doomed(lineage, policy);
-      measure(segments, backlog, isDoomed, services.elapsedMs() - beganMs);
-      isWaiting |= isTiered && !policy.isCopyDisabled() && uploadedTo < seenActiveBase;
-      if (backlog.segments() == 0 || !isTiered) {
-        uploads.clearError();
-      } else if (!wasUploading) {
-        CompletableFuture<?> unused =
-            uploads.start(
-                () -> uploader.run(role, uploadedTo, policy, () -> policy.equals(policy())));
-      }
-      // Asked again, because a follower's log may have been truncated during these decisions.
-      CompletableFuture<?> unused =
-          deletions.start(
-              () -> deleter.run(segments, each -> isDoomed.test(each) && role.isStillLeader()));
+      isWaiting |= isTiered && !policy.isCopyDisabled() && plan.uploadedTo() < seenActiveBase;
+      lead(role, remote, plan(log.view(), lineage, policy), isTiered, beganMs);
     } else {
-      dueSinceMs = NEVER;
+      setDue(false);
       uploads.clearError();
     }
     if (isWaiting) {
@@ -232,77 +248,110 @@ final class TieredLog {
     return DONE;
   }
 
-  private Predicate<RemoteSegment> doomed(Lineage lineage, TierPolicy policy) {
-    LogView view = log.view();
-    boolean knowsEpochs = log.tier().epochsBegin() <= view.start();
-    return segment -> {
-      if (uploader.isUploading(segment)) {
-        return false;
-      }
-      if (segment.endOffset() < view.start()) {
-        return true;
-      }
-      if (!segment.isFinished()) {
-        // It may finish before its deletion is recorded, and then a replica may rely on it.
-        return lineage.coveredFrom(Math.max(view.start(), segment.startOffset()))
-            > Math.min(segment.endOffset(), view.end() - 1);
-      }
-      return knowsEpochs
-          && policy.retentionMs() >= 0
-          && services.nowMs() - Math.max(segment.maxTimestampMs(), segment.eventTimestampMs())
-              > policy.retentionMs()
-          && Lineage.sharedTo(log, segment) == segment.startOffset();
-    };
+  private void expire(TierPlanner plan) throws IOException {
+    Verdict last = plan.expired().orElse(null);
+    if (last != null) {
+      log.advanceStart(last.endOffset());
+      LOG.info(
+          "{}: the log now starts at offset {} because of {}",
+          log.topicPartition(),
+          last.endOffset(),
+          last.reason() == Verdict.Reason.SIZE ? "retention.bytes" : "retention.ms");
+    }
   }
 
-  private void measure(
-      RemoteSegments segments,
-      Uploader.Backlog backlog,
-      Predicate<RemoteSegment> isDoomed,
-      long tookMs) {
-    long doomed = 0;
-    long doomedBytes = 0;
-    for (RemoteSegment segment : segments.all()) {
-      if (Deleter.isMarked(segment) || isDoomed.test(segment)) {
-        doomed++;
-        doomedBytes += segment.sizeBytes();
-      }
+  /** Returns whether expired segments wait for their upload. */
+  private boolean offload(TierPlanner plan, Lineage lineage, LogView view) throws IOException {
+    TierPlanner.Offload offload = plan.offload().orElse(null);
+    if (offload == null) {
+      copies.job.clearError();
+      return false;
     }
-    dueSinceMs = backlog.segments() == 0 ? NEVER : Math.min(dueSinceMs, services.elapsedMs());
-    stats =
-        new Uploads(
-            stats.topic(),
-            stats.partition(),
-            segments.count(),
-            segments.finishedBytes(),
-            tookMs,
-            backlog.segments(),
-            backlog.bytes(),
-            doomed,
-            doomedBytes,
-            0,
-            null);
+    long found = copies.foundTo(lineage, view.localStart(), offload.removableTo());
+    int deleted = log.tier().deleteLocalBelow(found, view);
+    if (deleted > 0) {
+      LOG.info("{}: deleted {} local segment(s) below offset {}", log.topicPartition(), deleted, log.view().localStart());
+    }
+    if (plan.rolls(offload, deleted) && services.elapsedMs() >= nextRollMs) {
+      log.rollIfNotEmpty();
+      long intervalMs = services.setting("log.retention.check.interval.ms");
+      nextRollMs = services.elapsedMs() + Math.min(intervalMs, NEVER / 2);
+    }
+    return log.view().localStart() < offload.expiredTo();
+  }
+
+  private void lead(Partition role, RemoteSegments remote, TierPlanner plan, boolean isTiered, long beganMs) throws IOException {
+    TierPlanner.Backlog backlog = plan.backlog();
+    List<RemoteSegment> doomed = remote.all().stream().filter(one -> Deleter.isMarked(one) || plan.isDoomed(one)).toList();
+    if (measured != null) {
+      measured =
+          new Measured(
+              remote.count(),
+              remote.finishedBytes(),
+              services.elapsedMs() - beganMs,
+              backlog,
+              doomed.size(),
+              doomed.stream().mapToLong(RemoteSegment::sizeBytes).sum(),
+              measured.dueSinceMs);
+    }
+    setDue(backlog.segments() > 0);
+    if (backlog.segments() == 0 || !isTiered) {
+      uploads.clearError();
+    } else if (uploader.mayBegin()) {
+      CompletableFuture<?> unused = uploads.start(() -> then(DONE, none -> upload(role, remote)));
+    }
+    // Asked again, because a follower's log may have been truncated during these decisions.
+    Set<RemoteSegment> marked = role.isStillLeader() ? Set.copyOf(doomed) : Set.of();
+    CompletableFuture<?> unused = deletions.start(() -> deleter.run(remote, marked::contains));
+  }
+
+  /** Uploads until nothing is due, the quota is used up or the leadership ends. */
+  private CompletableFuture<Void> upload(Partition role, RemoteSegments remote) throws IOException {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    uploadNext(role, remote, done);
+    return done;
+  }
+
+  private void uploadNext(Partition role, RemoteSegments remote, CompletableFuture<Void> done) throws IOException {
+    LogView view = log.view();
+    TierPlanner.Backlog backlog = plan(view, lineageOf(remote), policy()).backlog();
+    if (backlog.segments() == 0 || !role.isStillLeader() || !uploader.mayBegin()) {
+      done.complete(null);
+      return;
+    }
+    CompletableFuture<?> unused =
+        then(
+                uploader.upload(role, view, backlog.first()),
+                none -> {
+                  setDue(false);
+                  uploads.clearError();
+                  retrySoon();
+                  uploadNext(role, remote, done);
+                  return DONE;
+                })
+            .exceptionally(
+                failure -> {
+                  done.completeExceptionally(failure);
+                  return null;
+                });
   }
 
   /** Null unless this broker leads. */
   Uploads stats() {
-    if (!partition.isLeader() || log.isClosed()) {
-      return null;
-    }
-    Uploads last = stats;
-    long since = dueSinceMs;
-    String error = uploads.error() != null ? uploads.error() : upkeep.error();
-    return new Uploads(
-        last.topic(),
-        last.partition(),
-        last.segments(),
-        last.sizeBytes(),
-        last.sizeComputationMs(),
-        last.copyLagSegments(),
-        last.copyLagBytes(),
-        last.deleteLagSegments(),
-        last.deleteLagBytes(),
-        since == NEVER ? 0 : services.elapsedMs() - since,
-        error);
+    Measured last = measured;
+    return last == null || log.isClosed()
+        ? null
+        : new Uploads(
+            log.topicPartition().topic(),
+            log.topicPartition().partition(),
+            last.segments,
+            last.bytes,
+            last.tookMs,
+            last.backlog.segments(),
+            last.backlog.bytes(),
+            last.doomed,
+            last.doomedBytes,
+            last.dueSinceMs == NEVER ? 0 : services.elapsedMs() - last.dueSinceMs,
+            uploads.error() != null ? uploads.error() : upkeep.error());
   }
 }

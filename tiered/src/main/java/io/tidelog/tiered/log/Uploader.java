@@ -29,133 +29,72 @@ import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentState;
 
 /** Copies the sealed segments of one partition to the store, oldest first and one at a time. */
 final class Uploader {
+  /** Each attempt reads its segment again, so repeated ones are spaced to this rate. */
+  private static final long RETRY_BYTES_PER_MS = 2 << 10;
+
+  private static final long MAX_PAUSE_MS = 300_000;
+
   private final Services services;
   private final PartitionLog log;
   private final RandomGenerator random;
-  private final Runnable uploaded;
-
+  
   /** The upload in progress, or null. */
   private volatile Uuid current;
 
-  /**
-   * The last upload, if the store has failed it. Retries reuse it, so an outage adds no metadata.
-   */
+  /** The last upload, if the store has failed it. Retries reuse it, so an outage adds no metadata. */
   private volatile Attempt failed;
 
   private record Attempt(RemoteLogSegmentMetadata segment, LogTier.Sealed checked) {}
 
-  /** The segments that are due. */
-  record Backlog(int first, int segments, long bytes) {}
+  /** Only for the planner's thread, like the count. */
+  private long nextAttemptMs = Long.MIN_VALUE;
+
+  private int failures;
 
   /**
    * @param random for this object alone
-   * @param uploaded runs after each segment
    */
-  Uploader(Services services, PartitionLog log, RandomGenerator random, Runnable uploaded) {
+  Uploader(Services services, PartitionLog log, RandomGenerator random) {
     this.services = services;
     this.log = log;
     this.random = random;
-    this.uploaded = uploaded;
   }
 
-  boolean isUploading(RemoteSegment segment) {
-    return segment.id().equals(current);
+  /** It changes to null only on the planner's thread, after the list shows the outcome. */
+  Uuid current() {
+    return current;
   }
 
-  /**
-   * The sealed and stable segments with offsets from this one on, as far as the copy lag allows.
-   */
-  Backlog backlog(LogView view, long from, TierPolicy policy) throws IOException {
-    List<SegmentInfo> segments = LogTier.segmentsOf(view);
-    long laterBytes = view.sizeBytes();
-    int first = -1;
-    int count = 0;
-    long bytes = 0;
-    for (int i = 0;
-        i + 1 < segments.size() && policy.isEnabled() && !policy.isCopyDisabled();
-        i++) {
-      SegmentInfo segment = segments.get(i);
-      long end = segments.get(i + 1).baseOffset();
-      laterBytes -= segment.sizeBytes();
-      if (end <= Math.max(from, view.start())
-          || (segment.sizeBytes() == 0 && Services.isSole(log))) {
-        continue;
-      }
-      if (end > view.stable() || !hasLagged(segment, laterBytes, policy)) {
-        break;
-      }
-      first = count++ == 0 ? i : first;
-      bytes += segment.sizeBytes();
-    }
-    return new Backlog(first, count, bytes);
+  boolean mayBegin() {
+    long nowMs = services.elapsedMs();
+    return nowMs >= nextAttemptMs && !services.copyRate.isExceeded(nowMs);
   }
 
-  private boolean hasLagged(SegmentInfo segment, long laterBytes, TierPolicy policy)
-      throws IOException {
-    long lagMs = policy.copyLagMs();
-    long lagBytes = policy.copyLagBytes();
-    if (lagMs == 0 || (lagMs < 0 && lagBytes < 0) || (lagBytes >= 0 && laterBytes >= lagBytes)) {
-      return true;
-    }
-    long ageMs = services.nowMs() - newestMs(segment);
-    return lagMs > 0 && (ageMs >= lagMs || ageMs < 0); // A future timestamp must not fill the disk.
+  void retryNow() {
+    nextAttemptMs = Long.MIN_VALUE;
   }
 
-  private static long newestMs(SegmentInfo segment) throws IOException {
-    return segment.maxTimestamp() >= 0 ? segment.maxTimestamp() : segment.modifiedMs();
-  }
-
-  /**
-   * Uploads until nothing is due, the quota is used up or the leadership ends.
-   *
-   * @param isWanted false once the policy has changed
-   */
-  CompletableFuture<Void> run(
-      Partition leader, long from, TierPolicy policy, BooleanSupplier isWanted) {
-    CompletableFuture<Void> done = new CompletableFuture<>();
-    next(leader, from, policy, isWanted, done);
-    return done;
-  }
-
-  private void next(
-      Partition leader,
-      long from,
-      TierPolicy policy,
-      BooleanSupplier isWanted,
-      CompletableFuture<Void> done) {
-    CompletableFuture<?> unused =
-        Services.on(
-                services.copiers,
-                () -> isWanted.getAsBoolean() ? prepare(leader, from, policy) : null)
-            .thenCompose(
-                checked ->
-                    checked == null
-                        ? CompletableFuture.completedFuture(null)
-                        : upload(checked).thenApply(none -> checked))
-            .whenComplete(
-                (checked, failure) -> {
-                  current = null;
-                  if (failure != null) {
-                    done.completeExceptionally(failure);
-                  } else if (checked == null) {
-                    done.complete(null);
-                  } else {
-                    uploaded.run();
-                    next(leader, checked.end(), policy, isWanted, done);
-                  }
-                });
-  }
-
-  /** Null if there is nothing to do now. */
-  private LogTier.Sealed prepare(Partition leader, long from, TierPolicy policy)
-      throws IOException {
-    LogView view = log.view();
-    Backlog backlog = backlog(view, from, policy);
-    if (backlog.segments == 0 || services.copyRate.isExceeded(services.elapsedMs())) {
-      return null;
-    }
-    LogTier.Sealed checked = log.tier().check(view, backlog.first);
-    return leader.isStillLeader() ? checked : null; // So the epochs are those of these records.
+  /** Uploads the segment with this index in a view. Completes on the planner's thread. */
+  CompletableFuture<Void> upload(Partition leader, LogView view, int index) {
+    long pauseMs = Math.min(MAX_PAUSE_MS, LogTier.segmentsOf(view).get(index).sizeBytes() / RETRY_BYTES_PER_MS);
+    return Services.on(
+            services.copiers,
+            () -> {
+              LogTier.Sealed checked = log.tier().check(view, index);
+              // So the epochs are those of these records.
+              if (!leader.isStillLeader()) {
+                throw new LogChangedException(log.topicPartition() + " has changed before an upload");
+              }
+              return checked;
+            })
+        .thenCompose(this::upload)
+        .whenCompleteAsync(
+            (none, failure) -> {
+              current = null;
+              failures = failed == null ? 0 : failures + 1;
+              nextAttemptMs = failures > 1 ? services.elapsedMs() + pauseMs : Long.MIN_VALUE;
+            },
+            services.planner);
   }
 
   private CompletableFuture<Void> upload(LogTier.Sealed checked) {
@@ -228,7 +167,7 @@ final class Uploader {
         new RemoteLogSegmentId(Services.idOf(log), Ids.next(random)),
         base,
         checked.end() - 1,
-        newestMs(checked.files()),
+        TierPlanner.newestMs(checked.files()),
         services.nodeId(),
         services.nowMs(),
         checked.files().sizeBytes(),

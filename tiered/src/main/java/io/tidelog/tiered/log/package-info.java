@@ -21,13 +21,12 @@
  *
  * <p>This package is internal and may change in any release.
  *
- * <p>Start reading at: {@link io.tidelog.tiered.log.Tier}, then {@code TieredLog} and {@code
- * Lineage}.
+ * <p>Start reading at: {@link io.tidelog.tiered.log.Tier}, then {@code TierPlanner} and {@code Lineage}.
  *
  * <p>Uses: checkpoint, config, log, metadata, metrics, producer, replica, retention, segment,
  * store, tiered.layout, tiered.metadata, tiered.read, tiered.store, Kafka's storage API, slf4j.
  *
- * <p>Threads: the broker's background threads decide and change local logs. The store is called on
+ * <p>Threads: the broker's background threads decide and change local logs, one plan at a time. The store is called on
  * {@code tidelog-remote-copy-N}, {@code tidelog-remote-delete-N} and the reader's threads.
  */
 @Internal
