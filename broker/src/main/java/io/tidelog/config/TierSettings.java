@@ -205,7 +205,9 @@ public final class TierSettings {
         null,
         "The access key. Without it, the AWS SDK's usual credentials apply.");
     text(prefix + "s3.secret.access.key", PASSWORD, null, "The secret of that key.");
-    number(prefix + "timeout.ms", INT, "30000", 1, "How long a request to the store may stall.");
+    text(prefix + "s3.kms.key.id", STRING, null, "The KMS key that the server encrypts new objects with. Without it, the bucket's default applies.");
+    text(prefix + "s3.conditional.writes", BOOLEAN, "true", "False for a server without `If-None-Match`. Two writers that start at the same moment then do not notice each other.");
+    number(prefix + "timeout.ms", INT, "30000", 1, "How long a request to the store may make no progress.");
   }
 
   private void store() {

@@ -1,5 +1,7 @@
 package io.tidelog.config;
 
+import java.util.Optional;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -62,5 +64,16 @@ public final class TopicNames {
     }
     spellings.removeIf(spelling -> !names.contains(spelling));
     return spellings;
+  }
+
+  /** Why a topic that a feature uses cannot be created with this many partitions, or -1. */
+  public static Optional<String> whyNotWith(String name, int partitions, ServerSettings settings) {
+    return name.equals(TierSettings.METADATA_TOPIC)
+            && TierSettings.isEnabled(settings)
+            && partitions != TierSettings.metadataPartitions(settings)
+        ? Optional.of(
+            "%s must have the %d partitions of %s. The first upload creates it."
+                .formatted(name, TierSettings.metadataPartitions(settings), TierSettings.METADATA_PARTITIONS))
+        : Optional.empty();
   }
 }

@@ -110,6 +110,7 @@ public final class StartupValidator {
     for (Path partition : partitions.values()) {
       checkMessageFormat(partition);
     }
+    checkRemoteLists(partitions);
     validated = image;
     UnenforcedMetadata.log(image, server);
     return logSettings(node.nodeId(), image, partitions.keySet());
@@ -139,6 +140,7 @@ public final class StartupValidator {
       for (Path partition : partitions.values()) {
         checkMessageFormat(partition);
       }
+      checkRemoteLists(partitions);
       if (partitions.containsKey(TopicPartition.METADATA) && ++metadataLogs > 1) {
         throw new RejectedDirectoryException(
             Reason.DUPLICATE_PARTITION,
@@ -327,6 +329,24 @@ public final class StartupValidator {
     configs
         .unsupported(image.configs(), overrides)
         .forEach(problem -> LOG.warn("Topic {}: {}", topic, problem));
+  }
+
+  /** Only a topic that was enlarged by mistake has partitions beyond the setting, all empty. */
+  private void checkRemoteLists(Map<TopicPartition, Path> partitions) throws IOException {
+    for (Map.Entry<TopicPartition, Path> one : partitions.entrySet()) {
+      if (one.getKey().topic().equals(TierSettings.METADATA_TOPIC)
+          && TierSettings.isEnabled(server)
+          && one.getKey().partition() >= TierSettings.metadataPartitions(server)) {
+        for (String name : disk.list(one.getValue())) {
+          if (name.endsWith(SegmentFiles.LOG) && disk.sizeBytes(one.getValue().resolve(name)) > 0) {
+            throw new RejectedDirectoryException(
+                Reason.UNSUPPORTED_TOPIC_CONFIG,
+                "%s lists remote segments, but %s is %d. Set it to the number that the topic was created with."
+                    .formatted(one.getKey(), TierSettings.METADATA_PARTITIONS, TierSettings.metadataPartitions(server)));
+          }
+        }
+      }
+    }
   }
 
   /**

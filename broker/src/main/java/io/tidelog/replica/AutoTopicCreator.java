@@ -1,5 +1,7 @@
 package io.tidelog.replica;
 
+import io.tidelog.config.TierSettings;
+
 import static org.apache.kafka.common.internals.Topic.GROUP_METADATA_TOPIC_NAME;
 import static org.apache.kafka.common.internals.Topic.SHARE_GROUP_STATE_TOPIC_NAME;
 import static org.apache.kafka.common.internals.Topic.TRANSACTION_STATE_TOPIC_NAME;
@@ -121,7 +123,8 @@ public final class AutoTopicCreator {
           .withReplicationFactor(settings.shareStateTopicReplicas())
           .withConfigs(settings.shareStateTopicConfigs());
     }
-    if (isInternal(name) || !settings.createsTopicsOnDemand()) {
+    // The first upload creates the list of remote segments, with its own configs.
+    if (isInternal(name) || name.equals(TierSettings.METADATA_TOPIC) || !settings.createsTopicsOnDemand()) {
       throw new UnknownTopicOrPartitionException("Topic '" + name + "' does not exist.");
     }
     // As in Kafka, the controller's defaults apply unless this broker has its own.

@@ -28,6 +28,11 @@ record LocalLeader(Partition partition, Scheduler scheduler) implements Partitio
   }
 
   @Override
+  public boolean hasLostRecords() {
+    return !partition.log().losses().all().isEmpty();
+  }
+
+  @Override
   public CompletableFuture<Read> read(long offset, int maxBytes) {
     long from = Math.max(offset, partition.offsets().start());
     try {

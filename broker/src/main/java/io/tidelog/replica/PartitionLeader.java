@@ -19,6 +19,11 @@ public interface PartitionLeader {
   /** An offset that is above all records that any leader has acknowledged, and committed. */
   CompletableFuture<Long> committedEnd();
 
+  /** Whether reads pass lost offsets without an error. Only a local leader can tell. */
+  default boolean hasLostRecords() {
+    return false;
+  }
+
   CompletableFuture<Read> read(long offset, int maxBytes);
 
   /** Appends one batch as a producer does. Completes when it is committed. */

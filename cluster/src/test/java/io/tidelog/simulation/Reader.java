@@ -42,8 +42,7 @@ final class Reader extends Client {
   boolean isActive = true;
   boolean stopsAtEnd;
 
-  /** Whether health must name the cause when it makes no progress. */
-  boolean isWatched = true;
+  
 
   long position;
 
@@ -70,7 +69,7 @@ final class Reader extends Client {
       progressed(partition);
       return;
     }
-    if (position < partition.end() && isWatched) {
+    if (position < partition.end()) {
       waitsFor(partition);
     }
     int lostTails = partition.lostTails;

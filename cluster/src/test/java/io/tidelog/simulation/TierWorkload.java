@@ -218,7 +218,6 @@ final class TierWorkload implements Workload {
     tail.position = uploadedTo;
     tail.run();
     Reader behind = new Reader(sim, history, IsolationLevel.READ_COMMITTED, false);
-    behind.isWatched = false; // Health cannot probe a plugin's store, and reports only its uploads.
     behind.run();
     while (events.nowMs() < store.downUntilMs - 10_000) {
       long beganMs = events.nowMs();

@@ -43,6 +43,15 @@ public interface Disk {
   default void makePrivate(Path directory) throws IOException {}
 
   /**
+   * Text that stays the same while a file is written, renamed or remounted, and that differs in a
+   * copy of the file. Empty if there is none.
+   */
+  @Internal
+  default String identityOf(Path file) throws IOException {
+    return "";
+  }
+
+  /**
    * Creates an empty file, open for reading and writing.
    *
    * @throws java.nio.file.FileAlreadyExistsException if there is a file or directory of this name

@@ -57,6 +57,12 @@ public abstract class ForwardingDisk implements Disk {
   }
 
   @Override
+  @Internal
+  public String identityOf(Path file) throws IOException {
+    return disk.identityOf(file);
+  }
+
+  @Override
   public DiskFile create(Path file) throws IOException {
     return disk.create(file);
   }

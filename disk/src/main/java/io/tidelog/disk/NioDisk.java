@@ -81,6 +81,14 @@ public final class NioDisk implements Disk {
     Explained.call(directory, () -> Files.createDirectories(directory));
   }
 
+  /** Without the device, whose number can change at a reboot. */
+  @Override
+  @Internal
+  public String identityOf(Path file) throws IOException {
+    boolean hasInodes = file.getFileSystem().supportedFileAttributeViews().contains("unix");
+    return Files.getAttribute(file, hasInodes ? "unix:ino" : "basic:creationTime").toString();
+  }
+
   @Override
   @Internal
   public void makePrivate(Path directory) throws IOException {

@@ -62,7 +62,7 @@ class ArrowsTest {
           Set.of("handler"),
           Set.of("broker", "cli.decode"),
           Set.of("tiered.store"),
-          Set.of("tiered.layout", "tiered.metadata"),
+          Set.of("tiered.layout", "tiered.metadata", "tiered.owner"),
           Set.of("tiered.read"),
           Set.of("tiered.log", "tiered.inspect"),
           Set.of("backup.format"),

@@ -29,6 +29,10 @@ final class DirectoryCheck {
           TieredLogs.CACHE_DIRECTORY,
           "restored-from",
           "backup-checkpoint",
+"backup-identity",
+"remote-taken-from",
+"remote-checkpoint",
+"remote-identity",
           "retention-checkpoint",
           ".lock");
 

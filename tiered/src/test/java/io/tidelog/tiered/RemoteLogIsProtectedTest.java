@@ -1,5 +1,17 @@
 package io.tidelog.tiered;
 
+import io.tidelog.tiered.store.DirectoryStore;
+import java.time.InstantSource;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.admin.NewTopic;
+import io.tidelog.disk.NioDisk;
+import io.tidelog.tiered.owner.NodeClaims;
+import io.tidelog.tiered.store.ObjectStore;
+import io.tidelog.tiered.owner.Ownership;
+import org.junit.jupiter.params.ParameterizedTest;
+import io.tidelog.config.TierSettings;
+import org.junit.jupiter.params.provider.ValueSource;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -27,7 +39,11 @@ class RemoteLogIsProtectedTest {
   @TempDir Path directory;
 
   private TieredNode withSixRemoteRecords() throws Exception {
-    TieredNode node = new TieredNode(directory);
+    return withSixRemoteRecords(null);
+  }
+
+  private TieredNode withSixRemoteRecords(Class<?> plugin) throws Exception {
+    TieredNode node = new TieredNode(directory, plugin, InstantSource.system());
     node.create("kept");
     node.write("kept", 0, 6);
     node.tierAll("kept");
@@ -105,12 +121,84 @@ class RemoteLogIsProtectedTest {
       node.write("kept", 0, 7);
       node.until(() -> node.probe().segments("kept", 0).size() == 2);
       Files.delete(node.objects("kept", ".rsm-manifest").get(1));
+      Files.delete(node.objects("kept", ".log").get(1));
+      Files.delete(node.objects("kept", ".indexes").get(1));
+      Files.delete(node.bucket.resolve("_tidelog/owner/0"));
       node.alter(ConfigResource.Type.TOPIC, "kept", "local.retention.ms", "1");
       node.probe().runNow().get();
 
       assertThat(node.offsets("kept").localStart()).isEqualTo(3);
       assertThat(node.probe().storeError()).contains("keeps their local copies");
       assertKept(node);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {".log", ".indexes", ".rsm-manifest"})
+  void from_a_lost_object_while_the_local_log_has_its_records(String suffix) throws Exception {
+    try (TieredNode node = new TieredNode(directory)) {
+      node.create("kept", "local.retention.ms", "-2");
+      node.write("kept", 0, 6);
+      node.until(() -> node.probe().segments("kept", 0).size() == 1);
+      Path lost = node.objects("kept", suffix).get(0);
+      Files.delete(lost);
+      node.alter(ConfigResource.Type.TOPIC, "kept", "local.retention.ms", "1");
+      node.tierAll("kept");
+
+      node.until(() -> node.objects("kept", "").size() == 6 && node.findings().isEmpty());
+      assertThat(node.objects("kept", suffix)).hasSize(2).doesNotContain(lost);
+      assertKept(node);
+    }
+  }
+
+  @Test
+  void from_fewer_partitions_in_the_setting_for_the_list() throws Exception {
+    try (TieredNode node = withSixRemoteRecords()) {
+      try (KafkaProducer<String, String> producer = node.producer(Map.of())) {
+        producer.send(new ProducerRecord<>(LIST, 1, null, "as if it listed a segment")).get();
+      }
+      node.stop();
+      node.settings = node.settings.with(TierSettings.METADATA_PARTITIONS, "1");
+      assertThatThrownBy(node::start).hasMessageContaining(LIST + "-1 lists remote segments");
+    }
+  }
+
+  @Test
+  void from_a_client_that_would_create_the_list() throws Exception {
+    try (TieredNode node = new TieredNode(directory)) {
+      try (KafkaConsumer<String, String> consumer = node.consumer(LIST, 0)) {
+        assertThat(consumer.partitionsFor(LIST)).isEmpty();
+      }
+      assertThatThrownBy(() -> node.admin.createTopics(List.of(new NewTopic(LIST, 1, (short) 1))).all().get())
+          .hasMessageContaining("must have the 2 partitions");
+      assertThat(node.admin.listTopics().names().get()).isEmpty();
+    }
+  }
+
+  @Test
+  void from_a_copy_of_the_node_until_it_takes_over() throws Exception {
+    try (TieredNode node = withSixRemoteRecords()) {
+      node.stop();
+      Path original = Files.move(node.data, directory.resolve("original"));
+      assertThat(new ProcessBuilder("cp", "-R", original.toString(), node.data.toString()).start().waitFor()).isZero();
+      node.start();
+      node.admin.deleteTopics(List.of("kept")).all().get();
+      node.until(() -> node.probe().counters().isEmpty() && node.probe().storeError() != null);
+      node.probe().runNow().get();
+      assertThat(node.probe().storeError()).contains("a copy of the owner's files", "take-over");
+      assertThat(node.objects("kept", "")).hasSize(6);
+
+      ObjectStore store = new DirectoryStore(new NioDisk(), node.bucket);
+      new Ownership(Ownership.Use.TIER, store.location(), new NioDisk(), List.of(node.data))
+          .takeOver(NodeClaims.lastFor(store, 1).orElseThrow());
+      node.until(() -> node.objects("kept", "").isEmpty());
+
+      node.stop();
+      Utils.delete(node.data.toFile());
+      Files.move(original, node.data);
+      node.start();
+      node.until(() -> node.probe().storeError() != null);
+      assertThat(node.probe().storeError()).contains("a second node with these data directories");
     }
   }
 
@@ -140,7 +228,7 @@ class RemoteLogIsProtectedTest {
 
   @Test
   void from_a_lost_log_that_cannot_know_where_the_remote_one_ends() throws Exception {
-    try (TieredNode node = withSixRemoteRecords()) {
+    try (TieredNode node = withSixRemoteRecords(HangingStoreTest.Plugin.class)) {
       try (KafkaProducer<String, String> producer = node.producer(Map.of())) {
         producer.send(new ProducerRecord<>(LIST, 0, null, "unreadable")).get();
         producer.send(new ProducerRecord<>(LIST, 1, null, "unreadable")).get();

@@ -1,5 +1,8 @@
 package io.tidelog.tiered;
 
+import io.tidelog.health.FeatureReport;
+import io.tidelog.health.Reporting;
+
 import static org.awaitility.Awaitility.await;
 
 import io.tidelog.broker.Broker;
@@ -47,7 +50,7 @@ final class TieredNode implements AutoCloseable {
   final Path bucket;
   Admin admin;
 
-  private final BrokerSettings settings;
+  BrokerSettings settings;
   private final InstantSource clock;
   private Broker broker;
 
@@ -197,6 +200,10 @@ final class TieredNode implements AutoCloseable {
 
   Partition partition(String topic) {
     return broker.internals().node().cache().find(topic).orElseThrow().partitions().get(0);
+  }
+
+  List<FeatureReport.Problem> findings() {
+    return ((Reporting) probe()).report().problems();
   }
 
   LogView offsets(String topic) {

@@ -47,7 +47,7 @@ public final class AdminApis {
   public static Map<ApiKeys, RequestHandler> topics(
       MetadataCache cache, TopicWriter writer, AccessControl access) {
     return Map.of(
-        ApiKeys.CREATE_TOPICS, new CreateTopicsHandler(writer, access),
+        ApiKeys.CREATE_TOPICS, new CreateTopicsHandler(writer, access, cache.settings()),
         ApiKeys.CREATE_PARTITIONS, new CreatePartitionsHandler(cache, writer, access),
         ApiKeys.DELETE_TOPICS, new DeleteTopicsHandler(cache, writer, access));
   }

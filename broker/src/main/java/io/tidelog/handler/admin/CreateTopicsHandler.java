@@ -1,5 +1,9 @@
 package io.tidelog.handler.admin;
 
+import java.util.Optional;
+import io.tidelog.config.ServerSettings;
+import io.tidelog.config.TopicNames;
+
 import io.tidelog.handler.common.Unique;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
@@ -22,7 +26,7 @@ import org.apache.kafka.common.requests.CreateTopicsRequest;
  * CreateTopics: each topic succeeds or fails separately. The response waits until the topics are
  * usable.
  */
-record CreateTopicsHandler(TopicWriter writer, AccessControl access) implements RequestHandler {
+record CreateTopicsHandler(TopicWriter writer, AccessControl access, ServerSettings settings) implements RequestHandler {
   /** The configs of a topic take several hundred times the bytes that ask for it. */
   static final int MAX_DESCRIBED = 1_000;
 
@@ -45,10 +49,14 @@ record CreateTopicsHandler(TopicWriter writer, AccessControl access) implements 
     boolean mayCreateAll = access.allowsQuietly(request, Permission.CREATE_IN_CLUSTER);
     for (CreatableTopic topic : unique.parts().values()) {
       String name = topic.name();
+      int partitions = topic.assignments().isEmpty() ? topic.numPartitions() : topic.assignments().size();
+      Optional<String> mismatch = TopicNames.whyNotWith(name, partitions, settings);
       if (name.equals(Topic.CLUSTER_METADATA_TOPIC_NAME)) {
         rejected.add(result(name, RESERVED));
       } else if (!mayCreateAll && !access.allows(request, Permission.CREATE_TOPIC, name)) {
         rejected.add(result(name, DENIED));
+      } else if (mismatch.isPresent()) {
+        rejected.add(result(name, new ApiError(Errors.INVALID_PARTITIONS, mismatch.get())));
       } else {
         accepted.topics().add(topic.duplicate());
         if (access.allowsQuietly(request, Permission.DESCRIBE_TOPIC_CONFIGS, name)) {

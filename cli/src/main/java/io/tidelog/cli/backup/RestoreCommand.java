@@ -200,6 +200,7 @@ public final class RestoreCommand implements Callable<Integer> {
           ThreadScheduler.start(BACKGROUND_THREADS, (sentence, cause) -> output.note(sentence));
       restore.run(
           id,
+          true,
           new Surroundings(disk, clock, new SecureRandom(), scheduler, StoreEvents.SILENT),
           new Restore.Listener() {
             @Override

@@ -1,5 +1,7 @@
 package io.tidelog.cli.backup;
 
+import io.tidelog.tiered.store.StoreWatch;
+
 import io.tidelog.backup.format.Archive;
 import io.tidelog.backup.format.BadObjectException;
 import io.tidelog.backup.format.Point;
@@ -59,7 +61,7 @@ final class StoreOptions {
     } catch (BadObjectException e) {
       throw CommandException.failed(e.getMessage());
     } catch (IOException e) {
-      throw CommandException.unreachable(Archive.describe(e));
+      throw CommandException.unreachable(StoreWatch.describe(e));
     }
   }
 

@@ -59,7 +59,7 @@ public static FakeProbes in(TestConsole console) {
     features.add(fake.new Shares());
     features.add(new Backup());
     features.add(remote);
-    features.add((Reporting) () -> TierFindings.of(remote));
+    features.add((Reporting) () -> TierFindings.of(remote, List.of()));
     features.add((Reporting) () -> new FeatureReport(Set.of(), List.of(), new BackupStatus(1, 7, 4500, false, "")));
     return fake;
   }

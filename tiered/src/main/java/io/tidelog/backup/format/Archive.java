@@ -78,13 +78,6 @@ public final class Archive implements Closeable {
     }
   }
 
-  /** The JDK's exceptions for files often have only a path as their message. */
-  public static String describe(Throwable failure) {
-    return failure.getMessage() == null || failure instanceof FileSystemException
-        ? failure.toString()
-        : failure.getMessage();
-  }
-
   public long requests() {
     return requests.get();
   }

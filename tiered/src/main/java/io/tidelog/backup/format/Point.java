@@ -1,5 +1,7 @@
 package io.tidelog.backup.format;
 
+import io.tidelog.tiered.owner.Claim;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -42,7 +44,15 @@ public record Point(
       String process,
       boolean isStopped,
       Set<String> directories,
-      Map<String, String> settings) {}
+      Map<String, String> settings) {
+    public Claim claim(long number, long timeMs) {
+      return new Claim(number, timeMs, clusterId, nodeId, process, isStopped, directories);
+    }
+  }
+
+  public Claim claim() {
+    return origin.claim(number, timeMs);
+  }
 
   /**
    * A listed point.

@@ -19,11 +19,6 @@ public record RestoreMark(StateFile file) {
         new StateFile(disk, directory.resolve("restore-in-progress"), MAX_BYTES));
   }
 
-  /** The newest point at the restore. The node may continue the backup while that is the newest. */
-  public static RestoreMark finished(Disk disk, Path directory) {
-    return new RestoreMark(new StateFile(disk, directory.resolve("restored-from"), MAX_BYTES));
-  }
-
   public void write(Point point) throws IOException {
     file.replace(textOf(point));
   }

@@ -1,5 +1,7 @@
 package io.tidelog.backup.restore;
 
+import io.tidelog.tiered.owner.Ownership;
+
 import io.tidelog.backup.format.Archive;
 import io.tidelog.backup.format.LogCopy;
 import io.tidelog.backup.format.LogId;
@@ -104,8 +106,12 @@ public final class Restore {
     return inProgress.file().exists();
   }
 
-  /** Restores. The scheduler is closed afterwards. */
-  public void run(int nodeId, Surroundings around, Listener listener) throws IOException {
+  /**
+   * Restores. The scheduler is closed afterwards.
+   *
+   * @param takesOver whether the node replaces the original, and so continues its backup
+   */
+  public void run(int nodeId, boolean takesOver, Surroundings around, Listener listener) throws IOException {
     Map<LogId, Integer> epochs = new LinkedHashMap<>();
     Point newest;
     Scheduler scheduler = around.scheduler();
@@ -151,7 +157,9 @@ public final class Restore {
         new NodeIdentity(point.origin().clusterId(), nodeId, Map.of(directory, directoryId));
     metadata.write(MetadataDirectory.in(disk, directory), node, epochs, around);
     RetentionHold.recordRestored(disk, directory, point.origin().settings());
-    RestoreMark.finished(disk, directory).write(newest);
+    if (takesOver) {
+      new Ownership(Ownership.Use.BACKUP, archive.location(), disk, List.of(directory)).takeOver(newest.claim());
+    }
     new MetaProperties(node.clusterId(), nodeId, Optional.of(Ids.topicId(directoryId)), Map.of())
         .write(disk, directory);
     inProgress.file().remove();

@@ -1,5 +1,8 @@
 package io.tidelog.backup.write;
 
+import io.tidelog.tiered.owner.Claim;
+import io.tidelog.tiered.owner.Ownership;
+
 import io.tidelog.backup.format.Archive;
 import io.tidelog.backup.format.BadObjectException;
 import io.tidelog.backup.format.LogCopy;
@@ -45,7 +48,7 @@ final class Backup {
   private final Archive archive;
   private final Source source;
   private final ServerSettings settings;
-  private final Disk disk;
+  private final Ownership ownership;
   private final InstantSource clock;
   private final Optional<SecretBox> box;
   private final String process = Long.toHexString(new SecureRandom().nextLong());
@@ -67,7 +70,8 @@ final class Backup {
     this.archive = archive;
     this.source = source;
     this.settings = settings;
-    this.disk = disk;
+    this.ownership = new Ownership(Ownership.Use.BACKUP, archive.location(), disk, source.node().directoryIds().keySet());
+ ownership.begin();
     this.clock = clock;
     this.box = SecretBox.of(settings.explicit());
     forget();
@@ -142,40 +146,19 @@ final class Backup {
       return;
     }
     Archive.Head found = archive.head().orElse(null);
-    BackupCheckpoint known = BackupCheckpoint.read(disk, directories(), archive.location());
-    long expected = Math.max(known.stored(), nextNumber() - 1);
+    long expected = Math.max(ownership.storedNumber(), nextNumber() - 1);
     if ((found == null ? 0 : found.lastNumber()) < expected) {
       throw new IOException(
-          ("%s has lost restore point %d. Check that it is mounted. To go on without the point,"
-                  + " delete %s in the data directories and restart.")
-              .formatted(archive.location(), expected, BackupCheckpoint.FILE_NAME));
+          "%s has lost restore point %d. Check that it is mounted. To go on without the point, run `tidelog take-over` and restart."
+              .formatted(archive.location(), expected));
     }
+    Claim own = origin().claim(nextNumber(), clock.millis());
+    ownership.require(found == null ? null : found.point().claim(), own, head != null);
     if (found == null) {
       return;
     }
     Point point = found.point();
-    Point.Origin other = point.origin();
-    boolean isSameOwner = !Collections.disjoint(other.directories(), origin().directories());
-    boolean isTwin =
-        other.nodeId() == source.node().nodeId()
-            && !other.process().equals(process)
-            && (head != null || (!other.isStopped() && point.number() > known.begun()));
-    if (isSameOwner ? isTwin : !wasRestoredAt(point)) {
-      throw new IOException(
-          ("%s belongs to another node or cluster: node %d of cluster %s wrote restore point %d at %s."
-                  + " Restore from it, or use another location.%s")
-              .formatted(
-                  archive.location(),
-                  other.nodeId(),
-                  other.clusterId(),
-                  point.number(),
-                  Instant.ofEpochMilli(point.timeMs()),
-                  isSameOwner
-                      ? " If this directory is a copy that replaces that node, delete its "
-                          + BackupCheckpoint.FILE_NAME
-                          + " and restart."
-                      : ""));
-    }
+    boolean isSameOwner = point.claim().hasOwnerOf(own);
     forget();
     // After a corrupt point it is unknown which packs still exist.
     if (isSameOwner && point.number() == found.lastNumber()) {
@@ -191,36 +174,13 @@ final class Backup {
 
   /** Another broker has written a point, so an empty store would be the wrong one. */
   void expectPoints() {
-    BackupCheckpoint known = BackupCheckpoint.read(disk, directories(), archive.location());
-    if (known.stored() == 0) {
-      new BackupCheckpoint(1, known.begun()).write(disk, directories(), archive.location());
-    }
+    ownership.expectClaims();
   }
 
-  private Set<Path> directories() {
-    return source.node().directoryIds().keySet();
-  }
-
-  private boolean wasRestoredAt(Point point) throws IOException {
-    for (Path directory : directories()) {
-      if (RestoreMark.finished(disk, directory).names(point)) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  private Point.Origin origin() {
+private Point.Origin origin() {
     NodeIdentity node = source.node();
-    Set<String> directories =
-        Stream.concat(
-                node.directoryIds().values().stream(),
-                source.image().cluster().brokers().values().stream()
-                    .flatMap(broker -> broker.directories().stream()))
-            .filter(id -> !DirectoryId.reserved(id))
-            .map(Uuid::toString)
-            .collect(Collectors.toCollection(TreeSet::new));
-    Map<String, String> retention = new TreeMap<>(settings.explicit());
+    Set<String> directories = Claim.directoriesOf(node, source.image());
+Map<String, String> retention = new TreeMap<>(settings.explicit());
     retention
         .keySet()
         .removeIf(name -> !name.matches("(log|offsets)\\.(retention\\.[a-z]+|cleanup\\.policy)"));
@@ -305,15 +265,13 @@ final class Backup {
             secrets,
             metadata.secret().size(),
             logs);
-    new BackupCheckpoint(point.number() - 1, point.number())
-        .write(disk, directories(), archive.location());
+    ownership.willClaim(point.number());
     if (!archive.putPoint(point)) {
       throw new IOException("restore point " + point.number() + " exists already");
     }
     head = new Archive.Head(point, point.number(), point.listed());
     cleanup.note(point);
-    new BackupCheckpoint(point.number(), point.number())
-        .write(disk, directories(), archive.location());
+    ownership.claimed(point.number());
   }
 
   /** Does one step of the clean-up, and returns whether the pass has more. */

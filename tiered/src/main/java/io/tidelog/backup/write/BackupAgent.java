@@ -1,5 +1,7 @@
 package io.tidelog.backup.write;
 
+import io.tidelog.tiered.store.StoreWatch;
+
 import io.tidelog.health.BackupStatus;
 import io.tidelog.health.FeatureReport;
 import io.tidelog.feature.NodeCall;
@@ -160,9 +162,9 @@ public final class BackupAgent implements BackupProbe, NodeFeature {
     if (error.isEmpty()) {
       LOG.warn(
           "The backup cannot write a restore point, and keeps trying: {}",
-          Archive.describe(failure));
+          StoreWatch.describe(failure));
     }
-    error = Archive.describe(failure);
+    error = StoreWatch.describe(failure);
   }
 
   /** It takes at least a tenth of an interval, so that it also advances under a heavy load. */
@@ -177,7 +179,7 @@ public final class BackupAgent implements BackupProbe, NodeFeature {
       }
     } catch (IOException e) {
       if (!isCleanupFailing) {
-        LOG.warn("The backup cannot delete old objects, and keeps trying: {}", Archive.describe(e));
+        LOG.warn("The backup cannot delete old objects, and keeps trying: {}", StoreWatch.describe(e));
       }
       isCleanupFailing = true;
     }
@@ -271,7 +273,7 @@ public final class BackupAgent implements BackupProbe, NodeFeature {
     } catch (ExecutionException | TimeoutException e) {
       LOG.warn(
           "The last changes are not backed up until the next startup: {}",
-          e.getCause() == null ? "the upload takes too long" : Archive.describe(e.getCause()));
+          e.getCause() == null ? "the upload takes too long" : StoreWatch.describe(e.getCause()));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {

@@ -39,7 +39,6 @@ import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentId;
  * only if neither knows it.
  */
 public final class BucketCheck {
-  private static final int PAGE = 1000;
 
   private final RemoteTier tier;
   private final Set<Path> onlyPartitions;
@@ -149,12 +148,8 @@ public final class BucketCheck {
   private Map<String, Long> list(ObjectStore store) throws IOException {
     store.check();
     Map<String, Long> sizes = new HashMap<>();
-    for (List<StoredObject> page = store.list("", "", PAGE);
-        !page.isEmpty();
-        page = store.list("", page.get(page.size() - 1).key(), PAGE)) {
-      page.forEach(object -> sizes.put(object.key(), object.sizeBytes()));
-    }
-    return sizes;
+    store.listAll("").forEach(object -> sizes.put(object.key(), object.sizeBytes()));
+return sizes;
   }
 
   private long reportOrphans(Map<String, Long> objects, Set<RemoteLogSegmentId> known)

@@ -1,5 +1,7 @@
 package io.tidelog.tiered.layout;
 
+import io.tidelog.tiered.store.DamagedObjectException;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.zip.CRC32C;
@@ -37,12 +39,12 @@ final class CheckedRange extends InputStream {
       crc.update(target, offset, count);
       leftBytes -= count;
     } else if (leftBytes > 0) {
-      throw new IOException(name + " is corrupt: it ends " + leftBytes + " bytes early");
+      throw new DamagedObjectException(name + " is corrupt: it ends " + leftBytes + " bytes early", null);
     }
     if (leftBytes == 0 && expectedCrc != NO_CRC && crc.getValue() != expectedCrc) {
-      throw new IOException(
+      throw new DamagedObjectException(
           "%s is corrupt: its CRC is %08x, expected %08x"
-              .formatted(name, crc.getValue(), expectedCrc));
+              .formatted(name, crc.getValue(), expectedCrc), null);
     }
     return count;
   }

@@ -1,5 +1,7 @@
 package io.tidelog.tiered.layout;
 
+import io.tidelog.tiered.store.DamagedObjectException;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -106,9 +108,9 @@ public final class Manifest {
       }
       return new Manifest(root);
     } catch (JsonProcessingException e) {
-      throw new IOException(name + " is corrupt: it is not JSON", e);
+      throw new DamagedObjectException(name + " is corrupt: it is not JSON", e);
     } catch (RuntimeException e) {
-      throw new IOException(name + " is corrupt: " + e.getMessage(), e);
+      throw new DamagedObjectException(name + " is corrupt: " + e.getMessage(), e);
     }
   }
 

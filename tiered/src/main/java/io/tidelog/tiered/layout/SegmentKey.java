@@ -31,16 +31,23 @@ public record SegmentKey(String stem) {
    */
   public record Parsed(RemoteLogSegmentId id, long startOffset, String suffix) {}
 
+  /** The start of the keys of a partition's objects. */
+  public static String prefixOf(TopicIdPartition partition) {
+    return partition.topic() + "-" + partition.topicId() + "/" + partition.partition() + "/";
+  }
+
+  /** The keys that belong to that of a {@code .log} object. */
+  public static SegmentKey ofLog(String key) {
+    return new SegmentKey(key.substring(0, key.length() - ".log".length()));
+  }
+
   /** The keys under which a segment is uploaded. */
   public static SegmentKey of(RemoteLogSegmentMetadata segment) {
-    TopicIdPartition partition = segment.topicIdPartition();
     return new SegmentKey(
         String.format(
             Locale.ROOT,
-            "%s-%s/%d/%020d-%s",
-            partition.topic(),
-            partition.topicId(),
-            partition.partition(),
+            "%s%020d-%s",
+            prefixOf(segment.topicIdPartition()),
             segment.startOffset(),
             segment.remoteLogSegmentId().id()));
   }

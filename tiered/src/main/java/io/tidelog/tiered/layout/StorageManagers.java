@@ -15,6 +15,7 @@ import org.apache.kafka.server.log.remote.storage.RemoteStorageManager;
 
 /** Creates the storage manager that a broker's settings name: the built-in one, or a plugin. */
 public final class StorageManagers {
+  private static final String PLUGIN_LOCATION = "The plugin's store";
   private static final String BUILT_IN = "tidelog.remote.";
   private static final String CLASS_NAME = "remote.log.storage.manager.class.name";
   private static final String CLASS_PATH = "remote.log.storage.manager.class.path";
@@ -78,6 +79,11 @@ public final class StorageManagers {
               : "Cannot configure the RemoteStorageManager %s: %s".formatted(className, e),
           e);
     }
+  }
+
+  /** Names a manager's store in messages and files. */
+  public static String locationOf(RemoteStorageManager manager) {
+    return storeOf(manager).map(ObjectStore::location).orElse(PLUGIN_LOCATION);
   }
 
   /** The store of the built-in manager; empty for a plugin. */

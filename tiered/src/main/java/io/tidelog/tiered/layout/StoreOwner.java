@@ -1,5 +1,7 @@
 package io.tidelog.tiered.layout;
 
+import io.tidelog.tiered.store.DamagedObjectException;
+
 import io.tidelog.tiered.store.Content;
 import io.tidelog.tiered.store.MissingObjectException;
 import io.tidelog.tiered.store.ObjectStore;
@@ -81,7 +83,14 @@ public final class StoreOwner {
     }
   }
 
-  private static Optional<String> ownerOf(ObjectStore store) throws IOException {
+  /** Why an empty listing may be that of a wrong or unmounted store; null if it is this cluster's. */
+  public String whyNotClaimed() throws IOException {
+    ObjectStore store = StorageManagers.storeOf(manager).orElseThrow();
+    return ownerOf(store).equals(Optional.of(clusterId)) ? null : lacksSegments(store);
+  }
+
+  /** The cluster that has claimed a store. */
+  public static Optional<String> ownerOf(ObjectStore store) throws IOException {
     try (InputStream in = store.get(KEY, 0, MAX_BYTES)) {
       Matcher line = CLUSTER_ID.matcher(new String(in.readAllBytes(), StandardCharsets.UTF_8));
       if (!line.find()) {
@@ -106,12 +115,37 @@ public final class StoreOwner {
       }
     }
     if (missing != null) {
-      throw new IOException(
-          ("%s lacks this cluster's remote segments. Check that it is mounted, unchanged and the"
-                  + " same on all nodes. If they are lost, create %s there with the line"
-                  + " cluster.id=%s")
-              .formatted(builtIn.store().location(), KEY, clusterId),
-          missing);
+      throw new IOException(lacksSegments(builtIn.store()));
+    }
+  }
+
+  private String lacksSegments(ObjectStore store) {
+    return "%s lacks this cluster's remote segments. Check that it is mounted, unchanged and the same on all nodes. If they are lost, create %s there with the line cluster.id=%s"
+        .formatted(store.location(), KEY, clusterId);
+  }
+
+  /**
+   * Whether this store should have a segment that it lacks in part. The store of another node has
+   * no object of it at all.
+   */
+  public boolean shouldHold(RemoteLogSegmentMetadata segment, int nodeId) throws IOException {
+    return manager instanceof TidelogRemoteStorageManager builtIn
+        && (!builtIn.store().list(builtIn.keyOf(segment).stem(), "", 1).isEmpty()
+            || (segment.brokerId() == nodeId && whyNotClaimed() == null));
+  }
+
+  private static void requireWhole(TidelogRemoteStorageManager builtIn, RemoteLogSegmentMetadata segment) throws IOException {
+    SegmentKey key = builtIn.keyOf(segment);
+    Manifest manifest = builtIn.manifest(key, segment);
+    requireSize(builtIn.store(), key.log(), manifest.storedLogBytes());
+    requireSize(builtIn.store(), key.indexes(), manifest.indexesBytes());
+  }
+
+  private static void requireSize(ObjectStore store, String key, long sizeBytes) throws IOException {
+    try (InputStream last = store.get(key, Math.max(0, sizeBytes - 1), 1)) {
+      if (sizeBytes > 0 && last.read() < 0) {
+        throw new DamagedObjectException(store.location() + "/" + key + " is too short", null);
+      }
     }
   }
 
@@ -122,7 +156,7 @@ public final class StoreOwner {
   public void confirmHolds(RemoteLogSegmentMetadata segment) throws IOException {
     try {
       if (manager instanceof TidelogRemoteStorageManager builtIn) {
-        builtIn.manifest(builtIn.keyOf(segment));
+        requireWhole(builtIn, segment);
       } else {
         try (InputStream in = manager.fetchIndex(segment, IndexType.LEADER_EPOCH)) {
           in.transferTo(OutputStream.nullOutputStream());

@@ -1,5 +1,7 @@
 package io.tidelog.tiered.layout;
 
+import io.tidelog.tiered.store.DamagedObjectException;
+
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.tiered.layout.Manifest.Index;
@@ -173,6 +175,16 @@ public final class TidelogRemoteStorageManager implements RemoteStorageManager {
     }
   }
 
+  /** The same, and checks that it is this segment's. */
+  Manifest manifest(SegmentKey key, RemoteLogSegmentMetadata segment) throws IOException {
+    Manifest manifest = manifest(key);
+    if (!manifest.segment().remoteLogSegmentId().equals(segment.remoteLogSegmentId())
+        || manifest.logBytes() != segment.segmentSizeInBytes()) {
+      throw new DamagedObjectException(store.location() + "/" + key.manifest() + " describes another segment", null);
+    }
+    return manifest;
+  }
+
   /** Concurrent callers share one download. */
   private Manifest cachedManifest(SegmentKey key, RemoteLogSegmentMetadata segment)
       throws IOException {
@@ -186,12 +198,7 @@ public final class TidelogRemoteStorageManager implements RemoteStorageManager {
     }
     if (shared.equals(own)) {
       try {
-        Manifest manifest = manifest(key);
-        if (!manifest.segment().remoteLogSegmentId().equals(segment.remoteLogSegmentId())
-            || manifest.logBytes() != segment.segmentSizeInBytes()) {
-          throw new IOException(
-              store.location() + "/" + key.manifest() + " describes another segment");
-        }
+        Manifest manifest = manifest(key, segment);
         own.complete(manifest);
       } catch (IOException | RuntimeException | Error e) {
         forget(key);

@@ -79,6 +79,11 @@ final class Continuation {
   CompletableFuture<Void> settle(PartitionLog log, int leaderEpoch) {
     return services
         .catchUp(log)
+        .thenCompose(
+            segments ->
+                segments.isComplete() || !services.relisting.isPossible() || log.sizeBytes() > 0
+                    ? CompletableFuture.completedFuture(segments)
+                    : services.relisting.run(log).handle((count, failure) -> segments))
         .thenComposeAsync(segments -> settle(log, leaderEpoch, segments), services.local);
   }
 
@@ -88,12 +93,12 @@ final class Continuation {
     LogView view = log.view();
     boolean hasRemote = tip != null && tip.endOffset() >= view.start();
     if (log.isHeld()
-        && (hasRemote || view.start() < view.end())
+        && (hasRemote || view.start() < view.end() || services.relisting.isPossible())
         && !segments.isComplete()
         && !allowsUncleanElection(log)) {
       return CompletableFuture.failedFuture(
           new IOException(
-              "It has lost its local log, and the list of its remote segments is incomplete. Restore __remote_log_metadata, or set unclean.leader.election.enable=true on the topic."));
+              "It has lost its local log, and the list of its remote segments is incomplete. Check the store or restore __remote_log_metadata, or set unclean.leader.election.enable=true on the topic."));
     }
     if (!hasRemote) {
       return afterDeleted(log, leaderEpoch, segments);

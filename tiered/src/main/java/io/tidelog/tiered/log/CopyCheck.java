@@ -1,5 +1,7 @@
 package io.tidelog.tiered.log;
 
+import io.tidelog.tiered.store.DamagedObjectException;
+
 import io.tidelog.tiered.metadata.RemoteSegment;
 import java.io.IOException;
 import java.util.List;
@@ -19,11 +21,17 @@ final class CopyCheck {
   private final Services services;
   private final Runnable progressed;
   private final Set<Uuid> found = ConcurrentHashMap.newKeySet();
+  private final Set<Uuid> damaged = ConcurrentHashMap.newKeySet();
 
   CopyCheck(Services services, Object subject, Runnable progressed) {
     this.services = services;
     this.progressed = progressed;
     this.job = new Job(services, subject, "local retention");
+  }
+
+  /** Whether a segment's objects were found to be incomplete. */
+  boolean isDamaged(RemoteSegment segment) {
+    return damaged.contains(segment.id());
   }
 
   /** The offset up to which {@code [from, to)} was found. Starts to look for the rest. */
@@ -44,8 +52,15 @@ final class CopyCheck {
   private Void find(List<Lineage.Piece> pieces) throws IOException {
     for (Lineage.Piece piece : pieces) {
       RemoteSegment segment = piece.segment();
-      services.owner.confirmHolds(segment.toKafka());
-      found.add(segment.id());
+      try {
+        services.owner.confirmHolds(segment.toKafka());
+        found.add(segment.id());
+      } catch (IOException e) {
+        if (DamagedObjectException.isIn(e) && services.owner.shouldHold(segment.toKafka(), services.nodeId()) && damaged.add(segment.id())) {
+          progressed.run();
+        }
+        throw e;
+      }
       progressed.run();
     }
     return null;

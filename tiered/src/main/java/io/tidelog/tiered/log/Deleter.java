@@ -1,5 +1,7 @@
 package io.tidelog.tiered.log;
 
+import io.tidelog.tiered.store.StoreWatch;
+
 import io.tidelog.metrics.RemoteProbe.Counters;
 import io.tidelog.tiered.metadata.RemoteSegment;
 import io.tidelog.tiered.metadata.RemoteSegments;
@@ -93,7 +95,7 @@ final class Deleter {
         services.cache.find(topic).isPresent() ? services.countersOf(topic) : new Counters();
     counters.deleteRequests.increment();
     try {
-      services.changeStore(
+      services.changeStore(StoreWatch.Call.DELETE, described,
           () -> {
             services.manager.deleteLogSegmentData(described);
             return null;

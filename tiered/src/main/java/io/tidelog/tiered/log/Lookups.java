@@ -39,6 +39,7 @@ final class Lookups {
   private static final long WARNING_INTERVAL_MS = 10_000;
 
   private final Services services;
+  private final AbandonedReads abandoned;
 
   /** For the reads in progress and the results that were not sent yet. */
   private final long maxHeapBytes = Runtime.getRuntime().maxMemory() / 8;
@@ -64,6 +65,7 @@ final class Lookups {
 
   Lookups(Services services) {
     this.services = services;
+    this.abandoned = new AbandonedReads(services.timer);
   }
 
   CompletableFuture<LogSlice> read(PartitionLog log, long offset, int maxBytes, ReadUpTo bound) {
@@ -71,6 +73,11 @@ final class Lookups {
       return CompletableFuture.completedFuture(LogSlice.EMPTY);
     }
     int limit = Math.max(0, Math.min(maxBytes, MAX_READ_BYTES));
+    Object key = List.of(log, offset, log.epochAt(offset), limit, bound);
+    return abandoned.read(key, () -> begin(log, offset, limit, bound));
+  }
+
+  private CompletableFuture<LogSlice> begin(PartitionLog log, long offset, int limit, ReadUpTo bound) {
     CompletableFuture<LogSlice> result = new CompletableFuture<>();
     run(
         log,
@@ -214,7 +221,7 @@ final class Lookups {
         return new Piece(found, offset, to);
       }
       boolean knowsEpoch = offset >= log.tier().epochsBegin() || segments.count() == 0;
-      if (!isFresh || !segments.isComplete() || !knowsEpoch || !Services.isSole(log)) {
+      if (!isFresh || !services.relisting.isAbsent(segments, offset) || !knowsEpoch || !Services.isSole(log)) {
         throw new Unknown(log, offset);
       }
       // As with a missing local segment, a partition's only replica continues after the gap.

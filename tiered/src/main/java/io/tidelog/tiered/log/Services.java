@@ -1,5 +1,15 @@
 package io.tidelog.tiered.log;
 
+import io.tidelog.tiered.owner.Claim;
+import io.tidelog.tiered.owner.NodeClaims;
+import io.tidelog.metadata.NodeIdentity;
+import io.tidelog.tiered.store.ObjectStore;
+import java.util.Optional;
+import io.tidelog.tiered.owner.Ownership;
+import java.security.SecureRandom;
+import io.tidelog.tiered.layout.StorageManagers;
+import io.tidelog.tiered.store.StoreWatch;
+
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.log.FencedLogException;
@@ -47,6 +57,8 @@ final class Services implements Closeable {
   final Surroundings around;
   final RemoteStorageManager manager;
   final StoreOwner owner;
+  final StoreWatch watch;
+  final Relisting relisting;
   final RemoteMetadata metadata;
   final RemoteReader reader;
 
@@ -68,6 +80,13 @@ final class Services implements Closeable {
 
   volatile boolean isClosed;
 
+  private final Ownership ownership;
+
+  /** Null for a plugin. */
+  private final NodeClaims claims;
+
+  private final String process = Long.toHexString(new SecureRandom().nextLong());
+
   Services(CombinedNode node, Surroundings around, RemoteStorageManager manager) {
     this.node = node;
     this.cache = node.cache();
@@ -78,6 +97,13 @@ final class Services implements Closeable {
     this.planner = new Serial(local);
     ServerSettings settings = cache.settings();
     Platform platform = around.platform();
+    Optional<ObjectStore> store = StorageManagers.storeOf(manager);
+    this.ownership =
+        new Ownership(Ownership.Use.TIER, StorageManagers.locationOf(manager), around.disk(), cache.node().directoryIds().keySet());
+    ownership.begin();
+    this.claims = store.isPresent() ? new NodeClaims(store.get(), ownership) : null;
+    this.watch = new StoreWatch(this::elapsedMs, settings.number(Tier.INTERVAL));
+    this.relisting = new Relisting(this);
     this.metadata = RemoteMetadata.open(node, around);
     this.reader =
         new RemoteReader(
@@ -86,7 +112,8 @@ final class Services implements Closeable {
             node.store().directories().get(0).resolve("remote-log-index-cache"),
             settings.number("tidelog.remote.cache.bytes"),
             (int) settings.number("remote.log.reader.threads"),
-            platform);
+            platform,
+            watch);
     this.copiers =
         platform.newPool(
             "tidelog-remote-copy-",
@@ -170,15 +197,36 @@ final class Services implements Closeable {
     }
   }
 
-  /** Uploads or deletes, if the store is this cluster's. A plugin may throw anything. */
-  <T> T changeStore(StoreCall<T> call) throws IOException {
-    try {
+  /** Throws unless the store is this cluster's, and this node is no copy. Blocks. */
+  void requireOwnership(boolean writes) throws IOException {
+    if (writes && !ownership.isCopy()) {
       owner.confirm(this::newestSegments);
-      return call.run();
-    } catch (IOException | RemoteStorageException | RuntimeException e) {
-      isStoreSuspect = true;
-      throw new IOException(e.getMessage() == null ? e.toString() : e.getMessage(), e);
+    } else {
+      owner.check(this::newestSegments);
     }
+    NodeIdentity self = cache.node();
+    Claim own = new Claim(0, nowMs(), self.clusterId(), self.nodeId(), process, false, Claim.directoriesOf(self, cache.image()));
+    if (claims == null) {
+      ownership.require(null, own, false);
+    } else {
+      claims.require(own, writes);
+    }
+  }
+
+  /** Uploads or deletes a segment, if this node may. A plugin may throw anything. */
+  <T> T changeStore(StoreWatch.Call kind, RemoteLogSegmentMetadata segment, StoreCall<T> call) throws IOException {
+    return watch.run(
+        kind,
+        segment.remoteLogSegmentId(),
+        () -> {
+          try {
+            requireOwnership(true);
+            return call.run();
+          } catch (IOException | RemoteStorageException | RuntimeException e) {
+            isStoreSuspect = true;
+            throw new IOException(StoreWatch.describe(e), e);
+          }
+        });
   }
 
   /**

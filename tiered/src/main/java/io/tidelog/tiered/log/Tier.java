@@ -1,5 +1,15 @@
 package io.tidelog.tiered.log;
 
+import org.apache.kafka.common.protocol.Errors;
+import io.tidelog.feature.LineCall;
+import io.tidelog.feature.NodeCall;
+import io.tidelog.security.acl.Permission;
+import io.tidelog.tiered.read.RemoteDamage;
+import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentMetadata;
+import io.tidelog.tiered.metadata.RemoteSegment;
+import io.tidelog.tiered.store.StoreWatch;
+import java.util.stream.Stream;
+
 import io.tidelog.health.FeatureReport;
 import io.tidelog.feature.NodeFeature;
 import io.tidelog.segment.Segment;
@@ -41,6 +51,13 @@ import org.slf4j.LoggerFactory;
  * The tiered storage of one broker: finds the tiered replicas and runs their rounds. Thread-safe.
  */
 public final class Tier implements RemoteTier, RemoteProbe, NodeFeature {
+  /**
+   * Lists the remote segments of a broker's led partitions again, if the argument is "execute". The
+   * results are "ok" or "plugin", and then a line for each partition: topic, index, the number of
+   * unlisted segments, and any error.
+   */
+  public static final LineCall RELIST = new LineCall("tidelog.remote.relist", "relist", Permission.ALTER_CLUSTER);
+
   static final String INTERVAL = "remote.log.manager.task.interval.ms";
 
   /** A fast producer would fill a small disk between two rounds. */
@@ -140,14 +157,16 @@ public final class Tier implements RemoteTier, RemoteProbe, NodeFeature {
   }
 
   private void reportMetadata() {
-    List<String> now = services.metadata.problems();
+    List<String> now = services.metadata.problems(!services.relisting.isPossible());
     now.stream().filter(problem -> !problems.contains(problem)).forEach(LOG::warn);
     problems = now;
   }
 
   private void checkStore() {
     ObjectStore store = StorageManagers.storeOf(services.manager).orElse(null);
-    if (store != null && (services.isStoreSuspect || storeCheck.error() != null)) {
+    RemoteDamage damage = services.reader.damage();
+    damage.removeIf(entry -> !isListed(entry.segment()));
+    if (services.isStoreSuspect || storeCheck.error() != null || !damage.all().isEmpty()) {
       services.isStoreSuspect = false;
       CompletableFuture<?> unused =
           storeCheck.start(
@@ -155,11 +174,23 @@ public final class Tier implements RemoteTier, RemoteProbe, NodeFeature {
                   Services.on(
                       services.deleters,
                       () -> {
-                        store.check();
-                        services.owner.check(services::newestSegments);
+                        if (store != null) {
+                          store.check();
+                        }
+                        damage.recheck();
+                        services.requireOwnership(false);
                         return null;
                       }));
     }
+  }
+
+  private boolean isListed(RemoteLogSegmentMetadata segment) {
+    return services
+        .metadata
+        .segments(segment.topicIdPartition())
+        .flatMap(all -> all.find(segment.remoteLogSegmentId().id()))
+        .filter(RemoteSegment::isFinished)
+        .isPresent();
   }
 
   /** Returns the replicas that have, or may have, remote segments. */
@@ -237,7 +268,31 @@ public final class Tier implements RemoteTier, RemoteProbe, NodeFeature {
 
   @Override
   public FeatureReport report() {
-    return TierFindings.of(this);
+    return TierFindings.of(this, services.reader.damage().all());
+  }
+
+  @Override
+  public List<NodeCall> calls() {
+    return List.of(RELIST.servedBy(arguments -> relist(arguments.contains("execute"))));
+  }
+
+  private CompletableFuture<List<String>> relist(boolean executes) {
+    List<String> lines = new ArrayList<>(List.of(services.relisting.isPossible() ? "ok" : "plugin"));
+    CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
+    for (Topic topic : services.relisting.isPossible() ? services.cache.all() : List.<Topic>of()) {
+      for (Partition partition : topic.ledPartitions()) {
+        if (partition.settings().isTiered()) {
+          done = done.thenCompose(none -> relist(partition.log(), executes)).thenAccept(lines::add);
+        }
+      }
+    }
+    return done.thenApply(none -> lines);
+  }
+
+  private CompletableFuture<String> relist(PartitionLog log, boolean executes) {
+    String name = log.topicPartition().topic() + " " + log.topicPartition().partition() + " ";
+    return (executes ? services.relisting.run(log) : services.relisting.search(log).thenApply(found -> found.segments().size()))
+        .handle((count, failure) -> name + (failure == null ? count + " " : "0 " + StoreWatch.describe(Errors.maybeUnwrapException(failure))));
   }
 
   @Override
@@ -247,11 +302,14 @@ public final class Tier implements RemoteTier, RemoteProbe, NodeFeature {
 
   @Override
   public synchronized String storeError() {
-    String error = storeCheck.error();
-    if (error == null && logs.values().stream().anyMatch(TieredLog::lacksRemoteCopy)) {
-      return "This node cannot read segments that are listed as uploaded, so it keeps their local copies. All nodes must share one store. The broker's log names the segments.";
-    }
-    return error != null ? error : problems.stream().findFirst().orElse(null);
+    return Stream.of(
+            Stream.ofNullable(storeCheck.error()),
+            services.watch.failure().stream(),
+            problems.stream(),
+            logs.values().stream().map(TieredLog::storeError).filter(Objects::nonNull))
+        .flatMap(errors -> errors)
+        .findFirst()
+        .orElse(null);
   }
 
   @Override

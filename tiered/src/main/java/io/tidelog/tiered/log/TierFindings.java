@@ -1,5 +1,10 @@
 package io.tidelog.tiered.log;
 
+import java.util.List;
+import io.tidelog.tiered.read.RemoteDamage;
+import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentMetadata;
+import org.apache.kafka.common.TopicIdPartition;
+
 import java.util.Comparator;
 import io.tidelog.health.FeatureReport;
 import io.tidelog.metrics.RemoteProbe;
@@ -20,16 +25,36 @@ public final class TierFindings {
 
   private TierFindings() {}
 
-  public static FeatureReport of(RemoteProbe remote) {
+  public static FeatureReport of(RemoteProbe remote, List<RemoteDamage.Entry> damage) {
     return FeatureReport.of(
         Check.TIERING,
         Stream.concat(
-            Stream.ofNullable(remote.storeError())
+            Stream.concat(Stream.ofNullable(remote.storeError())
                 .map(error -> new Problem(Kind.REMOTE_STORE_FAILING, "", "the remote store fails: " + error)),
+ damage.stream().map(TierFindings::damaged)),
             remote.uploads().stream()
                 .filter(one -> one.waitingMs() >= (one.error() == null ? SLOW_UPLOAD_MS : FAILING_UPLOAD_MS))
                 .sorted(Comparator.comparingLong(RemoteProbe.Uploads::copyLagBytes).reversed())
                 .map(TierFindings::stuck)));
+  }
+
+  private static Problem damaged(RemoteDamage.Entry entry) {
+    RemoteLogSegmentMetadata segment = entry.segment();
+    TopicIdPartition partition = segment.topicIdPartition();
+    String detail =
+        "the remote segment of %s with offsets %d to %d is damaged: %s"
+            .formatted(partition.topicPartition(), segment.startOffset(), segment.endOffset(), entry.message());
+    return entry.stopsConsumers()
+        ? new Problem(
+            Kind.OFFSETS_UNAVAILABLE,
+            partition.topic(),
+            detail,
+            "Consumers fail there. Put the object back, or move the consumers past it. `tidelog verify --config` checks the whole store.")
+        : new Problem(
+            Kind.REMOTE_OBJECT_DAMAGED,
+            partition.topic(),
+            detail,
+            "Its records are still served, but more slowly, and Kafka cannot read them. Put the object back. `tidelog verify --config` checks the whole store.");
   }
 
   private static Problem stuck(RemoteProbe.Uploads uploads) {

@@ -23,7 +23,7 @@ import io.tidelog.retention.Verdict;
 /**
  * Carries out the plans for one local replica of a tiered partition. Uploads, deletions and checks
  * are separate jobs, so that a store that hangs holds up no retention. Only for the planner's
- * thread, apart from {@link #stats} and {@link #lacksRemoteCopy}.
+ * thread, apart from {@link #stats} and {@link #storeError}.
  */
 final class TieredLog {
   private static final Logger LOG = LoggerFactory.getLogger(TieredLog.class);
@@ -52,6 +52,7 @@ final class TieredLog {
   private final Job upkeep;
   private final Job uploads;
   private final Job deletions;
+  private final Job relisting;
   private final CopyCheck copies;
 
   private Partition partition;
@@ -79,6 +80,7 @@ final class TieredLog {
     this.upkeep = new Job(services, log.topicPartition(), "the retention of the tiered log");
     this.uploads = new Job(services, log.topicPartition(), "an upload");
     this.deletions = new Job(services, log.topicPartition(), "the deletion of remote segments");
+    this.relisting = new Job(services, log.topicPartition(), "listing its remote segments again");
     this.copies = new CopyCheck(services, log.topicPartition(), () -> services.planner.execute(this::retrySoon));
   }
 
@@ -106,8 +108,21 @@ final class TieredLog {
     return !log.settings().isTiered() && view.start() < view.localStart();
   }
 
-  boolean lacksRemoteCopy() {
-    return log.settings().isTiered() && copies.job.error() != null;
+  /** Why this replica cannot rely on the store; null if it can. */
+  String storeError() {
+    if (!log.settings().isTiered()) {
+      return null;
+    }
+    if (log.isHeld() && upkeep.error() != null) {
+      return "%s serves no client: %s".formatted(log.topicPartition(), upkeep.error());
+    }
+    if (relisting.error() != null) {
+      return "the list of the remote segments of %s is incomplete, and consumers wait: %s"
+          .formatted(log.topicPartition(), relisting.error());
+    }
+    return copies.job.error() == null
+        ? null
+        : "This node cannot read segments that are listed as uploaded, so it keeps their local copies. All nodes must share one store. The broker's log names the segments.";
   }
 
   /** Does all that is due now. */
@@ -118,7 +133,8 @@ final class TieredLog {
     for (int pass = 0; pass < 5; pass++) { // Upload, check, roll and upload, check, delete.
       done =
           done.thenComposeAsync(none -> upkeep.start(this::keep), services.planner)
-              .thenCompose(none -> uploads.idle())
+              .thenCompose(none -> relisting.idle())
+.thenCompose(none -> uploads.idle())
               .thenCompose(none -> copies.job.idle());
     }
     return done.thenCompose(none -> deletions.idle());
@@ -200,8 +216,13 @@ final class TieredLog {
             services.nowMs()));
   }
 
+  /** A damaged segment is left out, and so uploaded again, if the local log has all its records. */
   private Lineage lineageOf(RemoteSegments remote) {
-    return new Lineage(log, remote.finished());
+    LogView view = log.view();
+    return new Lineage(
+        log,
+        remote.finished(),
+        one -> copies.isDamaged(one) && Math.max(one.startOffset(), view.start()) >= view.localStart());
   }
 
   private TierPolicy policy() {
@@ -217,7 +238,14 @@ final class TieredLog {
     if (!policy.isEnabled() && policy.deletesOnDisable()) {
       log.tier().dropRemote();
     }
-    if (isTiered && remote.isComplete()) {
+    boolean isUnlisted = isTiered && services.relisting.isNeeded(before, remote, lineage);
+    if (isUnlisted) {
+      CompletableFuture<?> unused =
+          relisting.start(() -> services.relisting.run(log).thenRunAsync(this::retrySoon, services.planner));
+    } else {
+      relisting.clearError();
+    }
+    if (isTiered && remote.isComplete() && !isUnlisted) {
       CompletableFuture<Void> gap = continuation.closeGap(log, before, lineage);
       if (!gap.isDone() || gap.isCompletedExceptionally()) {
         return gap;
@@ -234,7 +262,7 @@ final class TieredLog {
       return DONE;
     }
     TierPlanner plan = plan(view, lineage, policy);
-    boolean isWaiting = isTiered && offload(plan, lineage, view);
+    boolean isWaiting = (isTiered && offload(plan, lineage, view)) || isUnlisted;
     if (role.isStillLeader()) {
       isWaiting |= isTiered && !policy.isCopyDisabled() && plan.uploadedTo() < seenActiveBase;
       lead(role, remote, plan(log.view(), lineage, policy), isTiered, beganMs);

@@ -1,5 +1,7 @@
 package io.tidelog.tiered.log;
 
+import io.tidelog.tiered.store.StoreWatch;
+
 import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.config.TierPolicy;
 import io.tidelog.log.LogChangedException;
@@ -194,7 +196,7 @@ final class Uploader {
     services.copyRate.record(segment.segmentSizeInBytes(), services.elapsedMs());
     Optional<CustomMetadata> custom;
     try {
-      custom = services.changeStore(() -> services.manager.copyLogSegmentData(segment, data));
+      custom = services.changeStore(StoreWatch.Call.WRITE, segment, () -> services.manager.copyLogSegmentData(segment, data));
     } catch (IOException e) {
       requireCurrent(checked);
       counters.copyErrors.increment();
@@ -245,7 +247,7 @@ final class Uploader {
   }
 
   private Object delete(RemoteLogSegmentMetadata segment) throws IOException {
-    return services.changeStore(
+    return services.changeStore(StoreWatch.Call.DELETE, segment,
         () -> {
           services.manager.deleteLogSegmentData(segment);
           return null;

@@ -60,8 +60,8 @@ final class MetadataPartition {
     return isLoaded;
   }
 
-  Optional<String> problem() {
-    return Optional.ofNullable(failure).or(catalog::problem);
+  Optional<String> problem(boolean withGaps) {
+    return Optional.ofNullable(failure).or(() -> catalog.problem().filter(gap -> withGaps));
   }
 
   /** Any thread may call it. */
@@ -110,6 +110,9 @@ final class MetadataPartition {
       rewind("the topic was deleted");
     }
     topicId = currentId;
+    if (source.isPresent() && source.get().leader().hasLostRecords()) {
+      catalog.markIncomplete("its log has lost records");
+    }
     return source.isEmpty()
         ? CompletableFuture.completedFuture(0L)
         : source.get().leader().committedEnd();

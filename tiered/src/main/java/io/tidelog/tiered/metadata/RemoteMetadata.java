@@ -38,8 +38,12 @@ public interface RemoteMetadata extends Closeable {
    */
   CompletableFuture<Void> write(RemoteLogMetadata record);
 
-  /** A sentence for each partition of the topic that cannot be read, or has skipped records. */
-  List<String> problems();
+  /**
+   * A sentence for each partition of the topic that cannot be read.
+   *
+   * @param withGaps also for those that have lost records
+   */
+  List<String> problems(boolean withGaps);
 
   @Override
   void close();

@@ -48,6 +48,7 @@ public final class RemoteSegments {
   private volatile long longestSpan;
 
   private volatile long deletedBelow;
+  private volatile long listedBelow = -1;
   private long finishedBytes;
   private long heapBytes;
   private long version;
@@ -195,6 +196,15 @@ public final class RemoteSegments {
 
   /** False if metadata records were lost or unreadable. An absent segment then proves nothing. */
   public boolean isComplete() {
-    return isComplete.getAsBoolean();
+    return listedBelow >= 0 || isComplete.getAsBoolean();
+  }
+
+  /** The store has no segment below this offset that is missing here; -1 until it was listed. */
+  public long listedBelow() {
+    return listedBelow;
+  }
+
+  public synchronized void listed(long below) {
+    listedBelow = Math.max(listedBelow, below);
   }
 }

@@ -193,9 +193,9 @@ final class TopicMetadata implements RemoteMetadata {
   }
 
   @Override
-  public List<String> problems() {
+  public List<String> problems(boolean withGaps) {
     return Stream.concat(
-            configProblem().stream(), partitions.stream().flatMap(each -> each.problem().stream()))
+            configProblem().stream(), partitions.stream().flatMap(each -> each.problem(withGaps).stream()))
         .toList();
   }
 

@@ -120,6 +120,9 @@ final class ChunkCache {
 
   private boolean readFile(Chunk chunk, ByteBuffer target, int position) throws IOException {
     download(chunk);
+    if (!chunk.stored.isDone() && Retry.isPossible()) {
+      throw new Retry(chunk.stored);
+    }
     try {
       if (!chunk.stored.join()) {
         return false;

@@ -1,5 +1,8 @@
 package io.tidelog.tiered.read;
 
+import io.tidelog.tiered.store.StoreWatch;
+import java.util.function.Supplier;
+
 import io.tidelog.disk.Disk;
 import io.tidelog.record.Codecs;
 import io.tidelog.record.InvalidBatchException;
@@ -69,8 +72,9 @@ public final class RemoteReader implements Closeable {
       Path cacheDirectory,
       long cacheBytes,
       int threads,
-      Platform platform) {
-    this.downloads = new Downloads(manager);
+      Platform platform,
+      StoreWatch watch) {
+    this.downloads = new Downloads(manager, watch, new RemoteDamage());
     this.readers = platform.newPool("tidelog-remote-read-", threads);
     this.downloaders = platform.newPool("tidelog-remote-ahead-", threads);
     this.chunks =
@@ -79,11 +83,16 @@ public final class RemoteReader implements Closeable {
   }
 
   /**
-   * Runs work on a reader thread, unless its future is cancelled first. The future fails with a
+   * Runs work on a reader thread, unless its future is cancelled first. Work that would wait for another download starts again after it. The future fails with a
    * {@link RejectedExecutionException} if too much is waiting, or after {@link #close}.
    */
   public <T> CompletableFuture<T> submit(Callable<T> work) {
     CompletableFuture<T> result = new CompletableFuture<>();
+    enqueue(work, result);
+    return result;
+  }
+
+  private <T> void enqueue(Callable<T> work, CompletableFuture<T> result) {
     try {
       if (readers.getQueue().size() >= MAX_WAITING) {
         throw new RejectedExecutionException(MAX_WAITING + " remote reads are waiting");
@@ -92,7 +101,6 @@ public final class RemoteReader implements Closeable {
     } catch (RejectedExecutionException e) {
       result.completeExceptionally(e);
     }
-    return result;
   }
 
   private <T> void run(Callable<T> work, CompletableFuture<T> result) {
@@ -101,8 +109,18 @@ public final class RemoteReader implements Closeable {
         throw new RejectedExecutionException("The remote reader is closed");
       }
       if (!result.isDone()) {
-        result.complete(work.call());
+        result.complete(Retry.allowedIn(work));
       }
+    } catch (Retry retry) {
+      CompletableFuture<?> unused =
+          retry.after.whenComplete(
+              (done, failure) -> {
+                if (failure == null) {
+                  enqueue(work, result);
+                } else {
+                  result.completeExceptionally(new IOException(failure.getMessage(), failure));
+                }
+              });
     } catch (Exception | Error e) {
       result.completeExceptionally(e);
     }
@@ -144,8 +162,14 @@ public final class RemoteReader implements Closeable {
     try {
       batches = scan.read(offset, endOffset, limit, atLeastOne);
     } catch (CorruptLogException maybeOnlyInTheCache) {
-      scan = new BatchScan(segment, downloads::read, indexes::lastOffset, position, firstOffset);
-      batches = scan.read(offset, endOffset, limit, atLeastOne);
+      Supplier<BatchScan> direct = () -> new BatchScan(segment, downloads::read, indexes::lastOffset, position, firstOffset);
+      scan = direct.get();
+      try {
+        batches = scan.read(offset, endOffset, limit, atLeastOne);
+      } catch (CorruptLogException e) {
+        damage().add(new RemoteDamage.Entry(segment, e.getMessage(), true, () -> direct.get().read(offset, endOffset, 1, true)));
+        throw e;
+      }
       chunks.forget(id);
     }
     if (batches.bytes().hasRemaining()) {
@@ -247,6 +271,10 @@ public final class RemoteReader implements Closeable {
   /** A whole index, read-only. That of aborted transactions is empty if the segment has none. */
   public ByteBuffer index(RemoteLogSegmentMetadata segment, IndexType type) throws IOException {
     return indexes.get(segment, type);
+  }
+
+  public RemoteDamage damage() {
+    return downloads.damage();
   }
 
   /** Frees the disk space that a deleted segment takes in the cache. */

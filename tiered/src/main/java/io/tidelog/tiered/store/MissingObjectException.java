@@ -3,10 +3,10 @@ package io.tidelog.tiered.store;
 import java.io.IOException;
 
 /** The store responded that an object does not exist. */
-public final class MissingObjectException extends IOException {
+public final class MissingObjectException extends DamagedObjectException {
   private static final long serialVersionUID = 1L;
 
   public MissingObjectException(String location, String key) {
-    super("The object " + location + "/" + key + " does not exist");
+    super("The object " + location + "/" + key + " does not exist", null);
   }
 }

@@ -1,5 +1,7 @@
 package io.tidelog.tiered.store;
 
+import java.util.ArrayList;
+
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
@@ -37,6 +39,17 @@ public interface ObjectStore extends Closeable {
    * @param afterKey the last key of the previous page, or ""
    */
   List<StoredObject> list(String prefix, String afterKey, int limit) throws IOException;
+
+  /** All objects whose keys start with the prefix. */
+  default List<StoredObject> listAll(String prefix) throws IOException {
+    List<StoredObject> all = new ArrayList<>();
+    for (List<StoredObject> page = list(prefix, "", 1000);
+        !page.isEmpty();
+        page = list(prefix, page.get(page.size() - 1).key(), 1000)) {
+      all.addAll(page);
+    }
+    return all;
+  }
 
   /** Deletes an object if it exists, and whatever an interrupted put of it left. */
   void delete(String key) throws IOException;

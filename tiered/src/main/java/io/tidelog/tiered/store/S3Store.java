@@ -1,5 +1,10 @@
 package io.tidelog.tiered.store;
 
+import io.tidelog.store.Platform;
+
+import software.amazon.awssdk.services.s3.model.ServerSideEncryption;
+import software.amazon.awssdk.http.SdkHttpClient;
+
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -31,23 +36,22 @@ import software.amazon.awssdk.services.s3.model.PutObjectRequest;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /**
- * Objects in an S3 bucket. This is the only class that uses the AWS SDK.
+ * Objects in an S3 bucket. Only this class and its HTTP client use the AWS SDK.
  *
  * <p>An object is one PUT, since a segment is below S3's limit of 5 GiB. So a failed upload leaves
  * no parts that a listing does not show.
  */
 final class S3Store implements ObjectStore {
-  /** A socket has no write timeout, so an upload gets the time that it takes at this rate. */
-  private static final long SLOWEST_BYTES_PER_MS = 256;
-
   private static final int MAX_PAGE_KEYS = 1000;
   private static final int MAX_MESSAGE_CHARS = 2000;
   private static final int PRECONDITION_FAILED = 412;
+  private static final int NOT_IMPLEMENTED = 501;
   private static final int RANGE_NOT_SATISFIABLE = 416;
 
   private final StoreSettings settings;
   private final String bucket;
   private final String root;
+  private final SdkHttpClient http;
   private final S3Client client;
 
   private S3Store(StoreSettings settings) throws IOException {
@@ -55,9 +59,16 @@ final class S3Store implements ObjectStore {
     String[] parts = settings.location().substring("s3://".length()).split("/", 2);
     this.bucket = parts[0];
     this.root = parts.length == 1 ? "" : parts[1] + "/";
+    Duration timeout = Duration.ofMillis(settings.timeoutMs());
+    this.http =
+        new StallTimeouts(
+            UrlConnectionHttpClient.builder().connectionTimeout(timeout).socketTimeout(timeout).build(),
+            settings.timeoutMs(),
+            Platform.SYSTEM);
     try {
-      this.client = builder(settings).build();
+      this.client = builder(settings).httpClient(http).build();
     } catch (RuntimeException e) {
+      http.close();
       throw failure("Cannot connect to", e);
     }
   }
@@ -67,11 +78,9 @@ final class S3Store implements ObjectStore {
   }
 
   private static S3ClientBuilder builder(StoreSettings settings) {
-    Duration timeout = Duration.ofMillis(settings.timeoutMs());
     S3ClientBuilder builder =
         S3Client.builder()
-            .httpClientBuilder(
-                UrlConnectionHttpClient.builder().connectionTimeout(timeout).socketTimeout(timeout))
+            
             .overrideConfiguration(c -> c.retryStrategy(AwsRetryStrategy.standardRetryStrategy()))
             .forcePathStyle(settings.isPathStyle())
             // Many other servers reject the SDK's own checksums. All know Content-MD5.
@@ -107,17 +116,26 @@ final class S3Store implements ObjectStore {
 
   @Override
   public boolean putIfAbsent(String key, Content content) throws IOException {
-    return upload(key, content, PutObjectRequest.builder().ifNoneMatch("*"));
+    if (settings.hasConditionalWrites()) {
+      return upload(key, content, PutObjectRequest.builder().ifNoneMatch("*"));
+    }
+    if (list(key, "", 1).stream().anyMatch(found -> found.key().equals(key))) {
+      return false;
+    }
+    put(key, content);
+    return true;
   }
 
   private boolean upload(String key, Content content, PutObjectRequest.Builder request)
       throws IOException {
-    long limitMs = settings.timeoutMs() + content.sizeBytes() / SLOWEST_BYTES_PER_MS;
+    if (!settings.kmsKeyId().isEmpty()) {
+      request.serverSideEncryption(ServerSideEncryption.AWS_KMS).ssekmsKeyId(settings.kmsKeyId());
+    }
     request
         .bucket(bucket)
         .key(root + Keys.checked(key))
         .contentMD5(md5(content))
-        .overrideConfiguration(c -> c.apiCallAttemptTimeout(Duration.ofMillis(limitMs)));
+        ;
     List<InputStream> opened = new ArrayList<>();
     try {
       client.putObject(
@@ -128,6 +146,11 @@ final class S3Store implements ObjectStore {
     } catch (RuntimeException e) {
       if (status(e) == PRECONDITION_FAILED) {
         return false;
+      }
+      if (status(e) == NOT_IMPLEMENTED && request.build().ifNoneMatch() != null) {
+        throw new IOException(
+            "%s does not support If-None-Match (HTTP 501). If nothing else writes there, set %ss3.conditional.writes=false."
+                .formatted(settings, settings.prefix()));
       }
       if (e instanceof S3Exception rejected && rejected.awsErrorDetails().errorCode() == null) {
         check(); // The JDK drops the body of a response that rejects an upload early.
@@ -316,5 +339,6 @@ final class S3Store implements ObjectStore {
   @Override
   public void close() {
     client.close();
+    http.close();
   }
 }

@@ -1,5 +1,7 @@
 package io.tidelog.tiered.store;
 
+import java.util.stream.Stream;
+
 import io.tidelog.disk.Disk;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -21,7 +23,10 @@ public record StoreSettings(
     boolean isPathStyle,
     String accessKeyId,
     String secretAccessKey,
-    long timeoutMs) {
+    String kmsKeyId,
+    boolean hasConditionalWrites,
+    long timeoutMs,
+    String prefix) {
   private static final String FILE = "file://";
   private static final Pattern S3 = Pattern.compile("s3://([A-Za-z0-9._-]+)(?:/([^?#]*?))?/*");
   private static final long DEFAULT_TIMEOUT_MS = 30_000;
@@ -53,16 +58,31 @@ public record StoreSettings(
     require(
         keyId.isEmpty() == secret.isEmpty(),
         "Set both %ss3.access.key.id and %<ss3.secret.access.key, or neither".formatted(prefix));
+    String conditional = text(settings, prefix + "s3.conditional.writes").toLowerCase(Locale.ROOT);
+    require(conditional.matches("|true|false"), prefix + "s3.conditional.writes must be true or false");
     String timeout = text(settings, prefix + "timeout.ms");
     require(timeout.matches("|[1-9][0-9]{0,8}"), prefix + "timeout.ms must be from 1 to 999999999");
     return new StoreSettings(
         s3.matches() ? location.replaceFirst("/+$", "") : location,
         endpoint,
         region,
-        style.isEmpty() ? !endpoint.isEmpty() : style.equals("true"),
+        style.isEmpty() ? !endpoint.isEmpty() || hasEndpointInEnvironment() : style.equals("true"),
         keyId,
         secret,
-        timeout.isEmpty() ? DEFAULT_TIMEOUT_MS : Long.parseLong(timeout));
+        text(settings, prefix + "s3.kms.key.id"),
+        !conditional.equals("false"),
+        timeout.isEmpty() ? DEFAULT_TIMEOUT_MS : Long.parseLong(timeout),
+        prefix);
+  }
+
+  /** The AWS SDK takes an endpoint from these too. */
+  private static boolean hasEndpointInEnvironment() {
+    return Stream.of(
+            System.getenv("AWS_ENDPOINT_URL"),
+            System.getenv("AWS_ENDPOINT_URL_S3"),
+            System.getProperty("aws.endpointUrl"),
+            System.getProperty("aws.endpointUrlS3"))
+        .anyMatch(url -> url != null && !url.isBlank());
   }
 
   /** The value of a setting, also of a password, or "". */

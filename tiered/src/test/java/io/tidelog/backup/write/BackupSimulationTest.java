@@ -151,7 +151,7 @@ class BackupSimulationTest {
     void restore(Archive archive, Point point, Disk disk) throws IOException {
       new Restore(
               archive, point, new RestoredMetadata(archive, point, Optional.empty()), disk, DATA)
-          .run(1, on(disk), QUIET);
+          .run(1, true, on(disk), QUIET);
     }
 
     void assertRestored(Point point, Disk disk) throws IOException {

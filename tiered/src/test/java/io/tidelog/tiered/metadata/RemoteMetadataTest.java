@@ -106,7 +106,7 @@ class RemoteMetadataTest {
     RemoteSegments segments = metadata.catchUp(ORDERS).get();
     assertThat(segments.finished()).hasSize(1);
     assertThat(segments.isComplete()).isFalse();
-    assertThat(metadata.problems()).singleElement().asString().contains("the record at offset 1");
+    assertThat(metadata.problems(true)).singleElement().asString().contains("the record at offset 1");
   }
 
   @Test
@@ -124,7 +124,7 @@ class RemoteMetadataTest {
     List<NewTopic> topic = List.of(NewTopic.named(TOPIC).withPartitions(2));
     broker.internals().node().control().createTopics(topic, Controller.Mode.APPLY).get();
 
-    assertThat(metadata.problems()).singleElement().asString().contains("retention.ms=-1");
+    assertThat(metadata.problems(true)).singleElement().asString().contains("retention.ms=-1");
   }
 
   @Test

@@ -1,5 +1,9 @@
 package io.tidelog.tiered.read;
 
+import java.util.concurrent.FutureTask;
+
+import io.tidelog.tiered.store.StoreWatch;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -40,7 +44,7 @@ class RemoteReaderTest {
   private RemoteReader reader = newReader(64 * MIB);
 
   private RemoteReader newReader(long cacheBytes) {
-    return new RemoteReader(store.newManager(), local, CACHE, cacheBytes, 1, Platform.SYSTEM);
+    return new RemoteReader(store.newManager(), local, CACHE, cacheBytes, 1, Platform.SYSTEM, new StoreWatch(() -> 0, 0));
   }
 
   @AfterEach
@@ -51,6 +55,31 @@ class RemoteReaderTest {
   private Batches read(RemoteLogSegmentMetadata segment, long offset, int maxBytes)
       throws IOException {
     return reader.read(segment, offset, Long.MAX_VALUE, maxBytes, true, last -> null);
+  }
+
+  @Test
+  void a_read_that_waits_for_another_download_holds_no_thread() throws Exception {
+    RemoteLogSegmentMetadata stalled = store.upload(0, 3, 25);
+    RemoteLogSegmentMetadata other = store.upload(6, 3, 25);
+    CompletableFuture<Void> isStalling = new CompletableFuture<>();
+    CompletableFuture<Void> resume = new CompletableFuture<>();
+    store.beforeGet =
+        key -> {
+          if (key.equals(SegmentKey.of(stalled).log())) {
+            isStalling.complete(null);
+            resume.join();
+          }
+        };
+    CompletableFuture<Batches> first = new CompletableFuture<>();
+    Thread downloader = new Thread(new FutureTask<>(() -> first.complete(read(stalled, 0, 1))));
+    downloader.start();
+    isStalling.get();
+
+    CompletableFuture<Batches> waiting = reader.submit(() -> read(stalled, 0, 1));
+    assertThat(baseOffsets(reader.submit(() -> read(other, 6, 1)).get())).containsExactly(6L);
+    assertThat(waiting).isNotDone();
+    resume.complete(null);
+    assertThat(baseOffsets(waiting.get())).isEqualTo(baseOffsets(first.get()));
   }
 
   private static List<Long> baseOffsets(Batches batches) {

@@ -1,5 +1,13 @@
 package io.tidelog.tiered.store;
 
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.io.OutputStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import static io.tidelog.tiered.store.ObjectStoreContract.read;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -20,7 +28,7 @@ class S3FaultsTest {
   private HttpServer server;
   private ObjectStore store;
 
-  private void serve(int timeoutMs, HttpHandler handler) throws IOException {
+  private void serve(int timeoutMs, HttpHandler handler, String... more) throws IOException {
     System.setProperty("aws.disableEc2Metadata", "true");
     server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
     server.createContext("/", handler);
@@ -33,7 +41,11 @@ class S3FaultsTest {
             "s3.access.key.id", "the-key-id",
             "s3.secret.access.key", "the-secret",
             "timeout.ms", "" + timeoutMs);
-    store = StoreSettings.from(settings, "").open(new NioDisk());
+    Map<String, String> all = new HashMap<>(settings);
+    for (int i = 0; i < more.length; i += 2) {
+      all.put(more[i], more[i + 1]);
+    }
+    store = StoreSettings.from(all, "").open(new NioDisk());
   }
 
   private static void respond(HttpExchange exchange, int status, String body) throws IOException {
@@ -92,6 +104,47 @@ class S3FaultsTest {
         });
 
     assertThatThrownBy(() -> read(store, "a", 0, 10)).hasMessageStartingWith("Cannot read a from");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void a_server_without_conditional_writes_needs_a_setting(boolean isConditional) throws IOException {
+    serve(
+        30_000,
+        exchange -> {
+          exchange.getRequestBody().readAllBytes();
+          if (exchange.getRequestHeaders().containsKey("If-None-Match")) {
+            respond(exchange, 501, "<Error><Code>NotImplemented</Code></Error>");
+          } else {
+            respond(exchange, 200, "<ListBucketResult/>");
+          }
+        },
+        "s3.conditional.writes",
+        "" + isConditional);
+    if (isConditional) {
+      assertThatThrownBy(() -> store.putIfAbsent("a", Content.of(new byte[1]))).hasMessageContaining("set s3.conditional.writes=false");
+    } else {
+      assertThat(store.putIfAbsent("a", Content.of(new byte[1]))).isTrue();
+    }
+  }
+
+  @Test
+  void an_upload_that_stalls_is_repeated_and_names_the_kms_key() throws IOException {
+    List<String> keys = new CopyOnWriteArrayList<>();
+    serve(
+        1_000,
+        exchange -> {
+          keys.add(exchange.getRequestHeaders().getFirst("x-amz-server-side-encryption-aws-kms-key-id"));
+          if (keys.size() > 1) {
+            exchange.getRequestBody().transferTo(OutputStream.nullOutputStream());
+            respond(exchange, 200, "done");
+          }
+        },
+        "s3.kms.key.id",
+        "alias/tidelog");
+    // Far more than the sockets' buffers take, so that the write itself blocks.
+    store.put("a", Content.of(new byte[32 << 20]));
+    assertThat(keys).hasSizeGreaterThan(1).containsOnly("alias/tidelog");
   }
 
   @Test

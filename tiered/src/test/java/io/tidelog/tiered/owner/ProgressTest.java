@@ -1,4 +1,4 @@
-package io.tidelog.backup.write;
+package io.tidelog.tiered.owner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class BackupCheckpointTest {
+class ProgressTest {
   private static final List<Path> DATA = List.of(Path.of("/data"));
   private static final String LOCATION = "file:///backup";
 
@@ -17,12 +17,12 @@ class BackupCheckpointTest {
   void a_full_disk_keeps_its_checkpoint() throws IOException {
     try (SimDisk disk = new SimDisk(1)) {
       disk.createDirectories(DATA.get(0));
-      new BackupCheckpoint(6, 6).write(disk, DATA, LOCATION);
+      new Progress(6, 6).write(disk, DATA, "backup-checkpoint", LOCATION);
       disk.limitSpace(0);
 
-      new BackupCheckpoint(6, 7).write(disk, DATA, LOCATION);
+      new Progress(6, 7).write(disk, DATA, "backup-checkpoint", LOCATION);
 
-      assertThat(BackupCheckpoint.read(disk, DATA, LOCATION)).isEqualTo(new BackupCheckpoint(6, 7));
+      assertThat(Progress.read(disk, DATA, "backup-checkpoint", LOCATION)).contains(new Progress(6, 7));
     }
   }
 }

@@ -1,4 +1,6 @@
-package io.tidelog.backup.write;
+package io.tidelog.tiered.owner;
+
+import java.util.Optional;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -15,44 +17,43 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * How far a node's backup has come, in its data directories. It shows after a restart that the
+ * How far a node's claims to a location have come, in its data directories. It shows after a restart that the
  * store is not mounted, or that the directories are an old copy. The file is one line: both
  * numbers, and the location.
  *
- * @param stored the store has had this point
- * @param begun these directories have written no later point
+ * @param stored the store has had this claim
+ * @param begun these directories have written no later claim
  */
-record BackupCheckpoint(long stored, long begun) {
-  static final String FILE_NAME = "backup-checkpoint";
-  private static final BackupCheckpoint UNKNOWN = new BackupCheckpoint(0, 999_999_999_999_999_999L);
+record Progress(long stored, long begun) {
+  static final Progress UNKNOWN = new Progress(0, 999_999_999_999_999_999L);
   private static final int MAX_BYTES = 8192;
 
-  static BackupCheckpoint read(Disk disk, Collection<Path> directories, String location) {
+  static Optional<Progress> read(Disk disk, Collection<Path> directories, String name, String location) {
     Pattern format =
         Pattern.compile("([0-9]{1,18}) ([0-9]{1,18}) " + Pattern.quote(location) + "\\n");
-    List<BackupCheckpoint> found = new ArrayList<>();
+    List<Progress> found = new ArrayList<>();
     for (Path directory : directories) {
       try {
-        Matcher line = format.matcher(UTF_8.decode(fileIn(disk, directory).read()));
+        Matcher line = format.matcher(UTF_8.decode(fileIn(disk, directory, name).read()));
         if (line.matches()) {
           found.add(
-              new BackupCheckpoint(Long.parseLong(line.group(1)), Long.parseLong(line.group(2))));
+              new Progress(Long.parseLong(line.group(1)), Long.parseLong(line.group(2))));
         }
       } catch (IOException missingOrFailed) {
         // Another directory may have it.
       }
     }
-    return found.stream().max(Comparator.comparingLong(BackupCheckpoint::begun)).orElse(UNKNOWN);
+    return found.stream().max(Comparator.comparingLong(Progress::begun));
   }
 
   /** A full or failed disk needs its backup most, so a failure does not stop the backup. */
-  void write(Disk disk, Collection<Path> directories, String location) {
+  void write(Disk disk, Collection<Path> directories, String name, String location) {
     String line = stored + " " + begun + " " + location + "\n";
     for (Path directory : directories) {
       try {
-        fileIn(disk, directory).replace(UTF_8.encode(line));
+        fileIn(disk, directory, name).replace(UTF_8.encode(line));
       } catch (IOException full) {
-        overwrite(disk, fileIn(disk, directory), line);
+        overwrite(disk, fileIn(disk, directory, name), line);
       }
     }
   }
@@ -72,7 +73,7 @@ record BackupCheckpoint(long stored, long begun) {
     }
   }
 
-  private static StateFile fileIn(Disk disk, Path directory) {
-    return new StateFile(disk, directory.resolve(FILE_NAME), MAX_BYTES);
+  private static StateFile fileIn(Disk disk, Path directory, String name) {
+    return new StateFile(disk, directory.resolve(name), MAX_BYTES);
   }
 }

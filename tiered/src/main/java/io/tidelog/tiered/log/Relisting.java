@@ -1,0 +1,166 @@
+package io.tidelog.tiered.log;
+
+import java.util.ArrayList;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import io.tidelog.tiered.store.DamagedObjectException;
+import java.io.IOException;
+import java.util.List;
+import io.tidelog.log.LogView;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import java.util.Map;
+import io.tidelog.tiered.metadata.MetadataRecords;
+import java.util.Optional;
+import io.tidelog.log.PartitionLog;
+import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentMetadata;
+import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentMetadataUpdate;
+import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentState;
+import io.tidelog.tiered.metadata.RemoteSegment;
+import io.tidelog.tiered.metadata.RemoteSegments;
+import io.tidelog.tiered.layout.SegmentKey;
+import io.tidelog.tiered.store.StoredObject;
+import io.tidelog.tiered.layout.TidelogRemoteStorageManager;
+import org.apache.kafka.common.TopicIdPartition;
+import java.util.TreeMap;
+
+/**
+ * Rebuilds the list of a partition's remote segments from the manifests in a built-in store. It
+ * changes only {@code __remote_log_metadata}. Its invariant: offsets count as neither local nor
+ * remote only after this cluster's store was listed and had no object for them. Thread-safe.
+ */
+final class Relisting {
+  private static final Logger LOG = LoggerFactory.getLogger(Relisting.class);
+
+  private final Services services;
+
+  /** Null for a plugin, which cannot list. */
+  private final TidelogRemoteStorageManager manager;
+
+  /**
+   * What the store has and the list lacks.
+   *
+   * @param problem why a gap that remains proves nothing; null if it does
+   */
+  record Found(List<RemoteLogSegmentMetadata> segments, String problem) {}
+
+  Relisting(Services services) {
+    this.services = services;
+    this.manager = services.manager instanceof TidelogRemoteStorageManager builtIn ? builtIn : null;
+  }
+
+  boolean isPossible() {
+    return manager != null;
+  }
+
+  /** Whether the store is known to lack an offset that the list lacks. */
+  boolean isAbsent(RemoteSegments segments, long offset) {
+    return isPossible() ? offset < segments.listedBelow() : segments.isComplete();
+  }
+
+  boolean isNeeded(LogView view, RemoteSegments segments, Lineage lineage) {
+    long from = Math.max(view.start(), segments.listedBelow());
+    return isPossible() && (!segments.isComplete() || lineage.coveredFrom(from) < view.localStart());
+  }
+
+  /** Adds what the list lacks, and returns how many segments that were. */
+  CompletableFuture<Integer> run(PartitionLog log) {
+    long localStart = log.view().localStart();
+    return search(log)
+        .thenCompose(
+            found -> {
+              CompletableFuture<Void> written = CompletableFuture.completedFuture(null);
+              for (RemoteLogSegmentMetadata segment : found.segments) {
+                written = written.thenCompose(none -> add(segment));
+              }
+              return written
+                  .thenCompose(none -> services.catchUp(log))
+                  .thenApply(segments -> finish(log, segments, found, localStart));
+            });
+  }
+
+  private static int finish(PartitionLog log, RemoteSegments segments, Found found, long localStart) {
+    if (!found.segments.isEmpty()) {
+      LOG.warn(
+          "{}: {} remote segment(s) were missing in {}, and are listed again",
+          log.topicPartition(),
+          found.segments.size(),
+          MetadataRecords.TOPIC);
+    }
+    if (found.problem != null) {
+      throw new CompletionException(new IOException(found.problem));
+    }
+    segments.listed(localStart);
+    return found.segments.size();
+  }
+
+  private CompletableFuture<Void> add(RemoteLogSegmentMetadata segment) {
+    return services
+        .metadata
+        .write(segment)
+        .thenCompose(
+            none ->
+                services.metadata.write(
+                    new RemoteLogSegmentMetadataUpdate(
+                        segment.remoteLogSegmentId(),
+                        services.nowMs(),
+                        Optional.empty(),
+                        RemoteLogSegmentState.COPY_SEGMENT_FINISHED,
+                        services.nodeId())));
+  }
+
+  /**
+   * The order matters. An upload is announced before its objects exist, and a manifest is deleted
+   * before its segment leaves the list.
+   */
+  CompletableFuture<Found> search(PartitionLog log) {
+    LogView view = log.view();
+    TopicIdPartition id = Services.idOf(log);
+    return Services.on(services.deleters, () -> manager.store().listAll(SegmentKey.prefixOf(id)))
+        .thenCompose(
+            objects ->
+                services
+                    .catchUp(log)
+                    .thenCompose(listed -> Services.on(services.deleters, () -> unlisted(objects, listed, view))));
+  }
+
+  private Found unlisted(List<StoredObject> objects, RemoteSegments listed, LogView view) throws IOException {
+    List<RemoteLogSegmentMetadata> found = new ArrayList<>();
+    Map<Long, String> unreadable = new TreeMap<>();
+    for (StoredObject object : objects) {
+      SegmentKey.Parsed key = SegmentKey.parse(object.key()).orElse(null);
+      if (key == null || !key.suffix().equals(".log")) {
+        continue;
+      }
+      boolean isNeeded = key.startOffset() < view.localStart();
+      RemoteSegment known = listed.find(key.id().id()).orElse(null);
+      if (known != null && (known.state() != RemoteLogSegmentState.COPY_SEGMENT_STARTED || !isNeeded)) {
+        continue;
+      }
+      try {
+        RemoteLogSegmentMetadata segment = manager.manifest(SegmentKey.ofLog(object.key())).segment();
+        if (!segment.remoteLogSegmentId().equals(key.id()) || segment.startOffset() != key.startOffset()) {
+          throw new DamagedObjectException("its manifest describes another segment", null);
+        }
+        found.add(segment);
+      } catch (DamagedObjectException e) {
+        if (known == null && isNeeded) {
+          unreadable.put(
+              Math.max(view.start(), key.startOffset()),
+              "%s/%s may have records, but it cannot be listed again: %s. Put the manifest back, or delete the segment's objects to give them up."
+                  .formatted(manager.store().location(), object.key(), e.getMessage()));
+        }
+      }
+    }
+    // An upload that was interrupted has been repeated.
+    unreadable
+        .keySet()
+        .removeIf(
+            offset ->
+                found.stream().anyMatch(one -> one.startOffset() <= offset && offset <= one.endOffset())
+                    || listed.firstFrom(offset, one -> one.startOffset() <= offset).isPresent());
+    return new Found(
+        found,
+        objects.isEmpty() ? services.owner.whyNotClaimed() : unreadable.values().stream().findFirst().orElse(null));
+  }
+}

@@ -1,0 +1,208 @@
+package io.tidelog.tiered.owner;
+
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import io.tidelog.disk.Disk;
+import io.tidelog.disk.DiskFile;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.nio.file.Path;
+import io.tidelog.checkpoint.StateFile;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+/**
+ * The rule of ownership for one location, and its files in a node's data directories. A node may
+ * write if none of these holds:
+ *
+ * <ol>
+ *   <li>Its files are a copy. An identity file records its own inode, which a copy does not keep.
+ *   <li>The last claim names none of its cluster's directories.
+ *   <li>Another process with its node id has made a claim that its files do not know. That finds
+ *       the snapshot of a whole disk, once the original has written again.
+ * </ol>
+ *
+ * An operator's {@link #takeOver} overrides them, unless the location gets another claim first.
+ */
+public final class Ownership {
+  private static final int MAX_BYTES = 256;
+
+  /** What a location is for. */
+  public enum Use {
+    BACKUP("backup", "restored-from"),
+    TIER("remote", "remote-taken-from");
+
+    private final String checkpoint;
+    private final String identity;
+    private final String takenFrom;
+
+    Use(String prefix, String takenFrom) {
+      this.checkpoint = prefix + "-checkpoint";
+      this.identity = prefix + "-identity";
+      this.takenFrom = takenFrom;
+    }
+  }
+
+  private final Use use;
+  private final String location;
+  private final Disk disk;
+  private final List<Path> directories;
+
+  public Ownership(Use use, String location, Disk disk, Collection<Path> directories) {
+    this.use = use;
+    this.location = location;
+    this.disk = disk;
+    this.directories = List.copyOf(directories);
+  }
+
+  /** At startup. Directories that are new to the location count as originals from now on. */
+  public void begin() {
+    boolean isNew = progress().isEmpty();
+    if (!isCopy()) {
+      for (Path directory : directories) {
+        try {
+          if (!isOriginal(directory).orElse(false)) {
+            writeIdentity(directory);
+          }
+        } catch (IOException full) {
+          // The next startup tries again, and the claims still find most copies.
+        }
+      }
+    }
+    if (isNew) {
+      save(Progress.UNKNOWN);
+    }
+  }
+
+  private void writeIdentity(Path directory) throws IOException {
+    StateFile file = fileIn(directory, use.identity);
+    file.remove();
+    try (DiskFile created = disk.create(file.path())) {
+      created.write(identityOf(file), 0);
+      created.sync();
+    }
+    disk.syncDirectory(directory);
+  }
+
+  private ByteBuffer identityOf(StateFile file) throws IOException {
+    return UTF_8.encode(disk.identityOf(file.path()) + "\n");
+  }
+
+  /** Empty if that is unknown. */
+  private Optional<Boolean> isOriginal(Path directory) {
+    StateFile file = fileIn(directory, use.identity);
+    try {
+      ByteBuffer recorded = file.read();
+      ByteBuffer actual = identityOf(file);
+      return recorded.remaining() > 1 && actual.remaining() > 1
+          ? Optional.of(recorded.equals(actual))
+          : Optional.empty();
+    } catch (IOException missingOrFailed) {
+      return Optional.empty();
+    }
+  }
+
+  /** The original cannot run without a directory that is still here, so one is enough. */
+  public boolean isCopy() {
+    List<Boolean> known = directories.stream().flatMap(one -> isOriginal(one).stream()).toList();
+    return !known.isEmpty() && !known.contains(true) && progress().isPresent();
+  }
+
+  /**
+   * Throws unless this node may write.
+   *
+   * @param last the location's; null if it has none
+   * @param own what this node would write
+   * @param hasFollowed whether this process has already continued from an earlier claim
+   */
+  public void require(Claim last, Claim own, boolean hasFollowed) throws IOException {
+    if (isCopy()) {
+      throw rejected("this node runs on a copy of the owner's files", last);
+    }
+    if (last == null || isTakenFrom(last)) {
+      return;
+    }
+    if (!last.hasOwnerOf(own)) {
+      throw rejected("this node is restored, empty or of another cluster", last);
+    }
+    if (last.nodeId() == own.nodeId()
+        && !last.process().equals(own.process())
+        && (hasFollowed || (!last.isStopped() && last.number() > known().begun()))) {
+      throw rejected("a second node with these data directories has written to it", last);
+    }
+  }
+
+  private IOException rejected(String reason, Claim last) {
+    return new IOException(
+        "%s belongs to another node or cluster: %s%s. Use another location. If this node replaces the owner, run `tidelog take-over` on it."
+            .formatted(location, reason, last == null ? "" : "; " + last.describe()));
+  }
+
+  /** Whether an operator has let this node continue after a claim. */
+  private boolean isTakenFrom(Claim last) throws IOException {
+    for (Path directory : directories) {
+      StateFile mark = fileIn(directory, use.takenFrom);
+      if (mark.exists() && mark.read().equals(markOf(last))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static ByteBuffer markOf(Claim claim) {
+    return UTF_8.encode(claim.number() + " " + claim.process() + "\n");
+  }
+
+  /**
+   * Makes these directories the owner. Their node may be running.
+   *
+   * @param last the location's claim; null if it has none
+   */
+  public void takeOver(Claim last) throws IOException {
+    save(new Progress(0, last == null ? 0 : last.number()));
+    for (Path directory : directories) {
+      if (last != null) {
+        fileIn(directory, use.takenFrom).replace(markOf(last));
+      }
+      writeIdentity(directory);
+    }
+  }
+
+  /** The location has had a claim with this number, unless it is the wrong one or not mounted. */
+  public long storedNumber() {
+    return known().stored();
+  }
+
+  /** Another node has made a claim, so an empty location would be the wrong one. */
+  public void expectClaims() {
+    Progress known = known();
+    if (known.stored() == 0) {
+      save(new Progress(1, known.begun()));
+    }
+  }
+
+  /** Call it before a claim is written, because a write that fails may still arrive. */
+  public void willClaim(long number) {
+    save(new Progress(number - 1, number));
+  }
+
+  public void claimed(long number) {
+    save(new Progress(number, number));
+  }
+
+  private Optional<Progress> progress() {
+    return Progress.read(disk, directories, use.checkpoint, location);
+  }
+
+  private Progress known() {
+    return progress().orElse(Progress.UNKNOWN);
+  }
+
+  private void save(Progress progress) {
+    progress.write(disk, directories, use.checkpoint, location);
+  }
+
+  private StateFile fileIn(Path directory, String name) {
+    return new StateFile(disk, directory.resolve(name), MAX_BYTES);
+  }
+}

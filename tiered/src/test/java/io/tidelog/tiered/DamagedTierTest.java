@@ -1,0 +1,181 @@
+package io.tidelog.tiered;
+
+import static org.awaitility.Awaitility.await;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import java.nio.ByteBuffer;
+import java.util.stream.Collectors;
+import java.util.concurrent.CompletionException;
+import org.apache.kafka.common.config.ConfigResource;
+import java.time.Duration;
+import java.nio.file.Files;
+import java.io.IOException;
+import java.util.List;
+import io.tidelog.log.LogSlice;
+import io.tidelog.producer.OffsetRange;
+import org.junit.jupiter.params.ParameterizedTest;
+import java.nio.file.Path;
+import io.tidelog.log.ReadUpTo;
+import io.tidelog.testkit.Sample;
+import java.nio.file.StandardCopyOption;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.Test;
+import org.apache.kafka.common.utils.Utils;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.params.provider.ValueSource;
+import org.apache.kafka.common.TopicPartition;
+import io.tidelog.health.FeatureReport.Problem;
+import io.tidelog.health.Finding.Kind;
+
+/** The topic has nine records in three remote segments, and none on the local disk. */
+class DamagedTierTest {
+  private static final List<Integer> ALL = List.of(0, 1, 2, 3, 4, 5, 6, 7, 8);
+
+  @TempDir Path directory;
+  private TieredNode node;
+
+  @BeforeEach
+  void tier() throws Exception {
+    node = new TieredNode(directory);
+    node.create("orders");
+    node.write("orders", 0, 9);
+    node.tierAll("orders");
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    node.close();
+  }
+
+  /** As a replaced disk does, which takes the checkpoints too. */
+  private void loseList() throws IOException {
+    node.stop();
+    for (String name : List.of("__remote_log_metadata-0", "__remote_log_metadata-1")) {
+      Utils.delete(node.data.resolve(name).toFile());
+    }
+    for (String name : List.of("recovery-point", "replication", "log-start")) {
+      Path file = node.data.resolve(name + "-offset-checkpoint");
+      List<String> rows = Files.readAllLines(file).stream().filter(row -> row.startsWith("orders") || row.startsWith("__cluster")).toList();
+      Files.writeString(file, "0\n" + rows.size() + "\n" + rows.stream().map(row -> row + "\n").collect(Collectors.joining()));
+    }
+  }
+
+  /** The base offset of the batch that a fetch gets, or -1 for an error. */
+  private long fetch(long offset) {
+    try {
+      LogSlice slice = node.partition("orders").readRemote(offset, 1, ReadUpTo.HIGH_WATERMARK).join();
+      ByteBuffer bytes = ByteBuffer.allocate(slice.sizeBytes());
+      slice.read(bytes, 0);
+      slice.release();
+      return bytes.getLong(0);
+    } catch (CompletionException | IOException e) {
+      return -1;
+    }
+  }
+
+  @Test
+  void a_lost_list_is_rebuilt_from_the_store_and_until_then_no_consumer_skips() throws Exception {
+    loseList();
+    Path share = Files.move(node.bucket, directory.resolve("unmounted"));
+    node.start();
+    node.until(() -> node.probe().storeError() != null);
+    assertThat(node.probe().storeError()).contains("orders-0 is incomplete", "Check that it is mounted");
+    assertThat(fetch(0)).isEqualTo(-1);
+    assertThat(node.partition("orders").log().losses().all()).isEmpty();
+
+    Files.move(share, node.bucket, StandardCopyOption.ATOMIC_MOVE);
+    node.until(() -> node.findings().isEmpty());
+    assertThat(node.read("orders", 0)).isEqualTo(ALL);
+    assertThat(node.objects("orders", ".log")).hasSize(3);
+  }
+
+  @Test
+  void a_log_that_is_lost_with_its_list_continues_after_the_remote_segments() throws Exception {
+    loseList();
+    Utils.delete(node.data.resolve("orders-0").toFile());
+    for (String name : List.of("recovery-point", "replication", "log-start")) {
+      Files.writeString(node.data.resolve(name + "-offset-checkpoint"), "0\n0\n");
+    }
+    node.start();
+    assertThat(node.write("orders", 9, 10)).isEqualTo(9);
+    assertThat(node.read("orders", 0)).hasSize(10);
+  }
+
+  @Test
+  void only_offsets_without_any_object_are_skipped() throws Exception {
+    loseList();
+    Path log = node.objects("orders", ".log").get(1);
+    Files.delete(node.objects("orders", ".rsm-manifest").get(1));
+    node.start();
+    node.until(() -> node.probe().storeError() != null);
+    assertThat(node.probe().storeError()).contains(log + " may have records");
+    assertThat(List.of(fetch(0), fetch(3), fetch(6))).containsExactly(0L, -1L, 6L);
+
+    Files.delete(log);
+    node.until(() -> node.probe().storeError() == null);
+    assertThat(node.read("orders", 0)).containsExactly(0, 1, 2, 6, 7, 8);
+    assertThat(node.partition("orders").log().losses().skipped()).containsExactly(new OffsetRange(3, 6));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void a_damaged_object_costs_only_its_own_records_and_is_named_until_it_is_back(boolean isRemoved) throws Exception {
+    List<Path> objects = node.objects("orders", "");
+    assertThat(objects).hasSize(9);
+    for (int index : Sample.oneIn(2).variant(isRemoved ? 0 : 1).of(objects.size()).toArray()) {
+      Path object = objects.get(index);
+      byte[] bytes = Files.readAllBytes(object);
+      byte[] flipped = bytes.clone();
+      boolean isLog = object.toString().endsWith(".log");
+      flipped[isLog ? bytes.length / 2 : 0] ^= 1;
+      Files.write(object, flipped);
+      if (isRemoved) {
+        Files.delete(object);
+      }
+      node.restart();
+
+      long first = index / 3 * 3L;
+      for (long offset = 8; offset >= 0; offset--) {
+        boolean isInObject = isLog && (isRemoved ? offset / 3 * 3 == first : offset == first + 1);
+        assertThat(fetch(offset)).as("offset %d without %s", offset, object).isEqualTo(isInObject ? -1 : offset);
+      }
+      node.partition("orders").searchRemote(node.firstMs + first + 1).exceptionally(failure -> null).join();
+      assertThat(node.findings())
+          .as("without %s", object)
+          .extracting(Problem::kind)
+          .contains(isLog ? Kind.OFFSETS_UNAVAILABLE : Kind.REMOTE_OBJECT_DAMAGED);
+
+      Files.write(object, bytes);
+      node.until(() -> node.findings().isEmpty());
+    }
+  }
+
+  @Test
+  void a_recorded_deletion_finishes_after_the_configs_of_tiering_are_removed() throws Exception {
+    node.stop();
+    node.settings = node.settings.with("tidelog.remote.delete.delay.ms", "600000");
+    node.start();
+    node.alter(ConfigResource.Type.TOPIC, "orders", "remote.storage.enable", "false", "remote.log.delete.on.disable", "true");
+    node.until(() -> node.offsets("orders").start() == 9 && node.probe().segments("orders", 0).isEmpty());
+    node.alter(ConfigResource.Type.TOPIC, "orders", "remote.log.delete.on.disable", "false");
+    node.stop();
+    assertThat(node.objects("orders", "")).hasSize(9);
+
+    node.settings = node.settings.with("tidelog.remote.delete.delay.ms", "0");
+    node.start();
+    node.until(() -> node.objects("orders", "").isEmpty());
+  }
+
+  @Test
+  void records_that_expire_as_they_arrive_roll_one_segment_for_each_retention_check() throws Exception {
+    node.stop();
+    node.settings = node.settings.with("remote.log.manager.task.interval.ms", "5");
+    node.start();
+    node.write("orders", 9, 10);
+    await().until(() -> node.offsets("orders").localStart() == 10);
+    node.write("orders", 10, 11);
+    await().during(Duration.ofMillis(300)).until(() -> node.partition("orders").log().segmentInfos().size() == 1 && node.offsets("orders").localStart() == 10);
+  }
+}
