@@ -8,5 +8,8 @@ public final class BackupSettings {
   public static final String RETENTION_MS = PREFIX + "retention.ms";
   public static final String SECRETS_KEY = PREFIX + "secrets.key";
 
+  public static final String CHECK_PERIOD_MS = PREFIX + "check.period.ms";
+  public static final String ON_EMPTY = PREFIX + "on.empty.directory";
+
   private BackupSettings() {}
 }

@@ -179,6 +179,8 @@ public final class TierSettings {
         PASSWORD,
         null,
         "A passphrase that encrypts SCRAM users, delegation tokens and dynamic TLS and SASL configs. Without it they are not backed up.");
+    table.number(BackupSettings.CHECK_PERIOD_MS, LONG, "604800000", 0, "The time in which the newest point is downloaded and checked once, with at most one pack in each interval. 0 turns that off.");
+    table.text(BackupSettings.ON_EMPTY, STRING, "refuse", "What a single node does if its data directories are new and the location has restore points: `refuse` to start, `restore` the newest point, restore it and `take-over` the backup, or `start` empty.");
     table.connection(BackupSettings.PREFIX);
     return table.rows;
   }

@@ -80,7 +80,10 @@ public record Finding(
     UPLOADS_STUCK(Check.TIERING, Status.WARNING),
     REMOTE_OBJECT_DAMAGED(Check.TIERING, Status.WARNING),
     BACKUP_STALE(Check.BACKUP, Status.FAILED),
-    BACKUP_FAILING(Check.BACKUP, Status.WARNING);
+    BACKUP_FAILING(Check.BACKUP, Status.WARNING),
+    BACKUP_LAGGING(Check.BACKUP, Status.WARNING),
+    BACKUP_DAMAGED(Check.BACKUP, Status.WARNING),
+    BACKUP_LACKS_SECRETS(Check.BACKUP, Status.WARNING);
 
     private final Check check;
     private final Status status;

@@ -1,5 +1,7 @@
 package io.tidelog.inspect;
 
+import java.util.Optional;
+
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
@@ -11,13 +13,13 @@ import org.apache.kafka.coordinator.transaction.TransactionMetadata;
 public final class StoredTransactions {
   private final Map<String, TransactionSummary> transactions = new HashMap<>();
 
-  /** Applies the next record of a partition. Skips one that cannot be decoded. */
-  public void add(ByteBuffer key, ByteBuffer value) {
+  /** Applies the next record of a partition. Skips one that cannot be decoded. Returns the new state, if the record has one. */
+  public Optional<TransactionSummary> add(ByteBuffer key, ByteBuffer value) {
     Object read;
     try {
       read = TransactionLog.read(key, value);
     } catch (RuntimeException undecodable) {
-      return;
+      return Optional.empty();
     }
     if (read instanceof TransactionLog.TxnTombstone expired) {
       transactions.remove(expired.transactionId());
@@ -33,7 +35,9 @@ public final class StoredTransactions {
               state.txnStartTimestamp(),
               state.txnTimeoutMs(),
               List.copyOf(state.topicPartitions())));
+      return Optional.of(transactions.get(record.transactionId()));
     }
+    return Optional.empty();
   }
 
   public List<TransactionSummary> all() {

@@ -45,6 +45,13 @@ public final class IdentityFiles {
    */
   public static Optional<NodeIdentity> read(
       Disk disk, List<Path> directories, OptionalInt configuredNodeId) throws IOException {
+    for (Path directory : directories) {
+      if (MetaProperties.isBeingRestored(disk, directory)) {
+        throw new RejectedDirectoryException(
+            Reason.MISSING_META_PROPERTIES,
+            directory + " holds an unfinished restore. Repeat `tidelog restore` to finish it.");
+      }
+    }
     Map<Path, MetaProperties> found = find(disk, directories, configuredNodeId);
     if (found.isEmpty()) {
       return Optional.empty();

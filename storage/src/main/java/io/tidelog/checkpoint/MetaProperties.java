@@ -41,6 +41,9 @@ public record MetaProperties(
     String clusterId, int nodeId, Optional<TopicId> directoryId, Map<String, String> others) {
   public static final String FILE_NAME = "meta.properties";
 
+  /** Stands in for this file while a restore fills the directory. */
+  @Internal public static final String RESTORE_FILE_NAME = "restore-in-progress";
+
   private static final int MAX_BYTES = 1 << 20;
   private static final String VERSION = "version";
   private static final String CLUSTER_ID = "cluster.id";
@@ -229,5 +232,11 @@ public record MetaProperties(
           expected,
           "Restore the file: it identifies the cluster and node that own this directory.");
     }
+  }
+
+  /** Whether a restore of this directory was interrupted. */
+  @Internal
+  public static boolean isBeingRestored(Disk disk, Path directory) {
+    return disk.exists(directory.resolve(RESTORE_FILE_NAME)) && !disk.exists(directory.resolve(FILE_NAME));
   }
 }

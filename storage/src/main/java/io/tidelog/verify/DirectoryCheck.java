@@ -23,6 +23,7 @@ final class DirectoryCheck {
   private static final Set<String> NAMES =
       Set.of(
           MetaProperties.FILE_NAME,
+ MetaProperties.RESTORE_FILE_NAME,
           CleanShutdownMarker.FILE_NAME,
           CleanShutdownMarker.FSYNC_FILE_NAME,
           PendingTopics.FILE_NAME,
@@ -133,6 +134,8 @@ final class DirectoryCheck {
             directory.resolve(MetaProperties.FILE_NAME),
             "version=0 (ZooKeeper)",
             "version=1 (KRaft)");
+      } else if (MetaProperties.isBeingRestored(disk, directory)) {
+        report(FindingKind.RESTORE_UNFINISHED, directory.resolve(MetaProperties.RESTORE_FILE_NAME), "an unfinished restore", "meta.properties");
       } else if (MetaProperties.read(disk, directory).isEmpty() && isBrokers()) {
         report(
             FindingKind.IDENTITY_MISSING,

@@ -367,7 +367,11 @@ public enum FindingKind {
   REMOTE_NOT_CHECKED(
       Severity.NOTE,
       "a part of the remote store was not checked, or not searched for orphans",
-      "in a cluster, pass the data directories of more nodes with --replicas; orphans are found only in the built-in stores");
+      "in a cluster, pass the data directories of more nodes with --replicas; orphans are found only in the built-in stores"),
+  RESTORE_UNFINISHED(
+      Severity.DAMAGE,
+      "a restore of this directory was interrupted, so partitions and records are missing",
+      "repeat `tidelog restore`, which resumes it");
 
   private final Severity severity;
   private final String meaning;

@@ -1,5 +1,10 @@
 package io.tidelog.backup;
 
+import java.util.List;
+import java.nio.file.Path;
+import io.tidelog.config.ServerSettings;
+import io.tidelog.store.Surroundings;
+
 import io.tidelog.backup.write.BackupAgent;
 import io.tidelog.config.FeatureSettings;
 import java.io.IOException;
@@ -10,6 +15,15 @@ public final class BackupProvider implements NodeFeature.Provider {
   @Override
   public String name() {
     return FeatureSettings.BACKUP;
+  }
+
+  @Override
+  public void prepare(ServerSettings settings, List<Path> directories, Surroundings around) throws IOException {
+    try {
+      EmptyStart.check(settings, directories, around);
+    } catch (IllegalArgumentException e) {
+      throw new IOException(e.getMessage(), e);
+    }
   }
 
   @Override

@@ -1,5 +1,15 @@
 package io.tidelog.cli.backup;
 
+import io.tidelog.backup.format.BadObjectException;
+import java.util.Collections;
+import io.tidelog.cli.client.ExecuteOption;
+import io.tidelog.health.FeatureReport;
+import io.tidelog.backup.restore.PointReader;
+
+import io.tidelog.backup.write.Pruning;
+
+import io.tidelog.health.Finding;
+
 import io.tidelog.health.BackupStatus;
 
 import io.tidelog.backup.format.Archive;
@@ -48,7 +58,7 @@ import picocli.CommandLine.Option;
     name = "backup",
     synopsisSubcommandLabel = "COMMAND",
     description = {
-      "Check a backup, or back up a stopped node.",
+      "Check or prune a backup, or back up a stopped node.",
       "",
       "A running broker backs itself up if it has the setting tidelog.backup.location.",
       ""
@@ -63,6 +73,7 @@ public final class BackupCommand {
         .addSubcommand(new Status(streams))
         .addSubcommand(new ListPoints(disk, streams))
         .addSubcommand(new Verify(disk, streams))
+        .addSubcommand(new Prune(disk, clock, streams))
         .addSubcommand(new Create(disk, clock, streams));
   }
 
@@ -89,10 +100,15 @@ public final class BackupCommand {
       for (Facts.Broker one : ClusterSurvey.read(broker).brokers()) {
         BackupStatus backup = one.report().features().backup();
         if (backup != null && backup.writer() == one.id()) {
+          List<String> lags =
+              one.report().features().problems().stream()
+                  .filter(problem -> problem.kind() == Finding.Kind.BACKUP_LAGGING)
+                  .map(FeatureReport.Problem::detail)
+                  .toList();
           String status =
               !backup.error().isEmpty()
                   ? "failing"
-                  : backup.isStale() || backup.point() == 0 ? "uploading" : "current";
+                  : backup.isStale() || backup.point() == 0 ? "uploading" : lags.isEmpty() ? "current" : "lagging";
           format
               .open(streams)
               .table(
@@ -104,6 +120,9 @@ public final class BackupCommand {
                           .with("ageMs", backup.ageMs())));
           if (!backup.error().isEmpty()) {
             throw CommandException.failed(backup.error());
+          }
+          if (!lags.isEmpty()) {
+            throw CommandException.failed(String.join("; ", lags));
           }
           return status.equals("current") ? ExitCode.OK : ExitCode.FAILED;
         }
@@ -117,7 +136,7 @@ public final class BackupCommand {
 
   @Command(
       name = "list",
-      description = {"List the restore points, the oldest first.", ""},
+      description = {"List the restore points, the oldest first. An owner is named by a directory id.", ""},
       footer = {"", "Example:", "  tidelog backup list --config server.properties"})
   static final class ListPoints implements Callable<Integer> {
     private final Disk disk;
@@ -132,22 +151,85 @@ public final class BackupCommand {
 
     @Override
     public Integer call() {
-      return store.with(
-          disk,
-          (archive, settings) -> {
-            format
-                .open(streams)
-                .table(
-                    StoreOptions.pointsOf(archive).stream()
-                        .map(
-                            one ->
-                                Row.of("point")
-                                    .with("point", one.number())
-                                    .with("time", Instant.ofEpochMilli(one.timeMs()))
-                                    .with("beforeTopicDeletion", one.precedesDeletion()))
-                        .toList());
-            return ExitCode.OK;
-          });
+      return store.with(disk, (archive, settings) -> list(archive));
+    }
+
+    /** Each point names the first of its owner, so one of each owner is read. */
+    private int list(Archive archive) throws IOException {
+      List<Point.Entry> points = StoreOptions.pointsOf(archive);
+      List<Row> rows = new ArrayList<>();
+      Point ofOwner = null;
+      for (int i = points.size() - 1; i >= 0; i--) {
+        Point.Entry one = points.get(i);
+        if (ofOwner == null || one.number() < ofOwner.firstOwn()) {
+          try {
+            ofOwner = archive.point(one.number());
+          } catch (BadObjectException unknown) {
+            ofOwner = null;
+          }
+        }
+        rows.add(
+            Row.of("point")
+                .with("point", one.number())
+                .with("time", Instant.ofEpochMilli(one.timeMs()))
+                .with("beforeTopicDeletion", one.precedesDeletion())
+                .with("beforeLoss", one.precedesLoss())
+                .with("owner", ofOwner == null ? null : ofOwner.origin().directories().stream().findFirst().orElse(null)));
+      }
+      Collections.reverse(rows);
+      format.open(streams).table(rows);
+      return ExitCode.OK;
+    }
+  }
+
+  @Command(
+      name = "prune",
+      description = {
+        "Delete the restore points that have expired, and the packs that only they use.",
+        "",
+        "A running broker does this by itself. The newest point always stays.",
+        ""
+      },
+      footer = {"", "Example:", "  tidelog backup prune /mnt/backup --set tidelog.backup.retention.ms=86400000 --execute"})
+  static final class Prune implements Callable<Integer> {
+    private final Disk disk;
+    private final InstantSource clock;
+    private final Streams streams;
+
+    @Mixin private StoreOptions store;
+    @Mixin private ExecuteOption execute;
+    @Mixin private OutputOptions format;
+
+    Prune(Disk disk, InstantSource clock, Streams streams) {
+      this.disk = disk;
+      this.clock = clock;
+      this.streams = streams;
+    }
+
+    @Override
+    public Integer call() {
+      return store.with(disk, this::prune);
+    }
+
+    private int prune(Archive archive, Map<String, String> settings) throws IOException {
+      if (!store.hasSettingsFile() && !settings.containsKey(BackupSettings.RETENTION_MS)) {
+        throw CommandException.usage("Give the broker's --config, or --set " + BackupSettings.RETENTION_MS + "=MS.");
+      }
+      List<Point.Entry> points = StoreOptions.pointsOf(archive);
+      long retentionMs = new ServerSettings(settings).number(BackupSettings.RETENTION_MS);
+      Pruning.Result pruned =
+          Pruning.run(archive, archive.point(points.get(points.size() - 1).number()), clock.millis(), retentionMs, execute.isSet());
+      Output output = format.open(streams);
+      output.table(
+          List.of(
+              Row.of("prune")
+                  .with("retentionMs", retentionMs)
+                  .with("points", pruned.points())
+                  .with("packs", pruned.packs())
+                  .with("bytes", pruned.packBytes())
+                  .with("status", execute.status())));
+      execute.noteDryRun(output, "delete them");
+      return ExitCode.OK;
     }
   }
 
@@ -195,7 +277,14 @@ public final class BackupCommand {
             StoreOptions.pointsOf(archive).stream()
                 .map(Point.Entry::number)
                 .collect(Collectors.toSet());
-        problems.keySet().removeIf(number -> isAll && !listed.contains(number));
+        problems.keySet().retainAll(listed);
+        while (!listed.contains(points.get(points.size() - 1).number())) {
+          points = StoreOptions.pointsOf(archive);
+          long last = points.get(points.size() - 1).number();
+          problems.put(last, check.problemsOf(last));
+          listed = StoreOptions.pointsOf(archive).stream().map(Point.Entry::number).collect(Collectors.toSet());
+          problems.keySet().retainAll(listed);
+        }
         List<Row> rows = new ArrayList<>();
         problems.forEach(
             (number, found) ->
@@ -209,7 +298,7 @@ public final class BackupCommand {
           throw CommandException.failed(StoreOptions.adviceAfterDamage(check, points));
         }
         Point newest = archive.point(points.get(points.size() - 1).number());
-        RestoredMetadata unused = new RestoredMetadata(archive, newest, SecretBox.of(settings));
+        RestoredMetadata unused = new RestoredMetadata(new PointReader(archive, newest, null), SecretBox.of(settings));
         output.table(
             List.of(
                 StoreOptions.rowOf(newest)

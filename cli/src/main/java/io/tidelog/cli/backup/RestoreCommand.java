@@ -1,5 +1,14 @@
 package io.tidelog.cli.backup;
 
+import java.io.BufferedReader;
+import java.util.stream.Collectors;
+import java.io.InputStreamReader;
+import io.tidelog.backup.restore.PointReader;
+import io.tidelog.config.Printable;
+import java.util.Set;
+import io.tidelog.backup.restore.StoredRecords;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.tidelog.backup.format.Archive;
 import io.tidelog.backup.format.BadObjectException;
 import io.tidelog.backup.format.LogId;
@@ -49,12 +58,13 @@ import picocli.CommandLine.Option;
     footer = {
       "",
       "Examples:",
-      "  tidelog restore s3://my-bucket/tidelog --data data --execute",
+      "  tidelog restore s3://my-bucket/tidelog --data data --take-over --execute",
       "  tidelog restore --config server.properties --data data --at -2h",
       "  tidelog restore /mnt/backup --topic orders --as orders-restored"
     })
 public final class RestoreCommand implements Callable<Integer> {
   private static final int BACKGROUND_THREADS = 2;
+  private static final int MAX_POINTS = 5;
 
   private final Disk disk;
   private final InstantSource clock;
@@ -75,6 +85,21 @@ public final class RestoreCommand implements Callable<Integer> {
       names = "--without-secrets",
       description = "Leave out the encrypted secrets, if their key is lost.")
   private boolean skipsSecrets;
+
+  @Option(
+      names = "--take-over",
+      description = "The node replaces the original, which is gone, and continues its backup.")
+  private boolean takesOver;
+
+  @Option(
+      names = "--trial",
+      description = "The node never writes to the original's backup (default, unless you are asked).")
+  private boolean isTrial;
+
+  @Option(
+      names = "--skip-damage",
+      description = "Restore what missing or corrupt objects leave, and list the gaps.")
+  private boolean skipsDamage;
 
   @Option(
       names = "--topic",
@@ -115,51 +140,90 @@ public final class RestoreCommand implements Callable<Integer> {
     if (at != null && number != null) {
       throw CommandException.usage("Give either --at or --point.");
     }
+    if (takesOver && isTrial && directory != null) {
+      throw CommandException.usage("Give either --take-over or --trial.");
+    }
     return store.with(disk, this::restore);
   }
 
   private int restore(Archive archive, Map<String, String> settings) throws IOException {
     Output output = format.open(streams);
-    List<Point.Entry> points = upToChosen(StoreOptions.pointsOf(archive));
-    try (Progress progress = Progress.of(streams, topic == null ? "MiB" : "records")) {
-      if (topic == null) {
-        restoreDirectory(
-            archive,
-            archive.point(points.get(points.size() - 1).number()),
-            settings,
-            output,
-            progress);
-      } else {
-        new TopicRestore(archive, topic, newName, broker, output)
-            .run(
-                number == null ? points : points.subList(points.size() - 1, points.size()),
-                execute,
-                progress);
-      }
-    } catch (BadObjectException e) {
-      output.note(e.getMessage() + ". Looking for a point that is whole.");
-      try (Progress progress = Progress.of(streams, "MiB")) {
-        throw CommandException.failed(
-            StoreOptions.adviceAfterDamage(
-                new PointCheck(archive, bytes -> progress.at(bytes >> 20)),
-                StoreOptions.pointsOf(archive)));
+    if (directory != null && execute.isSet() && !takesOver && !isTrial) {
+      takesOver = asksForTakeOver(archive);
+    }
+    for (int attempt = 1; ; attempt++) {
+      List<Point.Entry> points = upToChosen(StoreOptions.pointsOf(archive));
+      try {
+        restore(archive, points, settings, output);
+        execute.noteDryRun(output, "restore");
+        return ExitCode.OK;
+      } catch (BadObjectException e) {
+        List<Point.Entry> now = StoreOptions.pointsOf(archive);
+        long chosen = points.get(points.size() - 1).number();
+        if (directory != null && number == null && attempt < MAX_POINTS && now.stream().noneMatch(one -> one.number() == chosen)) {
+          output.note("Point " + chosen + " was thinned out meanwhile. The restore begins again with a kept one.");
+          continue;
+        }
+        output.note(e.getMessage() + ". Looking for a point that is whole.");
+        try (Progress progress = Progress.of(streams, "MiB")) {
+          throw CommandException.failed(
+              StoreOptions.adviceAfterDamage(new PointCheck(archive, bytes -> progress.at(bytes >> 20)), now));
+        }
       }
     }
-    execute.noteDryRun(output, "restore");
-    return ExitCode.OK;
+  }
+
+  /** Only a person at a terminal is asked. */
+  private boolean asksForTakeOver(Archive archive) throws IOException {
+    if (!streams.isOutTerminal() || streams.errors() != Streams.ErrorOutput.TERMINAL) {
+      return false;
+    }
+    streams.err().printf("Is the original node gone for good, so that this one continues the backup in %s? [y/N] ", archive.location());
+    streams.err().flush();
+    String reply = new BufferedReader(new InputStreamReader(streams.in(), UTF_8)).readLine();
+    return reply != null && reply.strip().matches("(?i)y(es)?");
+  }
+
+  private void restore(Archive archive, List<Point.Entry> points, Map<String, String> settings, Output output) throws IOException {
+    try (Progress progress = Progress.of(streams, topic == null ? "MiB" : "records")) {
+      GapNotes gaps = skipsDamage ? new GapNotes(output, progress) : null;
+      if (topic == null) {
+        restoreDirectory(new PointReader(archive, lastReadable(archive, points, gaps), gaps), settings, output, progress);
+      } else {
+        new TopicRestore(archive, topic, newName, broker, output, gaps)
+            .run(number == null ? points : points.subList(points.size() - 1, points.size()), execute, progress);
+      }
+    }
+  }
+
+  private Point lastReadable(Archive archive, List<Point.Entry> points, GapNotes gaps) throws IOException {
+    for (int i = points.size() - 1; ; i--) {
+      try {
+        return archive.point(points.get(i).number());
+      } catch (BadObjectException e) {
+        if (gaps == null || number != null || i == 0) {
+          throw e;
+        }
+        gaps.lacks(e.getMessage() + ". The changes after the point before it are lost.");
+      }
+    }
   }
 
   private List<Point.Entry> upToChosen(List<Point.Entry> all) throws IOException {
+    Long wanted = number;
     if (at == null && number == null && directory != null) {
-      number = RestoreMark.inProgress(disk, directory).number().orElse(null);
+      wanted =
+          RestoreMark.inProgress(disk, directory)
+              .number()
+              .filter(begun -> all.stream().anyMatch(one -> one.number() == begun))
+              .orElse(null);
     }
     StartingPoint time = at == null ? null : StartingPoint.parse("--at", at, clock);
     if (time != null && time.kind() != StartingPoint.Kind.TIME) {
       throw CommandException.usage("--at needs a time, such as -2h or 2024-05-31T12:00:00Z");
     }
     for (int i = all.size() - 1; i >= 0; i--) {
-      if (number != null
-          ? all.get(i).number() == number
+      if (wanted != null ? all.get(i).number() == wanted
           : time == null || all.get(i).timeMs() <= time.number()) {
         return all.subList(0, i + 1);
       }
@@ -172,8 +236,8 @@ public final class RestoreCommand implements Callable<Integer> {
   }
 
   private void restoreDirectory(
-      Archive archive, Point point, Map<String, String> settings, Output output, Progress progress)
-      throws IOException {
+      PointReader reader, Map<String, String> settings, Output output, Progress progress) throws IOException {
+    Point point = reader.point();
     Optional<SecretBox> key = skipsSecrets ? Optional.empty() : SecretBox.of(settings);
     if (point.secrets() != null && key.isEmpty() && !skipsSecrets) {
       throw CommandException.usage(
@@ -190,8 +254,8 @@ public final class RestoreCommand implements Callable<Integer> {
     if (id < 0) {
       throw CommandException.usage("The node id must not be negative.");
     }
-    RestoredMetadata metadata = new RestoredMetadata(archive, point, key);
-    Restore restore = new Restore(archive, point, metadata, disk, directory);
+    RestoredMetadata metadata = new RestoredMetadata(reader, key);
+    Restore restore = new Restore(reader, metadata, disk, directory);
     if (restore.isResumed()) {
       output.note("This continues the unfinished restore in " + directory + ".");
     }
@@ -200,7 +264,7 @@ public final class RestoreCommand implements Callable<Integer> {
           ThreadScheduler.start(BACKGROUND_THREADS, (sentence, cause) -> output.note(sentence));
       restore.run(
           id,
-          true,
+          takesOver,
           new Surroundings(disk, clock, new SecureRandom(), scheduler, StoreEvents.SILENT),
           new Restore.Listener() {
             @Override
@@ -220,6 +284,11 @@ public final class RestoreCommand implements Callable<Integer> {
     }
     output.table(
         List.of(StoreOptions.rowOf(point).with("nodeId", id).with("status", execute.status())));
+    noteImpairment(reader, output);
+    output.note(
+        takesOver
+            ? "The node continues the backup, unless the original writes another point first."
+            : "The node will not write to this backup. If it replaces the original, add --take-over, or run `tidelog take-over` later.");
     if (point.secretCount() > 0 && (point.secrets() == null || skipsSecrets)) {
       output.note(
           "SCRAM users, delegation tokens and dynamic TLS and SASL configs are not restored. Create them again.");
@@ -240,5 +309,26 @@ public final class RestoreCommand implements Callable<Integer> {
           "Start the node with the original's settings, or it may delete records: "
               + point.origin().settings());
     }
+  }
+
+  /** Says what lags in a point, and names a better one. */
+  static void noteImpairment(PointReader reader, Output output) throws IOException {
+    Point point = reader.point();
+    point.lags().forEach((id, lag) -> output.note("The point has %s: %s".formatted(lag.describe(id), lag.reason())));
+    if (!point.lags().isEmpty()) {
+      Set<String> split = new StoredRecords(reader).splitTransactions();
+      output.note(
+          "Committed offsets may lie beyond the end of such a partition, and its later transactions are restored only in the others."
+              + (split.isEmpty() ? "" : " That includes those of: " + Printable.of(String.join(", ", split))));
+    }
+    if (!point.losses().isEmpty()) {
+      output.note(
+          "The node had lost records of %s."
+              .formatted(point.losses().stream().map(LogId::toString).sorted().collect(Collectors.joining(", "))));
+    }
+    point.earlier().stream()
+        .filter(one -> point.isImpaired() && one.precedesLoss())
+        .reduce((first, second) -> second)
+        .ifPresent(one -> output.note("Point %d of %s is the last before that.".formatted(one.number(), Instant.ofEpochMilli(one.timeMs()))));
   }
 }

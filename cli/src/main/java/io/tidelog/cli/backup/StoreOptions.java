@@ -65,7 +65,12 @@ final class StoreOptions {
     }
   }
 
-  private Map<String, String> settings() throws IOException {
+  boolean hasSettingsFile() {
+    return serverProperties != null;
+  }
+
+  /** The settings of a file, which may be null, with those of the command line. */
+  static Map<String, String> read(Path serverProperties, Map<String, String> overrides) throws IOException {
     Map<String, String> settings =
         new TreeMap<>(serverProperties == null ? Map.of() : SettingsFile.read(serverProperties));
     for (String name : overrides.keySet()) {
@@ -77,6 +82,11 @@ final class StoreOptions {
     if (settings.containsKey(ConfigProviders.SETTING)) {
       settings.putAll(ConfigProviders.resolve(settings));
     }
+    return settings;
+  }
+
+  private Map<String, String> settings() throws IOException {
+    Map<String, String> settings = read(serverProperties, overrides);
     if (location != null) {
       settings.put(
           BackupSettings.LOCATION,
@@ -123,10 +133,10 @@ final class StoreOptions {
         .newestWhole(points)
         .map(
             whole ->
-                "The newest whole point is %d, of %s. Restore it with --point %d."
+                "The newest whole point is %d, of %s. Restore it with --point %d, or restore all that is valid in a later one with --skip-damage."
                     .formatted(
                         whole.number(), Instant.ofEpochMilli(whole.timeMs()), whole.number()))
         .orElse(
-            "No point is whole. Topics that do not need the object can be restored with --topic.");
+            "No point is whole. `tidelog restore --skip-damage` restores all that is valid, and lists the gaps.");
   }
 }

@@ -1,5 +1,8 @@
 package io.tidelog.cli.backup;
 
+import io.tidelog.backup.restore.Gaps;
+import io.tidelog.backup.restore.PointReader;
+
 import io.tidelog.backup.format.Archive;
 import io.tidelog.backup.format.BadObjectException;
 import io.tidelog.backup.format.LogCopy;
@@ -37,7 +40,7 @@ import org.apache.kafka.common.config.ConfigResource;
 
 /** Creates a topic, and produces the committed records of a backed-up topic to it. */
 record TopicRestore(
-    Archive archive, String topic, String newName, BrokerOptions broker, Output output) {
+    Archive archive, String topic, String newName, BrokerOptions broker, Output output, Gaps gaps) {
   private static final int MAX_RECORD_BYTES = 96 << 20;
 
   /** With these, the broker takes every record as it is. */
@@ -52,8 +55,9 @@ record TopicRestore(
   void run(List<Point.Entry> points, ExecuteOption execute, Progress progress) throws IOException {
     Point point = newestWithTopic(points);
     List<LogCopy> logs = logsIn(point);
-    Map<String, String> configs =
-        new RestoredMetadata(archive, point, Optional.empty()).configsOf(topic);
+    PointReader reader = new PointReader(archive, point, gaps);
+    RestoredMetadata metadata = new RestoredMetadata(reader, Optional.empty());
+    Map<String, String> configs = metadata.configsOf(topic);
     configs.putAll(Map.of("retention.ms", "-1", "retention.bytes", "-1"));
     Map<String, String> first = new HashMap<>(configs);
     first.putAll(WHILE_PRODUCING);
@@ -66,19 +70,25 @@ record TopicRestore(
             .with("partitions", logs.size())
             .with("bytes", logs.stream().mapToLong(LogCopy::sizeBytes).sum());
     try (BrokerAdmin admin = BrokerAdmin.open(broker)) {
+      int stored = metadata.replicasOf(topic);
+      int replicas = Math.min(stored, admin.brokers().size());
+      row.with("replicationFactor", replicas == 0 ? null : replicas);
+      if (replicas < stored) {
+        output.note("The topic had %d replicas, but only %d broker(s) are up.".formatted(stored, replicas));
+      }
       admin.await(
           "topic " + newName + " could not be created",
           admin
               .admin()
               .createTopics(
                   List.of(
-                      new NewTopic(newName, Optional.of(logs.size()), Optional.empty())
+                      new NewTopic(newName, Optional.of(logs.size()), Optional.of((short) replicas).filter(known -> known > 0))
                           .configs(first)),
                   new CreateTopicsOptions().validateOnly(!execute.isSet()))
               .all());
       if (execute.isSet()) {
         try {
-          row.with("records", produce(new StoredRecords(archive, point), logs, progress));
+          row.with("records", produce(new StoredRecords(reader), logs, progress));
         } catch (IOException | RuntimeException e) {
           output.note("Topic " + newName + " is incomplete. Delete it before you try again.");
           throw e;
@@ -104,6 +114,7 @@ record TopicRestore(
     }
     progress.erase();
     output.table(List.of(row.with("status", execute.status())));
+    RestoreCommand.noteImpairment(reader, output);
     output.note(
         "The records get new offsets, and the topic keeps them until you set retention.ms.");
   }
@@ -115,18 +126,23 @@ record TopicRestore(
   /** A producer often creates a deleted topic again, so this also names the one before. */
   private Point newestWithTopic(List<Point.Entry> points) throws IOException {
     Point found = null;
+    int skipped = points.size();
     Set<String> names = new TreeSet<>();
     for (int i = points.size() - 1; i >= 0; i--) {
-      if (i < points.size() - 1 && !points.get(i).precedesDeletion()) {
+      if (i < skipped - 1 && !points.get(i).precedesDeletion()) {
         continue;
       }
       Point point;
       try {
         point = archive.point(points.get(i).number());
       } catch (BadObjectException e) {
-        if (found == null) {
+        if (found == null && gaps == null) {
           throw e;
         }
+        if (found == null) {
+          gaps.lacks(e.getMessage() + ".");
+        }
+        skipped = i;
         continue;
       }
       point.logs().forEach(log -> names.add(log.id().topic()));

@@ -1,5 +1,8 @@
 package io.tidelog.cli.client;
 
+import io.tidelog.health.Facts;
+import java.util.List;
+
 import io.tidelog.cli.terminal.CommandException;
 import java.time.Duration;
 import java.util.Map;
@@ -105,5 +108,12 @@ public final class BrokerAdmin implements AutoCloseable {
   @Override
   public void close() {
     admin.close(Duration.ZERO);
+  }
+
+  /** The brokers that are up. */
+  public List<Facts.Broker> brokers() {
+    return await("the brokers could not be listed", admin().describeCluster().nodes()).stream()
+        .map(node -> new Facts.Broker(node.id(), node.host(), node.port(), null, false))
+        .toList();
   }
 }

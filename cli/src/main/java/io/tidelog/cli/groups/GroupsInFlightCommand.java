@@ -62,12 +62,8 @@ final class GroupsInFlightCommand implements Callable<Integer> {
       groups.requireShare(group);
       groups.members(List.of(group)).get(group).forEach(m -> clientIds.put(m.id(), m.clientId()));
       brokers =
-          admin
-              .await("the brokers could not be listed", admin.admin().describeCluster().nodes())
-              .stream()
-              .map(node -> new Facts.Broker(node.id(), node.host(), node.port(), null, false))
-              .toList();
-    }
+          admin.brokers();
+}
     List<ShareWindow> windows = new ArrayList<>();
     List<Integer> unknown = new ArrayList<>();
     try (ClusterSurvey survey = ClusterSurvey.open(broker)) {

@@ -1,5 +1,10 @@
 package io.tidelog.cli.backup;
 
+import java.util.Locale;
+import java.nio.file.attribute.PosixFilePermissions;
+
+import org.apache.kafka.common.utils.Utils;
+
 import io.tidelog.backup.write.BackupAgent;
 import io.tidelog.metrics.RemoteProbe;
 
@@ -41,6 +46,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class BackupCommandsTest {
   private static final String KEY = "tidelog.backup.secrets.key";
+  private static final String ON_EMPTY = "tidelog.backup.on.empty.directory";
   private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
 
   @TempDir Path root;
@@ -184,6 +190,7 @@ class BackupCommandsTest {
     assertThat(root.resolve("new")).doesNotExist();
     ok("restore ~/store --data ~/new --execute --set " + KEY + "=passphrase");
     ok("verify --deep ~/new");
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(root.resolve("new")))).isEqualTo("rwx------");
 
     start("new", secured);
     assertThat(read("orders --group billing")).isEqualTo("unread\nat shutdown\n");
@@ -233,7 +240,7 @@ class BackupCommandsTest {
     ok("topics delete orders @");
     point(broker);
     assertThat(fails("restore ~/store --topic order --as back @")).contains("orders");
-    assertThat(ok("restore ~/store --topic orders --as back --execute @")).contains("records=1");
+    assertThat(ok("restore ~/store --topic orders --as back --execute @")).contains("records=1", "replicationFactor=1");
     assertThat(read("back")).isEqualTo("committed\n");
     assertThat(ok("topics describe back @"))
         .contains("compact")
@@ -250,15 +257,21 @@ class BackupCommandsTest {
       throws Exception {
     Broker original = start("original", "cluster.id", KafkaNode.CLUSTER_ID);
     point(original);
-    ok("restore ~/store --data ~/drill --execute");
+    ok("restore ~/store --data ~/drill --take-over --execute");
     ok("one\n", "produce orders @");
     point(original);
-    for (String other : List.of("empty", "drill")) {
-      start(other, "cluster.id", KafkaNode.CLUSTER_ID);
+    assertThatThrownBy(() -> start("empty")).hasMessageContainingAll("has restore points", "tidelog restore");
+    assertThat(root.resolve("empty")).doesNotExist();
+    assertThat(ok("restore ~/store --data ~/trial --execute")).contains("will not write to this backup");
+    for (String other : List.of("empty", "drill", "trial")) {
+      start(other, "cluster.id", KafkaNode.CLUSTER_ID, ON_EMPTY, "start");
       assertThatThrownBy(() -> point(broker)).hasMessageContaining("belongs to another node");
     }
 
     ok("restore ~/store --data ~/new --execute");
+    String takeOver = "take-over --data ~/new --set tidelog.backup.location=" + root.resolve("store").toUri();
+    assertThat(ok(takeOver)).contains("lastWriter=1", "planned");
+    ok(takeOver + " --execute");
     Map<Path, String> before = filesIn("store");
     long first =
         point(
@@ -275,6 +288,7 @@ class BackupCommandsTest {
     broker.close();
     assertThat(filesIn("store")).containsAllEntriesOf(before);
     ok("backup verify ~/store --all");
+    assertThat(ok("backup list ~/store").lines().map(line -> line.replaceAll(".* owner=", "")).distinct()).hasSize(2);
   }
 
   @Test
@@ -287,9 +301,15 @@ class BackupCommandsTest {
                 .start()
                 .waitFor())
         .isZero();
-    start("data").close();
     start("copy");
-    assertThatThrownBy(() -> point(broker)).hasMessageContaining("belongs to another node");
+    assertThatThrownBy(() -> point(broker)).hasMessageContaining("runs on a copy");
+    broker.close();
+    start("data").close();
+
+    // The snapshot of a disk keeps its inodes.
+    Files.delete(root.resolve("copy/backup-identity"));
+    start("copy");
+    assertThatThrownBy(() -> point(broker)).hasMessageContaining("a second node");
 
     Files.move(root.resolve("store"), root.resolve("unmounted"));
     start("data");
@@ -315,9 +335,109 @@ class BackupCommandsTest {
         List.of("backup verify ~/store", "restore ~/store --data ~/new --execute")) {
       assertThat(fails(command)).contains(object + " is corrupt", "--point " + (last - 1));
     }
-    ok("restore ~/store --data ~/whole --execute --point " + (last - 1));
+    ok("restore ~/store --data ~/whole --take-over --execute --point " + (last - 1));
     point(start("whole"));
     assertThat(read("orders")).isEqualTo("one\n");
+  }
+
+  private void flipInStore(String text) throws IOException {
+    for (Map.Entry<Path, String> pack : filesIn("store/_tidelog/backup/packs").entrySet()) {
+      Files.writeString(pack.getKey(), pack.getValue().replace(text, text.toUpperCase(Locale.ROOT)), StandardCharsets.ISO_8859_1);
+    }
+  }
+
+  @Test
+  void a_restore_goes_around_a_corrupt_batch_if_it_is_told_to() throws Exception {
+    start("old");
+    for (String value : List.of("first", "corrupt", "last")) {
+      ok(value + "\n", "produce orders @");
+    }
+    broker.close();
+    flipInStore("corrupt");
+
+    assertThat(fails("restore ~/store --data ~/new --execute")).contains("--skip-damage");
+    for (String command : List.of("verify ~/new", "repair ~/new", "backup create ~/other --data ~/new")) {
+      assertThat(fails(command)).as(command).contains("`tidelog restore`");
+    }
+    assertThatThrownBy(() -> start("new")).hasMessageContaining("Repeat `tidelog restore`");
+
+    assertThat(ok("restore ~/store --data ~/new --execute --skip-damage")).contains("is corrupt", "orders-0 lacks the offsets 1 to 1");
+    start("new");
+    assertThat(read("orders")).isEqualTo("first\nlast\n");
+    assertThat(ok("restore ~/store --topic orders --as back --execute --skip-damage @")).contains("records=2", "offsets 1 to 1");
+  }
+
+  @Test
+  void an_abort_that_is_lost_with_its_pack_exposes_no_record() throws Exception {
+    start("old");
+    try (var producer = new KafkaProducer<>(client(), new StringSerializer(), new StringSerializer())) {
+      producer.initTransactions();
+      producer.beginTransaction();
+      producer.send(new ProducerRecord<>("orders", "aborted")).get();
+      point(broker);
+      producer.abortTransaction();
+      await().until(() -> broker.internals().node().cache().find("orders").orElseThrow().partitions().get(0).offsets().stable() == 2);
+      point(broker);
+      Path withMarker = Collections.max(filesIn("store/_tidelog/backup/packs").keySet());
+      producer.beginTransaction();
+      producer.send(new ProducerRecord<>("orders", "committed")).get();
+      producer.commitTransaction();
+      assertThat(read("orders")).doesNotContain("aborted");
+      broker.close();
+      Files.delete(withMarker);
+    }
+    assertThat(ok("restore ~/store --data ~/new --execute --skip-damage")).contains("at offset 0 of orders-0 may have lost its marker");
+    start("new");
+    assertThat(read("orders")).isEqualTo("committed\n");
+  }
+
+  @Test
+  void a_restore_whose_point_is_thinned_out_continues_with_a_kept_one() throws Exception {
+    start("old");
+    ok("one\n", "produce orders @");
+    long begun = point(broker);
+    ok("restore ~/store --data ~/new --execute");
+    Files.delete(root.resolve("new/meta.properties"));
+    Files.writeString(root.resolve("new/restore-in-progress"), begun + " abc\n");
+    ok("two\n", "produce orders @");
+    broker.close();
+
+    assertThat(fails("backup prune ~/store")).contains("tidelog.backup.retention.ms");
+    String prune = "backup prune ~/store --set tidelog.backup.retention.ms=0";
+    assertThat(ok(prune)).contains("points=" + begun, "planned");
+    ok(prune + " --execute");
+    assertThat(ok("backup list ~/store").lines()).hasSize(1);
+    ok("restore ~/store --data ~/new --execute");
+    start("new");
+    assertThat(read("orders")).isEqualTo("one\ntwo\n");
+  }
+
+  @Test
+  void a_new_directory_restores_itself_if_a_setting_says_so() throws Exception {
+    start("old");
+    ok("one\n", "produce orders @");
+    ok("a-long-password\n", "users add name @");
+    point(broker);
+    assertThat(run("", "health @").out()).contains("backup-lacks-secrets");
+    broker.close();
+    point(start("new", ON_EMPTY, "take-over"));
+    assertThat(read("orders")).isEqualTo("one\n");
+  }
+
+  @Test
+  void the_last_point_before_a_loss_is_kept_and_named() throws Exception {
+    start("data", "tidelog.backup.retention.ms", "0");
+    ok("one\n", "produce orders @");
+    long before = point(broker);
+    broker.close();
+    Utils.delete(root.resolve("data/orders-0").toFile());
+    start("data", "tidelog.backup.retention.ms", "0");
+    for (int i = 0; i < 3; i++) {
+      ok("more\n", "produce other @");
+      point(broker);
+    }
+    assertThat(ok("restore ~/store --data ~/new")).contains("had lost records of orders-0", "Point " + before + " of");
+    assertThat(ok("restore ~/store --topic orders --as back --execute --point " + before + " @")).contains("records=1");
   }
 
   @Test
@@ -359,6 +479,7 @@ class BackupCommandsTest {
               broker.internals().node().features().find(RemoteProbe.class).orElseThrow().runNow().get();
               return cache.find("orders").orElseThrow().partitions().get(0).isRemote(0);
             });
+    assertThat(ok("cluster relist-remote --execute @")).contains("topic=orders", "unlistedSegments=0");
     broker.close();
     start("old", "tidelog.remote.location", tier);
     await().atMost(Duration.ofMinutes(1)).ignoreExceptions().until(() -> point(broker) > 0);

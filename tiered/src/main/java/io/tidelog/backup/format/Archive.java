@@ -1,5 +1,8 @@
 package io.tidelog.backup.format;
 
+import java.util.ArrayList;
+import java.util.Set;
+
 import io.tidelog.config.BackupSettings;
 import io.tidelog.disk.Disk;
 import io.tidelog.tiered.store.Content;
@@ -33,6 +36,7 @@ public final class Archive implements Closeable {
   private static final String PACKS = "_tidelog/backup/packs/";
   private static final Pattern NAME = Pattern.compile("00[0-9]{18}(-[0-9a-f]+-[0-9]+)?");
   private static final int DIGITS = 20;
+  private static final int MAX_PACK_BYTES = 1 << 30;
   private static final int PAGE_KEYS = 1000;
 
   private final ObjectStore store;
@@ -116,14 +120,7 @@ public final class Archive implements Closeable {
     for (long number : numbers.descendingSet()) {
       try {
         Point point = point(number);
-        boolean isLast = corrupt == null;
-        return Optional.of(
-            new Head(
-                point,
-                numbers.last(),
-                point.listed().stream()
-                    .filter(one -> isLast || numbers.contains(one.number()))
-                    .toList()));
+        return Optional.of(new Head(point, numbers.last(), listed(point, numbers, corrupt == null)));
       } catch (BadObjectException e) {
         corrupt = e;
       }
@@ -132,6 +129,32 @@ public final class Archive implements Closeable {
       throw corrupt;
     }
     return Optional.empty();
+  }
+
+  /** An owner's oldest points expire without a new point that would unlist them. */
+  private static List<Point.Entry> listed(Point point, Set<Long> stored, boolean isLast) {
+    List<Point.Entry> listed = new ArrayList<>();
+    boolean mayHaveExpired = true;
+    for (Point.Entry one : point.listed()) {
+      boolean isOwn = one.number() >= point.firstOwn();
+      if (stored.contains(one.number())) {
+        listed.add(one);
+        mayHaveExpired &= !isOwn || one.precedesLoss();
+      } else if (isLast && !(isOwn && mayHaveExpired)) {
+        listed.add(one);
+      }
+    }
+    return List.copyOf(listed);
+  }
+
+  public boolean hasPoints() throws IOException {
+    return !request().list(POINTS, "", 1).isEmpty();
+  }
+
+  /** With one request. It may miss a later point, so a writer must use {@link #pointsFrom}. */
+  public boolean seemsNewest(long number) throws IOException {
+    List<StoredObject> page = request().list(POINTS, POINTS + digits(number - 1), 2);
+    return page.size() == 1 && page.get(0).key().equals(POINTS + digits(number));
   }
 
   /** The numbers of the stored points, also of those that are not listed. */
@@ -189,20 +212,35 @@ public final class Archive implements Closeable {
 
   /** The same, into the start of an array. */
   public ByteBuffer read(Run run, byte[] target) throws IOException {
-    try (InputStream in = get(PACKS + run.pack(), run.position(), run.sizeBytes())) {
+    return checked(run, read(run.pack(), run.position(), run.sizeBytes(), target));
+  }
+
+  /** Returns the bytes if they are the run's. */
+  public ByteBuffer checked(Run run, ByteBuffer bytes) throws BadObjectException {
+    if (!run.matches(bytes)) {
+      throw bad(
+          PACKS + run.pack(),
+          "is corrupt in the %d bytes from position %d".formatted(run.sizeBytes(), run.position()));
+    }
+    return bytes;
+  }
+
+  /** Downloads a range of a pack, unchecked. The result is shorter if the pack ends earlier. */
+  public ByteBuffer read(String pack, int position, int sizeBytes, byte[] target) throws IOException {
+    try (InputStream in = get(PACKS + pack, position, sizeBytes)) {
       int size = 0;
       // The JDK reads a file through a direct buffer as large as the request.
       for (int count = 1; count > 0; size += count) {
-        count = in.readNBytes(target, size, Math.min(256 << 10, run.sizeBytes() - size));
+        count = in.readNBytes(target, size, Math.min(256 << 10, sizeBytes - size));
       }
-      ByteBuffer bytes = ByteBuffer.wrap(target, 0, size);
-      if (!run.matches(bytes)) {
-        throw bad(
-            PACKS + run.pack(),
-            "is corrupt in the %d bytes from position %d"
-                .formatted(run.sizeBytes(), run.position()));
-      }
-      return bytes;
+      return ByteBuffer.wrap(target, 0, size);
+    }
+  }
+
+  /** A whole pack, unchecked. */
+  public byte[] pack(String name) throws IOException {
+    try (InputStream in = get(PACKS + name, 0, MAX_PACK_BYTES)) {
+      return in.readAllBytes();
     }
   }
 
@@ -210,7 +248,7 @@ public final class Archive implements Closeable {
     try {
       return request().get(key, position, maxBytes);
     } catch (MissingObjectException e) {
-      throw bad(key, "is missing");
+      throw bad(key, BadObjectException.MISSING);
     }
   }
 

@@ -1,5 +1,8 @@
 package io.tidelog.backup.format;
 
+import java.time.Instant;
+import java.util.Optional;
+
 import io.tidelog.tiered.owner.Claim;
 
 import java.util.List;
@@ -18,6 +21,8 @@ import org.apache.kafka.common.Uuid;
  * @param earlier the older points that are kept, by ascending number
  * @param secrets null if there are none, or if they were left out
  * @param secretCount the number of metadata records with secrets, also if they were left out
+ * @param losses the partitions that had lost offsets which nobody had accepted
+ * @param lags the partitions that could not be copied up to the cut
  */
 public record Point(
     long number,
@@ -28,7 +33,21 @@ public record Point(
     Run metadata,
     Run secrets,
     int secretCount,
-    List<LogCopy> logs) {
+    List<LogCopy> logs,
+    Set<LogId> losses,
+    Map<LogId, Lag> lags) {
+
+  /**
+   * Why a partition has an earlier state than the others.
+   *
+   * @param sinceMs its copy has all that was committed by then; 0 if it was never copied
+   */
+  public record Lag(long sinceMs, String reason) {
+    public String describe(LogId id) {
+      return sinceMs == 0 ? "no complete copy of " + id : id + " as of " + Instant.ofEpochMilli(sinceMs);
+    }
+  }
+
   /**
    * Who wrote a point.
    *
@@ -58,8 +77,27 @@ public record Point(
    * A listed point.
    *
    * @param precedesDeletion whether it is the last one that has some topic
+   * @param precedesLoss whether it is the last one before a partition lost records or began to lag
    */
-  public record Entry(long number, long timeMs, boolean precedesDeletion) {}
+  public record Entry(long number, long timeMs, boolean precedesDeletion, boolean precedesLoss) {
+    public Entry(long number, long timeMs, boolean precedesDeletion) {
+      this(number, timeMs, precedesDeletion, false);
+    }
+  }
+
+  /** Whether an earlier point may be better than this one. */
+  public boolean isImpaired() {
+    return !losses.isEmpty() || !lags.isEmpty();
+  }
+
+  /** The time of a partition's state. */
+  public long timeOf(LogId id) {
+    return lags.containsKey(id) ? lags.get(id).sinceMs() : timeMs;
+  }
+
+  public Optional<LogCopy> find(LogId id) {
+    return logs.stream().filter(log -> log.id().equals(id)).findFirst();
+  }
 
   /** The points that are listed while this is the newest one. */
   public List<Entry> listed() {

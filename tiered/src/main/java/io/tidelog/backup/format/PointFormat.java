@@ -1,5 +1,8 @@
 package io.tidelog.backup.format;
 
+import java.util.HashMap;
+import java.util.HashSet;
+
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.BufferedReader;
@@ -30,20 +33,24 @@ import org.apache.kafka.common.Uuid;
  *
  * <pre>
  * line       fields
- * version    1
+ * version    1, or 2 if a partition lags
  * point      number, time, the owner's first number, count of secret records
  * origin     cluster id (URL-encoded), node id, process, whether the node was stopped
  * directory  a directory id of the owner
  * setting    name, value (URL-encoded)
- * earlier    number, time, whether a topic was deleted after it
+ * earlier    number, time, whether a topic was deleted after it, whether a loss followed it
  * metadata   RUN
  * secrets    RUN
  * run        RUN, of the next log line
- * log        topic, topic id, partition, leader epoch, log start offset
+ * log        topic, topic id, partition, leader epoch, log start offset, whether it has lost offsets
+ * lag        of the last log line: the time of its state, the reason (URL-encoded)
  * </pre>
  */
 final class PointFormat {
   private static final String VERSION = "version 1";
+
+  /** An earlier release must not take such a point for a consistent one. */
+  private static final String WITH_LAGS = "version 2";
 
   /** Of the text: about three million runs. */
   static final int MAX_BYTES = 256 << 20;
@@ -55,7 +62,7 @@ final class PointFormat {
     try (QuickGzip gzip = new QuickGzip(bytes);
         java.io.Writer out = new OutputStreamWriter(gzip, UTF_8)) {
       Point.Origin origin = point.origin();
-      line(out, VERSION);
+      line(out, point.lags().isEmpty() ? VERSION : WITH_LAGS);
       line(out, "point", point.number(), point.timeMs(), point.firstOwn(), point.secretCount());
       line(
           out,
@@ -71,7 +78,7 @@ final class PointFormat {
         line(out, "setting", setting.getKey(), URLEncoder.encode(setting.getValue(), UTF_8));
       }
       for (Point.Entry entry : point.earlier()) {
-        line(out, "earlier", entry.number(), entry.timeMs(), entry.precedesDeletion());
+        line(out, "earlier", entry.number(), entry.timeMs(), entry.precedesDeletion(), entry.precedesLoss());
       }
       write(out, "metadata", point.metadata());
       if (point.secrets() != null) {
@@ -88,7 +95,12 @@ final class PointFormat {
             log.id().topicId(),
             log.id().index(),
             log.leaderEpoch(),
-            log.start());
+            log.start(),
+            point.losses().contains(log.id()));
+        Point.Lag lag = point.lags().get(log.id());
+        if (lag != null) {
+          line(out, "lag", lag.sinceMs(), URLEncoder.encode(lag.reason(), UTF_8));
+        }
       }
       out.flush();
       if (gzip.textBytes() > MAX_BYTES) {
@@ -145,7 +157,8 @@ final class PointFormat {
         new BufferedReader(
             new InputStreamReader(
                 new GZIPInputStream(new ByteArrayInputStream(bytes), 8192), UTF_8))) {
-      return VERSION.equals(in.readLine()) ? parse(in) : null;
+      String version = in.readLine();
+ return VERSION.equals(version) || WITH_LAGS.equals(version) ? parse(in) : null;
     }
   }
 
@@ -157,6 +170,8 @@ final class PointFormat {
     List<Point.Entry> earlier = new ArrayList<>();
     List<LogCopy> logs = new ArrayList<>();
     List<Run> runs = new ArrayList<>();
+    Set<LogId> losses = new HashSet<>();
+    Map<LogId, Point.Lag> lags = new HashMap<>();
     Run metadata = null;
     Run secrets = null;
     for (String line = in.readLine(); line != null; line = in.readLine()) {
@@ -167,7 +182,7 @@ final class PointFormat {
         case "earlier" ->
             earlier.add(
                 new Point.Entry(
-                    Long.parseLong(f[1]), Long.parseLong(f[2]), Boolean.parseBoolean(f[3])));
+                    Long.parseLong(f[1]), Long.parseLong(f[2]), flag(f, 3), flag(f, 4)));
         case "metadata" -> metadata = run(f);
         case "secrets" -> secrets = run(f);
         case "run" -> runs.add(run(f));
@@ -176,7 +191,11 @@ final class PointFormat {
           LogId id = new LogId(f[1], Uuid.fromString(f[2]), Integer.parseInt(f[3]));
           logs.add(new LogCopy(id, Integer.parseInt(f[4]), Long.parseLong(f[5]), runs));
           runs.clear();
+          if (flag(f, 6)) {
+            losses.add(id);
+          }
         }
+        case "lag" -> lags.put(logs.get(logs.size() - 1).id(), new Point.Lag(Long.parseLong(f[1]), URLDecoder.decode(f[2], UTF_8)));
         default -> throw new IOException("it has an unknown line");
       }
     }
@@ -195,7 +214,14 @@ final class PointFormat {
         Objects.requireNonNull(metadata, "it has no metadata"),
         secrets,
         Integer.parseInt(point[4]),
-        logs);
+        logs,
+        losses,
+        lags);
+  }
+
+  /** False for a field that an earlier release does not write. */
+  private static boolean flag(String[] fields, int index) {
+    return index < fields.length && Boolean.parseBoolean(fields[index]);
   }
 
   private static Run run(String[] f) {

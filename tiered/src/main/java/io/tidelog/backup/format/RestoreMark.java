@@ -1,5 +1,7 @@
 package io.tidelog.backup.format;
 
+import io.tidelog.checkpoint.MetaProperties;
+
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidelog.checkpoint.StateFile;
@@ -16,7 +18,7 @@ public record RestoreMark(StateFile file) {
   /** The point that is being restored. */
   public static RestoreMark inProgress(Disk disk, Path directory) {
     return new RestoreMark(
-        new StateFile(disk, directory.resolve("restore-in-progress"), MAX_BYTES));
+        new StateFile(disk, directory.resolve(MetaProperties.RESTORE_FILE_NAME), MAX_BYTES));
   }
 
   public void write(Point point) throws IOException {

@@ -1,5 +1,9 @@
 package io.tidelog.backup.restore;
 
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+
 import io.tidelog.backup.format.Archive;
 import io.tidelog.backup.format.Run;
 import io.tidelog.store.Platform;
@@ -18,7 +22,19 @@ import java.util.concurrent.Future;
 final class Download implements AutoCloseable {
   private static final int THREADS = 8;
   private static final int AHEAD_RUNS = 64;
-  private static final long AHEAD_BYTES = 64 << 20;
+  private static final long AHEAD_BYTES = Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 8);
+  private static final int SMALL_BYTES = 256 << 10;
+
+  /** The small runs of one pack, which share a request. */
+  private static final class Span {
+    int from = Integer.MAX_VALUE;
+    int to;
+    int runs;
+    long usedBytes;
+    Future<ByteBuffer> bytes;
+  }
+
+  private final Map<String, Span> spans = new HashMap<>();
 
   private record Ahead(Run run, Future<ByteBuffer> bytes) {}
 
@@ -27,6 +43,7 @@ final class Download implements AutoCloseable {
   private final ExecutorService pool = Platform.SYSTEM.newPool("tidelog-restore-", THREADS);
   private final Deque<Ahead> ahead = new ArrayDeque<>();
   private long aheadBytes;
+  private long spanBytes;
 
   /** The array of the last result. New arrays of this size would keep the collector busy. */
   private byte[] spare = new byte[0];
@@ -34,14 +51,49 @@ final class Download implements AutoCloseable {
   Download(Archive archive, List<Run> runs) {
     this.archive = archive;
     this.runs = runs.iterator();
+    for (Run run : runs) {
+      if (run.sizeBytes() < SMALL_BYTES) {
+        Span span = spans.computeIfAbsent(run.pack(), pack -> new Span());
+        span.from = Math.min(span.from, run.position());
+        span.to = Math.max(span.to, run.position() + run.sizeBytes());
+        span.runs++;
+        span.usedBytes += run.sizeBytes();
+      }
+    }
+    spans.values().removeIf(span -> span.runs < 2 || span.to - span.from > 4 * span.usedBytes + SMALL_BYTES);
+  }
+
+  /** A span stays on the heap until its last run, so only some fit. */
+  private Future<ByteBuffer> begin(Run run) {
+    Span span = run.sizeBytes() < SMALL_BYTES ? spans.get(run.pack()) : null;
+    int sizeBytes = span == null ? 0 : span.to - span.from;
+    if (span != null && span.bytes == null && spanBytes + sizeBytes <= AHEAD_BYTES) {
+      spanBytes += sizeBytes;
+      span.bytes = pool.submit(() -> archive.read(run.pack(), span.from, sizeBytes, new byte[sizeBytes]));
+    }
+    if (span != null && --span.runs == 0) {
+      spans.remove(run.pack());
+      spanBytes -= span.bytes == null ? 0 : sizeBytes;
+    }
+    if (span == null || span.bytes == null) {
+      byte[] target = arrayFor(run.sizeBytes());
+      return pool.submit(() -> archive.read(run, target));
+    }
+    Future<ByteBuffer> shared = span.bytes;
+    return pool.submit(
+        () -> {
+          ByteBuffer all = await(shared);
+          int from = Math.min(all.limit(), run.position() - span.from);
+          int to = Math.min(all.limit(), from + run.sizeBytes());
+          return archive.checked(run, ByteBuffer.wrap(Arrays.copyOfRange(all.array(), from, to)));
+        });
   }
 
   /** The checked bytes of the next run, which are valid until the next call. */
   ByteBuffer next(Run expected) throws IOException {
     while (runs.hasNext() && ahead.size() < AHEAD_RUNS && aheadBytes < AHEAD_BYTES) {
       Run run = runs.next();
-      byte[] target = arrayFor(run.sizeBytes());
-      ahead.add(new Ahead(run, pool.submit(() -> archive.read(run, target))));
+      ahead.add(new Ahead(run, begin(run)));
       aheadBytes += run.sizeBytes();
     }
     Ahead first = ahead.remove();
@@ -49,10 +101,14 @@ final class Download implements AutoCloseable {
       throw new IllegalStateException("Downloaded " + first.run + ", expected " + expected);
     }
     aheadBytes -= expected.sizeBytes();
+    ByteBuffer bytes = await(first.bytes);
+    spare = bytes.array();
+    return bytes;
+  }
+
+  private static ByteBuffer await(Future<ByteBuffer> download) throws IOException {
     try {
-      ByteBuffer bytes = first.bytes.get();
-      spare = bytes.array();
-      return bytes;
+      return download.get();
     } catch (ExecutionException e) {
       throw e.getCause() instanceof IOException failure ? failure : new IOException(e.getCause());
     } catch (InterruptedException e) {

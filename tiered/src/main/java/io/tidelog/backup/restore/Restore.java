@@ -1,5 +1,7 @@
 package io.tidelog.backup.restore;
 
+import io.tidelog.checkpoint.PartitionFolder;
+
 import io.tidelog.tiered.owner.Ownership;
 
 import io.tidelog.backup.format.Archive;
@@ -62,6 +64,7 @@ public final class Restore {
     void lacks(LogId log, long from, long to);
   }
 
+  private final PointReader reader;
   private final Archive archive;
   private final Point point;
   private final RestoredMetadata metadata;
@@ -76,10 +79,10 @@ public final class Restore {
    *
    * @throws IOException if the directory holds anything but an unfinished restore of this point
    */
-  public Restore(Archive archive, Point point, RestoredMetadata metadata, Disk disk, Path directory)
-      throws IOException {
-    this.archive = archive;
-    this.point = point;
+  public Restore(PointReader reader, RestoredMetadata metadata, Disk disk, Path directory) throws IOException {
+    this.reader = reader;
+    this.archive = reader.archive;
+    this.point = reader.point;
     this.totalBytes = point.sizeBytes();
     this.metadata = metadata;
     this.disk = disk;
@@ -95,11 +98,32 @@ public final class Restore {
         || (!isResumed() && !harmless.containsAll(names))) {
       throw new IOException(directory + " is not empty. Restore into a new or empty directory.");
     }
-    if (isResumed() && !inProgress.names(point)) {
+    if (isResumed() && !inProgress.names(point) && !hasLostItsPoint()) {
       throw new IOException(
           directory
               + " holds an unfinished restore of another point. Leave out --at and --point to finish it, or empty the directory.");
     }
+  }
+
+  /** Whether the point of an unfinished restore has been thinned out, so that it cannot resume. */
+  private boolean hasLostItsPoint() throws IOException {
+    Optional<Long> begun = inProgress.number();
+    return begun.isPresent() && reader.listed().stream().noneMatch(one -> one.number() == begun.get());
+  }
+
+  private void deleteLogs() throws IOException {
+    for (String name : disk.list(directory)) {
+      Path path = directory.resolve(name);
+      if (PartitionFolder.parse(name).isPresent()) {
+        for (String file : disk.list(path)) {
+          disk.delete(path.resolve(file));
+        }
+        disk.delete(path);
+      } else if (name.endsWith("-checkpoint")) {
+        disk.delete(path);
+      }
+    }
+    disk.syncDirectory(directory);
   }
 
   public boolean isResumed() {
@@ -116,10 +140,16 @@ public final class Restore {
     Point newest;
     Scheduler scheduler = around.scheduler();
     try (scheduler) {
-      StoredRecords records = new StoredRecords(archive, point);
+      StoredRecords records = new StoredRecords(reader);
       requireUnused();
       disk.createDirectories(directory);
       disk.syncDirectory(directory.getParent());
+      if (point.secretCount() > 0) {
+        disk.makePrivate(directory);
+      }
+      if (isResumed() && !inProgress.names(point)) {
+        deleteLogs();
+      }
       inProgress.write(point);
       Map<TopicPartition, TopicId> ids = new HashMap<>();
       point.logs().forEach(log -> ids.put(log.id().partition(), Ids.topicId(log.id().topicId())));
@@ -201,8 +231,13 @@ public final class Restore {
 
   private void fill(LogCopy copy, PartitionLog log, Download download, Listener listener)
       throws IOException {
+    Salvage salvage = new Salvage(copy.id(), reader.gaps, log.epochAt(log.view().end() - 1));
+    for (ActiveProducer producer : log.activeProducers()) {
+      producer.transactionStart().ifPresent(start -> salvage.isOpen(producer.producerId(), producer.epoch(), start));
+    }
     for (Run run : missingRuns(copy, log)) {
-      ByteBuffer bytes = download.next(run);
+      ByteBuffer bytes = reader.next(download, copy.id(), run, salvage, log.view().end());
+      boolean isSalvaged = reader.gaps != null && !run.matches(bytes);
       int from = 0;
       for (RecordBatch batch : Run.batchesOf(bytes)) {
         int to = batch.position() + batch.sizeBytes();
@@ -210,7 +245,7 @@ public final class Restore {
           from = to;
           continue;
         }
-        if (Filler.is(batch)) {
+        if (Filler.is(batch) && !isSalvaged) {
           listener.lacks(copy.id(), batch.baseOffset(), batch.nextOffset());
         }
         if (to - from >= APPEND_BYTES || to == bytes.limit() || Filler.is(batch)) {

@@ -1,5 +1,10 @@
 package io.tidelog.backup.restore;
 
+import io.tidelog.backup.format.BadObjectException;
+import java.util.HashMap;
+import java.time.Instant;
+import org.apache.kafka.image.TopicImage;
+
 import io.tidelog.backup.format.Archive;
 import io.tidelog.backup.format.LogId;
 import io.tidelog.backup.format.MetadataCopy;
@@ -50,14 +55,87 @@ public final class RestoredMetadata {
   private final MetadataImage stored;
 
   /** Reads the secrets too if there is a key. */
-  public RestoredMetadata(Archive archive, Point point, Optional<SecretBox> key)
-      throws IOException {
-    this.point = point;
-    records.addAll(MetadataCopy.decode(archive.read(point.metadata())));
-    if (point.secrets() != null && key.isPresent()) {
-      records.addAll(MetadataCopy.decode(key.get().decrypt(archive.read(point.secrets()))));
+  public RestoredMetadata(PointReader reader, Optional<SecretBox> key) throws IOException {
+    this.point = reader.point;
+    try {
+      records.addAll(MetadataCopy.decode(reader.archive.read(point.metadata())));
+    } catch (BadObjectException e) {
+      if (reader.gaps == null) {
+        throw e;
+      }
+      replaceDamaged(reader, e);
+    }
+    try {
+      if (point.secrets() != null && key.isPresent()) {
+        records.addAll(MetadataCopy.decode(key.get().decrypt(reader.archive.read(point.secrets()))));
+      }
+    } catch (BadObjectException e) {
+      if (reader.gaps == null) {
+        throw e;
+      }
+      reader.gaps.lacks(e.getMessage() + ". SCRAM users, delegation tokens and dynamic TLS and SASL configs are not restored.");
     }
     stored = imageOf(records);
+  }
+
+  /** Takes an earlier point's metadata, if any is valid. A topic that it lacks keeps all records. */
+  private void replaceDamaged(PointReader reader, BadObjectException damage) throws IOException {
+    Point earlier = readEarlier(reader);
+    if (earlier == null) {
+      records.addAll(Features.initialRecords(MetadataImage.EMPTY, List.of()));
+    }
+    Map<String, Uuid> unknown = new TreeMap<>();
+    point.logs().forEach(log -> unknown.put(log.id().topic(), log.id().topicId()));
+    Map<String, Uuid> known = new HashMap<>();
+    imageOf(records).topics().topicsByName().forEach((name, topic) -> known.put(name, topic.id()));
+    known.entrySet().retainAll(unknown.entrySet());
+    unknown.keySet().removeAll(known.keySet());
+    records.removeIf(
+        one ->
+            (one.message() instanceof TopicRecord topic && !known.containsKey(topic.name()))
+                || (one.message() instanceof PartitionRecord partition && !known.containsValue(partition.topicId()))
+                || (one.message() instanceof ConfigRecord config
+                    && config.resourceType() == ConfigResource.Type.TOPIC.id()
+                    && !known.containsKey(config.resourceName())));
+    unknown.forEach(
+        (name, id) -> {
+          records.add(MetadataRecords.topic(name, id));
+          PendingTopics.KEEP_ALL.forEach((config, value) -> records.add(MetadataRecords.topicConfig(name, config, value)));
+        });
+    reader.gaps.lacks(
+        "%s. %s%s"
+            .formatted(
+                damage.getMessage(),
+                earlier == null
+                    ? "Configs, ACLs and quotas are not restored."
+                    : "Configs, ACLs and quotas are those of %s, so check them.".formatted(Instant.ofEpochMilli(earlier.timeMs())),
+                unknown.isEmpty() ? "" : " These topics keep all records until you set their configs: " + String.join(", ", unknown.keySet())));
+  }
+
+  /** Null if no earlier point has valid metadata. */
+  private Point readEarlier(PointReader reader) throws IOException {
+    long before = Archive.numberOf(point.metadata().pack());
+    List<Point.Entry> listed = reader.listed();
+    for (int i = listed.size() - 1; i >= 0; i--) {
+      Point other = listed.get(i).number() < before ? reader.other(listed.get(i).number()).orElse(null) : null;
+      if (other != null) {
+        try {
+          records.addAll(MetadataCopy.decode(reader.archive.read(other.metadata())));
+          return other;
+        } catch (BadObjectException damagedToo) {
+          before = Archive.numberOf(other.metadata().pack());
+        }
+      }
+    }
+    return null;
+  }
+
+  /** The most replicas that a partition of a topic had, without a reassignment's; 0 if unknown. */
+  public int replicasOf(String topic) {
+    TopicImage found = stored.topics().getTopic(topic);
+    return found == null
+        ? 0
+        : found.partitions().values().stream().mapToInt(one -> one.replicas.length - one.removingReplicas.length).max().orElse(0);
   }
 
   private MetadataImage imageOf(List<ApiMessageAndVersion> all) {

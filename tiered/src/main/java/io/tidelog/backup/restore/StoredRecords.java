@@ -1,5 +1,8 @@
 package io.tidelog.backup.restore;
 
+import io.tidelog.inspect.TransactionSummary;
+import java.util.TreeSet;
+
 import io.tidelog.backup.format.Archive;
 import io.tidelog.backup.format.LogCopy;
 import io.tidelog.backup.format.LogId;
@@ -21,13 +24,15 @@ import org.apache.kafka.common.utils.Utils;
 
 /** Reads the records of a point without a data directory. */
 public final class StoredRecords {
-  private final Archive archive;
+  private final PointReader reader;
+  private final Set<String> split = new TreeSet<>();
   private final Set<Long> committing = new HashSet<>();
   private final Map<LogId, Set<ByteBuffer>> transactionalIds = new HashMap<>();
 
   /** Reads the state of the transactions. */
-  public StoredRecords(Archive archive, Point point) throws IOException {
-    this.archive = archive;
+  public StoredRecords(PointReader reader) throws IOException {
+    this.reader = reader;
+    Point point = reader.point;
     StoredTransactions states = new StoredTransactions();
     for (LogCopy log : point.logs()) {
       if (log.id()
@@ -42,7 +47,7 @@ public final class StoredRecords {
                     record -> {
                       if (record.hasKey()) {
                         keys.add(ByteBuffer.wrap(Utils.toArray(record.key())));
-                        states.add(record.key(), record.value());
+                        states.add(record.key(), record.value()).ifPresent(this::noteIfSplit);
                       }
                     }));
       }
@@ -54,6 +59,22 @@ public final class StoredRecords {
           .filter(one -> one.state().equals("PrepareCommit"))
           .forEach(one -> committing.add(one.producerId()));
     }
+  }
+
+  private void noteIfSplit(TransactionSummary state) {
+    for (Map.Entry<LogId, Point.Lag> lag : reader.point.lags().entrySet()) {
+      LogId id = lag.getKey();
+      if (state.state().equals("PrepareCommit")
+          && state.startMs() + state.timeoutMs() >= lag.getValue().sinceMs()
+          && state.partitions().contains(new org.apache.kafka.common.TopicPartition(id.topic(), id.index()))) {
+        split.add(state.id());
+      }
+    }
+  }
+
+  /** The transactional ids that may have committed records which a lagging partition lacks. */
+  public Set<String> splitTransactions() {
+    return split;
   }
 
   /** Whether a producer's transaction that is open at the point counts as committed. */
@@ -116,9 +137,10 @@ public final class StoredRecords {
 
   private void forEachBatch(LogCopy log, java.util.function.Consumer<MutableRecordBatch> action)
       throws IOException {
-    try (Download download = new Download(archive, log.runs())) {
+    try (Download download = new Download(reader.archive, log.runs())) {
+ Salvage salvage = new Salvage(log.id(), reader.gaps, 0);
       for (Run run : log.runs()) {
-        MemoryRecords.readableRecords(download.next(run)).batches().forEach(action);
+        MemoryRecords.readableRecords(reader.next(download, log.id(), run, salvage, 0)).batches().forEach(action);
       }
     }
   }

@@ -1,5 +1,8 @@
 package io.tidelog.backup.write;
 
+import java.util.HashSet;
+import java.util.NavigableMap;
+
 import io.tidelog.tiered.owner.Claim;
 import io.tidelog.tiered.owner.Ownership;
 
@@ -64,7 +67,25 @@ final class Backup {
   private MetadataCopy metadata;
   private Run plain;
   private Run secrets;
-  private boolean hasWarned;
+  private final PackCheck check;
+
+  /** The cut whose state the newest point has; null if the next cut must be copied in any case. */
+  private Source.Cut lastCut;
+
+  private List<Source.Log> lastLogs = List.of();
+  private final Set<Run> damagedRuns = new HashSet<>();
+  private boolean isNewestDamaged;
+
+  /** What is wrong with the points up to a number. */
+  private final NavigableMap<Long, String> damage = new TreeMap<>();
+
+  /** When a round asks the store whether it still has this writer's newest point. */
+  enum Look {
+    ALWAYS,
+    /** With one request if nothing has changed. */
+    BRIEFLY_IF_IDLE,
+    NOT_IF_IDLE
+  }
 
   Backup(Archive archive, Source source, ServerSettings settings, Disk disk, InstantSource clock) {
     this.archive = archive;
@@ -74,6 +95,7 @@ final class Backup {
  ownership.begin();
     this.clock = clock;
     this.box = SecretBox.of(settings.explicit());
+    this.check = new PackCheck(archive, source);
     forget();
   }
 
@@ -95,47 +117,97 @@ final class Backup {
         .filter(point -> point.number() >= firstOwn);
   }
 
+  long writePoint() throws IOException {
+    return writePoint(false, Look.ALWAYS);
+  }
+
   /**
    * Writes a point, unless the newest one has the current state.
    *
+   * @param mayLag whether a partition that cannot be copied keeps an earlier state. One that lags
+   *     already always may.
    * @return the time of that state
    */
-  long writePoint() throws IOException {
-    followStore();
-    copiers.values().removeIf(copier -> copier.copy().runs().stream().anyMatch(cleanup::isLost));
-    long uploadedBefore = archive.uploadedBytes();
-    for (int i = 0; i < MAX_CUTS; i++) {
+  long writePoint(boolean mayLag, Look look) throws IOException {
+    if (look != Look.ALWAYS && lastCut != null) {
       long cutMs = clock.millis();
       Source.Cut cut = source.cut();
-      copiers
-          .keySet()
-          .retainAll(cut.logs().stream().map(Source.Log::id).collect(Collectors.toSet()));
-      boolean isWhole = true;
-      for (Source.Log log : cut.logs()) {
-        isWhole &=
-            copiers
-                .computeIfAbsent(
-                    log.id(),
-                    id ->
-                        new Copier(source, packer, clock, new LogCopy(id, 0, 0, List.of()), cutMs))
-                .advance(log, cutMs);
+      if (cut.logs().equals(lastCut.logs())
+          && MetadataCopy.of(cut.image()).equals(metadata)
+          && (look == Look.NOT_IF_IDLE || archive.seemsNewest(head.lastNumber()))) {
+        return cutMs;
       }
-      if (isWhole) {
-        copyMetadata(cut.image());
-        if (newest()
+    }
+    lastCut = null;
+    followStore();
+    copiers.values().removeIf(copier -> copier.copy().runs().stream().anyMatch(this::isLost));
+    long uploadedBefore = archive.uploadedBytes();
+    Map<LogId, String> failures = new HashMap<>();
+    for (int i = 1; ; i++) {
+      long cutMs = clock.millis();
+      Source.Cut cut = source.cut();
+      if (advance(cut, cutMs, failures, mayLag, i == MAX_CUTS)) {
+        finish(cut, cutMs, failures, uploadedBefore);
+        return cutMs;
+      }
+    }
+  }
+
+  /** Copies up to a cut. Returns whether each partition has reached it, or has failed. */
+  private boolean advance(Source.Cut cut, long cutMs, Map<LogId, String> failures, boolean mayLag, boolean isLast) throws IOException {
+    Set<LogId> ids = cut.logs().stream().map(Source.Log::id).collect(Collectors.toSet());
+    copiers.keySet().retainAll(ids);
+    failures.keySet().retainAll(ids);
+    boolean isDone = true;
+    for (Source.Log log : cut.logs()) {
+      Copier copier =
+          copiers.computeIfAbsent(log.id(), id -> new Copier(source, packer, clock, new LogCopy(id, 0, 0, List.of()), 0));
+      try {
+        if (!failures.containsKey(log.id()) && !copier.advance(log, cutMs)) {
+          if (isLast) {
+            throw new Copier.Unreadable("compaction removes records of " + log.id() + " faster than they are copied", null);
+          }
+          isDone = false;
+        }
+      } catch (Copier.Unreadable e) {
+        if (!mayLag && !lags().containsKey(log.id())) {
+          throw e;
+        }
+        failures.put(log.id(), e.getMessage());
+      }
+    }
+    return isDone;
+  }
+
+  private void finish(Source.Cut cut, long cutMs, Map<LogId, String> failures, long uploadedBefore) throws IOException {
+    Map<LogId, Point.Lag> lags = new HashMap<>();
+    failures.forEach((id, reason) -> lags.put(id, new Point.Lag(copiers.get(id).fallBack(), reason)));
+    Set<LogId> losses = cut.logs().stream().filter(Source.Log::hasLoss).map(Source.Log::id).collect(Collectors.toSet());
+    copyMetadata(cut.image());
+    if (isNewestDamaged
+        || newest()
             .filter(
                 last ->
                     last.metadata().equals(plain)
                         && last.origin().equals(origin())
-                        && last.logs().equals(copiesOf(cut)))
+                        && last.losses().equals(losses)
+                        && last.lags().keySet().equals(lags.keySet())
+                        && last.logs().equals(copiesOf(cut, lags)))
             .isEmpty()) {
-          merge(cut, MERGE_BYTES + 2 * (archive.uploadedBytes() - uploadedBefore));
-          commit(copiesOf(cut), cutMs);
-        }
-        return cutMs;
-      }
+      merge(cut, lags.keySet(), MERGE_BYTES + 2 * (archive.uploadedBytes() - uploadedBefore));
+      commit(copiesOf(cut, lags), losses, lags, cutMs);
     }
-    throw new IOException("compaction removes records faster than they are copied");
+    lastLogs = cut.logs();
+    lastCut = lags.isEmpty() ? cut : null;
+  }
+
+  /** The partitions that lag in the newest point. */
+  Map<LogId, Point.Lag> lags() {
+    return newest().map(Point::lags).orElse(Map.of());
+  }
+
+  private boolean isLost(Run run) {
+    return cleanup.isLost(run) || (run != null && damagedRuns.contains(run));
   }
 
   /**
@@ -166,7 +238,7 @@ final class Backup {
       point
           .logs()
           .forEach(
-              log -> copiers.put(log.id(), new Copier(source, packer, clock, log, point.timeMs())));
+              log -> copiers.put(log.id(), new Copier(source, packer, clock, log, point.timeOf(log.id()))));
     }
     firstOwn = isSameOwner ? point.firstOwn() : found.lastNumber() + 1;
     head = found;
@@ -190,7 +262,7 @@ Map<String, String> retention = new TreeMap<>(settings.explicit());
 
   private void copyMetadata(MetadataImage image) throws IOException {
     MetadataCopy now = MetadataCopy.of(image);
-    if (now.equals(metadata) && !cleanup.isLost(plain) && !cleanup.isLost(secrets)) {
+    if (now.equals(metadata) && !isLost(plain) && !isLost(secrets)) {
       return;
     }
     metadata = null;
@@ -198,20 +270,15 @@ Map<String, String> retention = new TreeMap<>(settings.explicit());
     secrets = null;
     if (!now.secret().isEmpty() && box.isPresent()) {
       secrets = packer.add(box.get().encrypt(MetadataCopy.encode(now.secret())), 0, 0, 0, 0);
-    } else if (!now.secret().isEmpty() && !hasWarned) {
-      hasWarned = true;
-      LOG.warn(
-          "The backup leaves out SCRAM users, delegation tokens and dynamic TLS and SASL configs. Set {} to include them.",
-          BackupSettings.SECRETS_KEY);
     }
-    metadata = now;
+metadata = now;
   }
 
-  private List<LogCopy> copiesOf(Source.Cut cut) {
+  private List<LogCopy> copiesOf(Source.Cut cut, Map<LogId, Point.Lag> lags) {
     List<LogCopy> copies = new ArrayList<>();
     for (Source.Log log : cut.logs()) {
       LogCopy copy = copiers.get(log.id()).copy();
-      if (copy.end() != log.end()) {
+      if (copy.end() != log.end() && !lags.containsKey(log.id())) {
         throw new IllegalStateException(
             "The copy of %s ends at offset %d, and its cut at %d"
                 .formatted(log.id(), copy.end(), log.end()));
@@ -221,9 +288,10 @@ Map<String, String> retention = new TreeMap<>(settings.explicit());
     return copies;
   }
 
-  private void merge(Source.Cut cut, long budgetBytes) throws IOException {
+  private void merge(Source.Cut cut, Set<LogId> lagging, long budgetBytes) throws IOException {
     Merger merger = new Merger(source, archive, packer, cleanup::isSparse, budgetBytes);
     List<Source.Log> logs = new ArrayList<>(cut.logs());
+    logs.removeIf(log -> lagging.contains(log.id()));
     // The budget may not reach all, so those with the most runs go first.
     logs.sort(Comparator.comparingInt(log -> -copiers.get(log.id()).copy().runs().size()));
     for (Source.Log log : logs) {
@@ -233,22 +301,30 @@ Map<String, String> retention = new TreeMap<>(settings.explicit());
       } catch (BadObjectException e) {
         LOG.warn("{}. The backup copies {} again.", e.getMessage(), log.id());
         copiers.remove(log.id());
+        damage.put(nextNumber() - 1, e.getMessage());
         throw e;
       }
     }
   }
 
-  private void commit(List<LogCopy> logs, long cutMs) throws IOException {
+  private void commit(List<LogCopy> logs, Set<LogId> losses, Map<LogId, Point.Lag> lags, long cutMs) throws IOException {
     packer.flush();
     long timeMs = cutMs;
     List<Point.Entry> earlier = new ArrayList<>();
     if (head != null) {
       Point last = head.point();
       Set<Uuid> topics = logs.stream().map(log -> log.id().topicId()).collect(Collectors.toSet());
+      boolean precedesLoss =
+          copiers.values().stream().anyMatch(Copier::hasDroppedRecords)
+              || !last.losses().containsAll(losses)
+              || (last.lags().isEmpty() && !lags.isEmpty());
       earlier.addAll(head.listed());
       earlier.set(
           earlier.size() - 1,
-          new Point.Entry(last.number(), last.timeMs(), !topics.containsAll(last.topicIds())));
+          new Point.Entry(last.number(), last.timeMs(), !topics.containsAll(last.topicIds()), precedesLoss));
+ if (isNewestDamaged) {
+ earlier.remove(earlier.size() - 1);
+}
       timeMs += cutMs == last.timeMs() ? 1 : 0;
     }
     Point point =
@@ -260,23 +336,71 @@ Map<String, String> retention = new TreeMap<>(settings.explicit());
             source.isStopped()
                 ? earlier
                 : Thinning.keep(
-                    earlier, firstOwn, timeMs, settings.number(BackupSettings.RETENTION_MS)),
+                    earlier, firstOwn, timeMs, settings.number(BackupSettings.RETENTION_MS), !losses.isEmpty() || !lags.isEmpty()),
             plain,
             secrets,
             metadata.secret().size(),
-            logs);
+            logs,
+            losses,
+            lags);
     ownership.willClaim(point.number());
     if (!archive.putPoint(point)) {
       throw new IOException("restore point " + point.number() + " exists already");
     }
     head = new Archive.Head(point, point.number(), point.listed());
     cleanup.note(point);
+    copiers.values().forEach(Copier::stored);
+    damagedRuns.clear();
+    isNewestDamaged = false;
+    damage.headMap(point.listed().stream().mapToLong(Point.Entry::number).filter(number -> number >= firstOwn).min().orElseThrow()).clear();
     ownership.claimed(point.number());
   }
 
   /** Does one step of the clean-up, and returns whether the pass has more. */
   boolean cleanUp() throws IOException {
-    Optional<Point> own = newest().filter(point -> point.origin().process().equals(process));
-    return own.isPresent() && cleanup.step(own.get());
+    Point newest = newest().orElse(null);
+    boolean hasMore = newest != null && cleanup.step(newest, clock.millis(), settings.number(BackupSettings.RETENTION_MS));
+    if (newest != null && !hasMore) {
+      newest.runs().filter(cleanup::isLost).findFirst().ifPresent(run -> noteDamage("The pack " + run.pack() + " is missing or too short"));
+    }
+    return hasMore;
+  }
+
+  /** Reads the newest point and one of its packs again. Returns how many packs it has. */
+  long checkNextPack() throws IOException {
+    Point newest = newest().orElseThrow();
+    try {
+      archive.point(newest.number());
+    } catch (BadObjectException e) {
+      lastCut = null;
+      if (e.isMissing()) {
+        throw e; // The store may not be mounted, and then its packs are not damaged.
+      }
+      LOG.warn("{}. The backup writes a new point.", e.getMessage());
+      isNewestDamaged = true;
+    }
+    PackCheck.Damage found = check.step(newest, lastLogs, clock.millis()).orElse(null);
+    if (found != null) {
+      damagedRuns.addAll(found.runs());
+      noteDamage(found.message());
+    }
+    return newest.runs().map(Run::pack).distinct().count();
+  }
+
+  private void noteDamage(String message) {
+    if (damage.put(nextNumber() - 1, message) == null) {
+      LOG.warn("{}. The backup copies the affected partitions again.", message);
+    }
+    lastCut = null;
+  }
+
+  /** The last listed point that needs a damaged object, and what is wrong with that. */
+  Optional<Map.Entry<Long, String>> damage() {
+    return Optional.ofNullable(damage.lastEntry());
+  }
+
+  /** Whether the node has secrets that the newest point leaves out. */
+  boolean lacksSecrets() {
+    return newest().filter(point -> point.secretCount() > 0 && point.secrets() == null).isPresent();
   }
 }

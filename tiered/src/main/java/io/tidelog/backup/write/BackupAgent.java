@@ -1,5 +1,12 @@
 package io.tidelog.backup.write;
 
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+
+import io.tidelog.health.FeatureReport.Problem;
+import io.tidelog.health.Finding.Kind;
+
 import io.tidelog.tiered.store.StoreWatch;
 
 import io.tidelog.health.BackupStatus;
@@ -38,6 +45,12 @@ public final class BackupAgent implements BackupProbe, NodeFeature {
   private static final long LAST_POINT_MS = 5_000;
   private static final long STALE_MS = 60_000;
   private static final int INTERVALS_PER_CLEANUP = 30;
+  private static final int INTERVALS_PER_IDLE_CLEANUP = 360;
+
+  /** An idle node asks the store this often, so that health finds an outage within a minute. */
+  private static final int INTERVALS_PER_LOOK = 4;
+
+  private static final int MAX_LAGS_SHOWN = 100;
 
   private final CombinedNode node;
   private final Surroundings around;
@@ -45,13 +58,30 @@ public final class BackupAgent implements BackupProbe, NodeFeature {
   private final Barrier barrier;
   private final Backup backup;
   private final long intervalMs;
+  private final long checkPeriodMs;
   private final ScheduledExecutorService thread;
   private final AtomicBoolean isClosed = new AtomicBoolean();
   private final AtomicBoolean expectsPoints = new AtomicBoolean();
   private long retryMs = FIRST_RETRY_MS;
-  private long cleanupDueMs;
-  private boolean isCleanupFailing;
 
+  /** Null after a round that succeeded. */
+  private Long failingSinceMs;
+
+  private long lookDueMs;
+  private long checkDueMs;
+
+  /** When the last pass of the clean-up ended, and the newest point at that time. */
+  private long cleanedMs;
+
+  private long cleanedPoint = -1;
+  private boolean isCleaning;
+  private Lasting cleanupFailure;
+  private Lasting checkFailure;
+
+  /** A failure that has repeated since a time. */
+  private record Lasting(long sinceMs, String message) {}
+
+  private volatile List<Problem> problems = List.of();
   private volatile long point;
 
   /** By the wall clock: the last moment whose state that point has. */
@@ -79,7 +109,9 @@ public final class BackupAgent implements BackupProbe, NodeFeature {
             around.clock());
     intervalMs = settings.number(BackupSettings.INTERVAL_MS);
     thread = around.platform().newTimer("tidelog-backup");
-    cleanupDueMs = elapsedMs();
+    checkPeriodMs = settings.number(BackupSettings.CHECK_PERIOD_MS);
+    lookDueMs = elapsedMs();
+    checkDueMs = elapsedMs() + Math.min(checkPeriodMs, STALE_MS);
     standBy();
   }
 
@@ -109,6 +141,8 @@ public final class BackupAgent implements BackupProbe, NodeFeature {
   private void standBy() {
     point = 0;
     error = "";
+    problems = List.of();
+    failingSinceMs = null;
     lastGoodMs = elapsedMs();
   }
 
@@ -117,14 +151,19 @@ public final class BackupAgent implements BackupProbe, NodeFeature {
     long delayMs = Math.min(STANDBY_MS, intervalMs);
     try {
       if (isWriter()) {
-        writePoint();
+        boolean looks = beganMs >= lookDueMs;
+        writePoint(hasFailedLong(), looks ? Backup.Look.BRIEFLY_IF_IDLE : Backup.Look.NOT_IF_IDLE);
+        lookDueMs = looks ? beganMs + Math.min(STALE_MS / 2, INTERVALS_PER_LOOK * intervalMs) : lookDueMs;
         cleanUp(beganMs + intervalMs / 2);
+        checkNextPack();
+        problems = findProblems();
         delayMs = beganMs + intervalMs - elapsedMs();
       } else {
         standBy();
       }
     } catch (IOException | RuntimeException e) {
       failed(e);
+      cleanUp(0); // The store may be full.
       delayMs = retryMs;
       retryMs = Math.min(2 * retryMs, Math.min(intervalMs, STALE_MS) / 2);
     } finally {
@@ -132,8 +171,15 @@ public final class BackupAgent implements BackupProbe, NodeFeature {
     }
   }
 
-  private void writePoint() throws IOException {
-    currentMs = backup.writePoint();
+  /** A change of leaders or topics fails a round too, so a failure must last to count. */
+  private boolean hasFailedLong() {
+    return failingSinceMs != null && elapsedMs() - failingSinceMs >= LAST_POINT_MS;
+  }
+
+  private void writePoint(boolean mayLag, Backup.Look look) throws IOException {
+    currentMs = backup.writePoint(mayLag, look);
+    failingSinceMs = null;
+    problems = findProblems();
     long number = backup.newest().orElseThrow().number();
     if (point == 0 || !error.isEmpty()) {
       LOG.info("The backup in {} is current, with restore point {}", archive.location(), number);
@@ -144,8 +190,8 @@ public final class BackupAgent implements BackupProbe, NodeFeature {
     retryMs = FIRST_RETRY_MS;
   }
 
-  /** A change of leaders or topics fails a round too, so a failure must last to be reported. */
   private void failed(Exception failure) {
+    failingSinceMs = failingSinceMs == null ? Long.valueOf(elapsedMs()) : failingSinceMs;
     if (isClosed.get()
         || elapsedMs() - lastGoodMs < (point == 0 ? 0 : intervalMs) + LAST_POINT_MS) {
       return;
@@ -171,18 +217,81 @@ public final class BackupAgent implements BackupProbe, NodeFeature {
   private void cleanUp(long untilMs) {
     long endMs = Math.max(untilMs, elapsedMs() + intervalMs / 10);
     try {
-      while (elapsedMs() >= cleanupDueMs && elapsedMs() < endMs && !isClosed.get()) {
-        if (!backup.cleanUp()) {
-          cleanupDueMs = elapsedMs() + INTERVALS_PER_CLEANUP * intervalMs;
-          isCleanupFailing = false;
+      isCleaning |= cleanedPoint < 0 || elapsedMs() - cleanedMs >= intervalsPerCleanup() * intervalMs;
+      while (isCleaning && backup.newest().isPresent() && elapsedMs() < endMs && !isClosed.get()) {
+        isCleaning = backup.cleanUp();
+        if (!isCleaning) {
+          cleanedMs = elapsedMs();
+          cleanedPoint = point;
+          cleanupFailure = null;
         }
       }
-    } catch (IOException e) {
-      if (!isCleanupFailing) {
-        LOG.warn("The backup cannot delete old objects, and keeps trying: {}", StoreWatch.describe(e));
-      }
-      isCleanupFailing = true;
+    } catch (IOException | RuntimeException e) {
+      cleanupFailure = lasting(cleanupFailure, "cannot delete old objects", e);
     }
+  }
+
+  private int intervalsPerCleanup() {
+    return !error.isEmpty() ? INTERVALS_PER_LOOK : point == cleanedPoint ? INTERVALS_PER_IDLE_CLEANUP : INTERVALS_PER_CLEANUP;
+  }
+
+  /** Spreads the packs over the period, with at most one in each interval. */
+  private void checkNextPack() {
+    if (checkPeriodMs > 0 && elapsedMs() >= checkDueMs) {
+      try {
+        checkDueMs = elapsedMs() + checkPeriodMs / backup.checkNextPack();
+        checkFailure = null;
+      } catch (IOException e) {
+        checkFailure = lasting(checkFailure, "cannot read its objects", e);
+      }
+    }
+  }
+
+  private Lasting lasting(Lasting before, String what, Exception failure) {
+    String message = "the backup " + what + ": " + StoreWatch.describe(failure);
+    if (before == null && !isClosed.get()) {
+      LOG.warn("The backup {}, and keeps trying: {}", what, StoreWatch.describe(failure));
+    }
+    return new Lasting(before == null ? elapsedMs() : before.sinceMs, message);
+  }
+
+  private List<Problem> findProblems() {
+    List<Problem> found = new ArrayList<>();
+    backup.lags().entrySet().stream()
+        .sorted(Comparator.comparing(lag -> lag.getKey().partition()))
+        .limit(MAX_LAGS_SHOWN)
+        .forEach(
+            lag ->
+                found.add(
+                    new Problem(
+                        Kind.BACKUP_LAGGING,
+                        lag.getKey().topic(),
+                        "the restore points have %s: %s".formatted(lag.getValue().describe(lag.getKey()), lag.getValue().reason()),
+                        "The other partitions are backed up, and a restore can split their transactions with this one. Remove the cause, and it catches up.")));
+    for (Lasting failure : Arrays.asList(cleanupFailure, checkFailure)) {
+      if (failure != null && elapsedMs() - failure.sinceMs >= LAST_POINT_MS) {
+        found.add(new Problem(Kind.BACKUP_FAILING, "", failure.message, "Points are still written. Check the store's permissions and its lifecycle rules."));
+      }
+    }
+    backup
+        .damage()
+        .ifPresent(
+            damage ->
+                found.add(
+                    new Problem(
+                        Kind.BACKUP_DAMAGED,
+                        "",
+                        "the restore points up to %d may be damaged: %s".formatted(damage.getKey(), damage.getValue()),
+                        "Later points have the records that the node still has. `tidelog backup verify --all` checks each point. Find out what has changed the store.")));
+    if (backup.lacksSecrets()) {
+      found.add(
+          new Problem(
+              Kind.BACKUP_LACKS_SECRETS,
+              "",
+              "the backup leaves out SCRAM users, delegation tokens and dynamic TLS and SASL configs",
+              "Set " + BackupSettings.SECRETS_KEY + " on every broker, and keep a copy of it."));
+    }
+    return List.copyOf(found);
   }
 
   private int writer() {
@@ -207,7 +316,7 @@ public final class BackupAgent implements BackupProbe, NodeFeature {
 
   @Override
   public FeatureReport report() {
-    return new FeatureReport(Set.of(), List.of(), status());
+    return new FeatureReport(Set.of(), problems, status());
   }
 
   /** Its last restore point needs the transaction coordinator. */
@@ -252,7 +361,7 @@ public final class BackupAgent implements BackupProbe, NodeFeature {
     return CompletableFuture.runAsync(
         () -> {
           try {
-            writePoint();
+            writePoint(hasFailedLong(), Backup.Look.ALWAYS);
           } catch (IOException e) {
             throw new CompletionException(e);
           }

@@ -161,7 +161,8 @@ final class Barrier {
                       log.start(),
                       log.end(),
                       log.sizeBytes(),
-                      log.deleteRetentionMs())
+                      log.deleteRetentionMs(),
+ log.hasLoss())
                   .map(Object::toString)
                   .collect(Collectors.joining(" ")));
         }
@@ -179,6 +180,7 @@ final class Barrier {
         Long.parseLong(f[5]),
         Long.parseLong(f[6]),
         Long.parseLong(f[7]),
-        Long.parseLong(f[8]));
+        Long.parseLong(f[8]),
+ f.length > 9 && Boolean.parseBoolean(f[9]));
   }
 }

@@ -16,7 +16,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Deletes the points that are not listed and the packs that no listed point uses, in small steps.
+ * Deletes the points that are not listed or have expired, and the packs that no other point uses, in small steps.
  *
  * <p>A later point uses only packs of its predecessor and packs with its own number, whoever writes
  * it. So what is unused at one point stays unused, and a stale writer deletes nothing that is
@@ -37,6 +37,7 @@ final class Cleanup {
 
   private final Deque<Long> unlistedPoints = new ArrayDeque<>();
   private final Deque<String> unusedPacks = new ArrayDeque<>();
+  private long unusedBytes;
   private final Set<String> sparse = new HashSet<>();
   private final Set<String> lost = new HashSet<>();
 
@@ -60,17 +61,14 @@ final class Cleanup {
   }
 
   /** Does the next step, and returns whether the pass has more. */
-  boolean step(Point newest) throws IOException {
+  boolean step(Point newest, long nowMs, long retentionMs) throws IOException {
     if (!unlistedPoints.isEmpty()) {
       archive.deletePoint(unlistedPoints.remove());
     } else if (!unusedPacks.isEmpty()) {
       archive.deletePack(unusedPacks.remove());
     } else {
       NavigableSet<Long> listed =
-          newest.listed().stream()
-              .map(Point.Entry::number)
-              .filter(number -> number >= newest.firstOwn())
-              .collect(Collectors.toCollection(TreeSet::new));
+          Thinning.unexpired(newest, nowMs, retentionMs);
       read.retainAll(listed);
       unreadable.retainAll(listed);
       for (long number : listed) {
@@ -78,7 +76,7 @@ final class Cleanup {
           try {
             note(archive.point(number));
           } catch (BadObjectException e) {
-            unreadable.add(number);
+            (e.isMissing() ? read : unreadable).add(number);
           }
           return true;
         }
@@ -88,6 +86,11 @@ final class Cleanup {
     return !unlistedPoints.isEmpty() || !unusedPacks.isEmpty();
   }
 
+  /** What the pass has found and not deleted yet. */
+  Pruning.Result planned() {
+    return new Pruning.Result(unlistedPoints.size(), unusedPacks.size(), unusedBytes);
+  }
+
   private void plan(Point newest, NavigableSet<Long> listed) throws IOException {
     Map<String, Long> packs = inspect(newest);
     NavigableSet<Long> stored = archive.pointsFrom(newest.firstOwn());
@@ -95,6 +98,7 @@ final class Cleanup {
       return; // A late write can take the number of a deleted point. Nothing continues from it.
     }
     stored.stream().filter(number -> !listed.contains(number)).forEach(unlistedPoints::add);
+    unusedBytes = 0;
     for (String pack : packs.keySet()) {
       long first = Archive.numberOf(pack);
       if (first >= newest.firstOwn()
@@ -102,6 +106,7 @@ final class Cleanup {
           && unreadable.ceiling(first) == null
           && listed.ceiling(first) > lastUse.getOrDefault(pack, 0L)) {
         unusedPacks.add(pack);
+        unusedBytes += packs.get(pack);
         lastUse.remove(pack);
       }
     }

@@ -1,5 +1,7 @@
 package io.tidelog.backup.write;
 
+import io.tidelog.tiered.store.StoreWatch;
+
 import io.tidelog.backup.format.LogCopy;
 import io.tidelog.backup.format.Run;
 import io.tidelog.log.Filler;
@@ -14,6 +16,9 @@ final class Copier {
   /** A compacted log is copied again when its copy is twice as large, and this much more. */
   private static final long SLACK_BYTES = 1 << 20;
 
+  private static final long PAUSE_FACTOR = 20;
+  private static final long MAX_PAUSE_MS = 3_600_000;
+
   private final Source source;
   private final Packer packer;
   private final InstantSource clock;
@@ -25,12 +30,38 @@ final class Copier {
   /** The time of the cut that the copy last reached, or at which it was begun. */
   private long currentMs;
 
+  /** The last copy that is a state of the log, and the time up to which it is complete. */
+  private LogCopy usable;
+
+  private long usableMs;
+  private boolean hasDroppedRecords;
+
+  /** How long the last full copy took, and when the next may begin that compaction forces. */
+  private long copyMs;
+
+  private long nextRestartMs = Long.MIN_VALUE;
+  private int restarts;
+
+  /** The partition cannot be copied now. The store has not failed. */
+  static final class Unreadable extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    Unreadable(String message, Throwable cause) {
+      super(message, cause);
+    }
+  }
+
+  /**
+   * @param currentMs the time of the copy's state
+   */
   Copier(Source source, Packer packer, InstantSource clock, LogCopy copy, long currentMs) {
     this.source = source;
     this.packer = packer;
     this.clock = clock;
     this.copy = copy;
     this.currentMs = currentMs;
+    this.usable = copy;
+    this.usableMs = currentMs;
   }
 
   LogCopy copy() {
@@ -39,6 +70,31 @@ final class Copier {
 
   void replace(List<Run> runs) {
     copy = copy.with(runs);
+    usable = copy;
+  }
+
+  /**
+   * Goes back to the last usable copy, for a point in which the partition lags. The rest would be in
+   * packs that no point keeps.
+   *
+   * @return the time of its state
+   */
+  long fallBack() {
+    if (!copy.equals(usable)) {
+      copy = usable;
+      checkedEpoch = -1;
+    }
+    currentMs = usableMs;
+    return usableMs;
+  }
+
+  /** Whether the log has lost copied records at its end since the last point. */
+  boolean hasDroppedRecords() {
+    return hasDroppedRecords;
+  }
+
+  void stored() {
+    hasDroppedRecords = false;
   }
 
   /**
@@ -48,6 +104,9 @@ final class Copier {
    *     cut, so only a later cut can be a point.
    */
   boolean advance(Source.Log log, long cutMs) throws IOException {
+    if (log.isOffline()) {
+      throw new Unreadable(log.id() + " has no leader that knows its high watermark", null);
+    }
     List<Run> runs = new ArrayList<>(copy.runs());
     runs.removeIf(run -> run.end() <= log.start());
     if (log.isCompacted() && copy.sizeBytes() > 2 * log.sizeBytes() + SLACK_BYTES) {
@@ -56,16 +115,25 @@ final class Copier {
     if (checkedEpoch != log.leaderEpoch() || copy.end() > log.end()) {
       while (!runs.isEmpty() && !isInLog(runs.get(runs.size() - 1), log)) {
         runs.subList(log.isCompacted() ? 0 : runs.size() - 1, runs.size()).clear();
+ hasDroppedRecords |= !log.isCompacted() || copy.end() > log.end();
       }
       checkedEpoch = log.leaderEpoch();
     }
     if (!runs.isEmpty() && log.start() < Math.min(copy.start(), runs.get(0).base())) {
       runs.clear(); // A new leader, or an older directory, has records that were deleted here.
     }
+    boolean isWhole = false;
     try {
-      return readOn(log, runs, cutMs);
+      isWhole = readOn(log, runs, cutMs);
+      return isWhole;
     } finally {
       copy = new LogCopy(log.id(), log.leaderEpoch(), log.start(), runs);
+      // Each prefix of a log is one of its states, unless compaction has removed records.
+      if (isWhole || (!log.isCompacted() && !runs.isEmpty() && copy.end() >= usable.end())) {
+        usable = copy;
+        usableMs = isWhole ? cutMs : usableMs;
+        restarts = isWhole ? 0 : restarts;
+      }
     }
   }
 
@@ -103,8 +171,7 @@ final class Copier {
             || batch.leaderEpoch() > log.leaderEpoch()
             || batch.nextOffset() <= next
             || (batch.baseOffset() < next && !mayStartEarlier)) {
-          throw new IOException(
-              "%s has a corrupt batch at offset %d. Run tidelog verify.".formatted(log.id(), next));
+          throw new Unreadable("%s has a corrupt batch at offset %d. Run tidelog verify.".formatted(log.id(), next), null);
         }
         isWhole &=
             batch.baseOffset() <= next && batch.recordCount() == batch.lastOffsetDelta() + 1L;
@@ -115,12 +182,27 @@ final class Copier {
         return false;
       }
       if (!isWhole && isResumed && mayHaveMissedDeletions(log)) {
-        runs.clear();
-        return readOn(log, runs, cutMs);
+        return restart(log, runs, cutMs);
       }
       packer.extend(runs, batches.get(0), last);
     }
     currentMs = cutMs;
+    return isWhole;
+  }
+
+  /** The pauses keep one table that is never copied in time from taking the others' bandwidth. */
+  private boolean restart(Source.Log log, List<Run> runs, long cutMs) throws IOException {
+    long beganMs = clock.millis();
+    if (beganMs < nextRestartMs && nextRestartMs - beganMs <= MAX_PAUSE_MS) {
+      throw new Unreadable(
+          "%s is compacted faster than it is copied. Raise its delete.retention.ms above twice the time of a copy (%d s) and of the backup's interval."
+              .formatted(log.id(), copyMs / 1000 + 1),
+          null);
+    }
+    runs.clear();
+    boolean isWhole = readOn(log, runs, cutMs);
+    copyMs = Math.max(0, clock.millis() - beganMs);
+    nextRestartMs = clock.millis() + Math.min(MAX_PAUSE_MS, (PAUSE_FACTOR * copyMs) << Math.min(restarts++, 10));
     return isWhole;
   }
 
@@ -130,9 +212,14 @@ final class Copier {
   }
 
   private List<RecordBatch> read(Source.Log log, long offset, int maxBytes) throws IOException {
-    List<RecordBatch> batches = Run.batchesOf(source.read(log, offset, maxBytes));
+    List<RecordBatch> batches;
+    try {
+      batches = Run.batchesOf(source.read(log, offset, maxBytes));
+    } catch (IOException e) {
+      throw new Unreadable(StoreWatch.describe(e), e);
+    }
     if (batches.isEmpty()) {
-      throw new IOException("%s returned no records at offset %d".formatted(log.id(), offset));
+      throw new Unreadable("%s returned no records at offset %d".formatted(log.id(), offset), null);
     }
     return batches;
   }

@@ -77,7 +77,7 @@ final class Merger {
   private ByteBuffer bytesOf(Source.Log log, List<Run> group) throws IOException {
     ByteBuffer all = ByteBuffer.allocate(group.stream().mapToInt(Run::sizeBytes).sum());
     leftBytes -= all.capacity();
-    readLog(log, group.get(0).base(), all.duplicate());
+    readLog(source, log, group.get(0).base(), all.duplicate());
     int at = 0;
     for (Run run : group) {
       ByteBuffer part = all.slice(at, run.sizeBytes());
@@ -90,7 +90,8 @@ final class Merger {
     return all;
   }
 
-  private void readLog(Source.Log log, long from, ByteBuffer target) {
+  /** Fills a buffer as far as the log allows. The caller must check the bytes. */
+  static void readLog(Source source, Source.Log log, long from, ByteBuffer target) {
     try {
       for (long next = from, before = -1;
           next > before && next < log.end() && target.hasRemaining(); ) {

@@ -92,7 +92,7 @@ final class NodeSource implements Source {
     Attempt attempt =
         new Attempt(brokers, node().nodeId() + "-" + platform.nanoTime(), Barrier.viewOf(image));
     List<LogId> ids = Source.logsOf(image);
-    Map<LogId, Source.Log> starts = parse(await(send(attempt, Step.STARTS)), ids);
+    Map<LogId, Source.Log> starts = parse(await(send(attempt, Step.STARTS)));
     List<String> lines = new ArrayList<>();
     Map<Integer, CompletableFuture<List<String>>> released;
     try {
@@ -103,22 +103,17 @@ final class NodeSource implements Source {
       released = send(attempt, Step.RELEASE);
     }
     await(released);
-    Map<LogId, Source.Log> ends = parse(lines, ids);
+    Map<LogId, Source.Log> ends = parse(lines);
     return new Cut(
-        image, ids.stream().map(id -> ends.get(id).startingAt(starts.get(id).start())).toList());
+        image, ids.stream()
+ .map(id -> starts.containsKey(id) && ends.containsKey(id) ? ends.get(id).startingAt(starts.get(id).start()) : Source.Log.offline(id)).toList());
   }
 
   private record Attempt(List<Integer> brokers, String id, String view) {}
 
-  private static Map<LogId, Source.Log> parse(List<String> lines, List<LogId> needed)
-      throws IOException {
+  private static Map<LogId, Source.Log> parse(List<String> lines) {
     Map<LogId, Source.Log> logs = new HashMap<>();
     lines.stream().map(Barrier::parse).forEach(log -> logs.put(log.id(), log));
-    for (LogId id : needed) {
-      if (!logs.containsKey(id)) {
-        throw new IOException(id + " has no leader that knows its high watermark");
-      }
-    }
     return logs;
   }
 

@@ -21,6 +21,7 @@ interface Source {
    * @param end its high watermark
    * @param sizeBytes of the leader's local segments
    * @param deleteRetentionMs -1 unless it is compacted
+   * @param hasLoss whether it has lost offsets that nobody has accepted
    */
   record Log(
       LogId id,
@@ -29,7 +30,18 @@ interface Source {
       long start,
       long end,
       long sizeBytes,
-      long deleteRetentionMs) {
+      long deleteRetentionMs,
+      boolean hasLoss) {
+
+    /** A partition without a leader that knows its high watermark. */
+    static Log offline(LogId id) {
+      return new Log(id, -1, -1, 0, 0, 0, -1, false);
+    }
+
+    boolean isOffline() {
+      return leader < 0;
+    }
+
     static Log of(LogId id, int leader, Partition partition) {
       LogView view = partition.offsets();
       LogSettings settings = partition.settings();
@@ -40,7 +52,8 @@ interface Source {
           view.start(),
           view.highWatermark(),
           view.sizeBytes(),
-          settings.compacts() ? settings.compaction().deleteRetentionMs() : -1);
+          settings.compacts() ? settings.compaction().deleteRetentionMs() : -1,
+ !partition.log().losses().all().isEmpty() || !partition.log().lostRanges().isEmpty());
     }
 
     boolean isCompacted() {
@@ -48,7 +61,7 @@ interface Source {
     }
 
     Log startingAt(long offset) {
-      return new Log(id, leader, leaderEpoch, offset, end, sizeBytes, deleteRetentionMs);
+      return new Log(id, leader, leaderEpoch, offset, end, sizeBytes, deleteRetentionMs, hasLoss);
     }
   }
 

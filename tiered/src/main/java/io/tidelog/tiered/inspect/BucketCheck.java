@@ -1,5 +1,7 @@
 package io.tidelog.tiered.inspect;
 
+import io.tidelog.checkpoint.MetaProperties;
+
 import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.metadata.Ids;
@@ -75,6 +77,9 @@ public final class BucketCheck {
     Map<RemoteLogSegmentId, RemoteSegment> before = listedSegments();
     Optional<ObjectStore> store = StorageManagers.storeOf(tier.manager());
     Map<String, Long> objects = store.isPresent() ? list(store.get()) : Map.of();
+    if (store.isPresent()) {
+      requireOwn(store.get());
+    }
     SegmentCheck check = new SegmentCheck(tier.manager(), objects, isDeep);
     Map<RemoteLogSegmentId, List<Finding>> doubts = new LinkedHashMap<>();
     int segments = 0;
@@ -106,6 +111,16 @@ public final class BucketCheck {
     checkLocalLogs();
     reportUnchecked(store.isPresent());
     return new Report(tier.location(), findings, segments, bytes, orphanBytes);
+  }
+
+  /** All objects of another cluster would look like orphans. */
+  private void requireOwn(ObjectStore store) throws IOException {
+    Optional<String> owner = StoreOwner.ownerOf(store);
+    Optional<String> own = MetaProperties.read(tier.disk(), tier.dataDirectories().get(0)).map(MetaProperties::clusterId);
+    if (owner.isPresent() && own.isPresent() && !owner.equals(own)) {
+      throw new IOException(
+          "%s belongs to the cluster %s, and this directory to %s".formatted(store.location(), owner.get(), own.get()));
+    }
   }
 
   private Map<RemoteLogSegmentId, RemoteSegment> listedSegments() throws IOException {

@@ -1,5 +1,15 @@
 package io.tidelog.backup.write;
 
+import java.nio.ByteBuffer;
+import io.tidelog.log.Filler;
+import io.tidelog.backup.restore.Gaps;
+import io.tidelog.backup.format.LogCopy;
+import io.tidelog.log.PartitionLog;
+import io.tidelog.backup.restore.PointReader;
+import io.tidelog.log.ReadUpTo;
+
+import io.tidelog.record.RecordBatch;
+
 import static io.tidelog.backup.write.SimulatedLogs.DATA;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -149,9 +159,11 @@ class BackupSimulationTest {
     }
 
     void restore(Archive archive, Point point, Disk disk) throws IOException {
-      new Restore(
-              archive, point, new RestoredMetadata(archive, point, Optional.empty()), disk, DATA)
-          .run(1, true, on(disk), QUIET);
+      restore(new PointReader(archive, point, null), disk);
+    }
+
+    void restore(PointReader reader, Disk disk) throws IOException {
+      new Restore(reader, new RestoredMetadata(reader, Optional.empty()), disk, DATA).run(1, true, on(disk), QUIET);
     }
 
     void assertRestored(Point point, Disk disk) throws IOException {
@@ -294,6 +306,199 @@ class BackupSimulationTest {
     }
   }
 
+  /** Collects the gaps of a restore. */
+  private static final class Reported implements Gaps {
+    final Set<String> offsets = new HashSet<>();
+    final List<String> notes = new ArrayList<>();
+    final Set<String> undecided = new HashSet<>();
+
+    @Override
+    public void lost(LogId log, long from, long to) {
+      LongStream.range(from, to).forEach(offset -> offsets.add(log.topic() + "@" + offset));
+    }
+
+    @Override
+    public void undecided(LogId log, long producerId, long firstOffset, boolean isAborted) {
+      undecided.add(log.topic());
+    }
+
+    @Override
+    public void lacks(String what) {
+      notes.add(what);
+    }
+  }
+
+  /** The checksum of each batch that a point has, by topic and offset. */
+  private static Map<String, Long> batchesOf(World world, Point point, Disk disk) throws IOException {
+    Map<String, Long> all = new TreeMap<>();
+    try (LogStore logs = LogStore.open(List.of(DATA), SimulatedLogs.settings(), world.on(disk))) {
+      for (LogCopy copy : point.logs()) {
+        PartitionLog log = logs.find(copy.id().partition()).orElseThrow();
+        for (long next = copy.start(); next < copy.end(); ) {
+          ByteBuffer bytes = new LocalReader().take(log.read(next, 1 << 16, ReadUpTo.HIGH_WATERMARK));
+          for (RecordBatch batch : Run.batchesOf(bytes)) {
+            if (!Filler.is(batch) && batch.baseOffset() < copy.end()) {
+              all.put(copy.id().topic() + "@" + batch.baseOffset(), batch.crc());
+            }
+            next = batch.nextOffset();
+          }
+        }
+      }
+    }
+    return all;
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2})
+  void a_restore_around_any_damage_has_all_other_batches_and_names_the_rest(long seed) throws IOException {
+    try (World world = new World(seed)) {
+      world.run(12);
+      Point point = world.settle();
+      SimDisk whole = new SimDisk(1);
+      world.restore(world.reliable, point, whole);
+      Map<String, Long> expected = batchesOf(world, point, whole);
+      List<Run> runs = point.runs().toList();
+      for (int index : Sample.oneIn(8).of(8 * runs.size()).toArray()) {
+        Run run = runs.get(index / 8);
+        String key = "_tidelog/backup/packs/" + run.pack();
+        byte[] original = world.store.objects.get(key);
+        // The first positions are in the fields that a batch's CRC does not cover.
+        int[] positions = {7, 11, 15, 16, run.sizeBytes() - 1, world.random.nextInt(run.sizeBytes()), world.random.nextInt(run.sizeBytes())};
+        int kind = (index + index / 8) % 8;
+        if (kind == positions.length) {
+          world.store.objects.remove(key);
+        } else {
+          byte[] flipped = original.clone();
+          flipped[run.position() + positions[kind]] ^= (byte) (1 << world.random.nextInt(8));
+          world.store.objects.put(key, flipped);
+        }
+
+        Reported gaps = new Reported();
+        SimDisk disk = new SimDisk(1);
+        world.restore(new PointReader(world.reliable, point, gaps), disk);
+        Map<String, Long> restored = batchesOf(world, point, disk);
+        Map<String, Long> left = new TreeMap<>(expected);
+        restored.keySet().removeAll(gaps.offsets);
+        left.keySet().removeAll(gaps.offsets);
+        assertThat(restored).as("damage %d of %s", kind, run).isEqualTo(left);
+        if (kind < positions.length) {
+          assertThat(expected.size() - left.size()).as("damage %d of %s", kind, run).isLessThanOrEqualTo(2);
+        }
+        assertThat(gaps.offsets.isEmpty() || !gaps.notes.isEmpty()).isTrue();
+        assertThat(Verifier.verify(disk, DATA, VerifyOptions.batches().withThreads(1)).findings())
+            .as("damage %d of %s", kind, run)
+            .allMatch(finding -> finding.severity() == Severity.NOTE);
+        world.store.objects.put(key, original);
+      }
+    }
+  }
+
+  @Test
+  void the_check_repairs_a_pack_in_place_or_has_its_runs_copied_again() throws IOException {
+    try (World world = new World(1)) {
+      Point point = world.settle();
+      Backup writer = world.writers[0];
+      Run records = point.find(world.logs.idOf("plain")).orElseThrow().runs().get(0);
+      byte[] pack = world.store.objects.get("_tidelog/backup/packs/" + records.pack());
+      world.store.allowsRepairs = true;
+      pack[records.position() + 70] ^= 1;
+      writer.checkNextPack();
+      assertThat(writer.damage()).isEmpty();
+      world.checkListed();
+
+      pack = world.store.objects.get("_tidelog/backup/packs/" + records.pack());
+      pack[point.metadata().position() + 70] ^= 1;
+      world.store.objects.get("_tidelog/backup/points/%020d".formatted(point.number()))[20] ^= 1;
+      writer.checkNextPack();
+      assertThat(writer.damage().orElseThrow().getValue()).contains(records.pack(), "is corrupt");
+      writer.writePoint(false, Backup.Look.NOT_IF_IDLE);
+      assertThat(world.reliable.head().orElseThrow().listed()).extracting(Point.Entry::number).containsExactly(point.number() + 1);
+      world.checkListed();
+      assertThat(writer.damage()).isEmpty();
+    }
+  }
+
+  @Test
+  void points_expire_after_a_restart_although_the_store_takes_no_new_one() throws IOException {
+    try (World world = new World(1)) {
+      world.run(5);
+      long newest = world.settle().number();
+      world.logs.clock.advanceMs(RETENTION_MS + 1);
+      world.logs.append("plain", "more", "more");
+      world.restart(0);
+      world.store.isFull = true;
+      assertThatThrownBy(world.writers[0]::writePoint).hasMessage("injected");
+      world.cleanUp(0, 10_000);
+      assertThat(world.reliable.pointsFrom(1)).containsExactly(newest);
+      assertThat(world.store.objects.keySet()).isEqualTo(world.checkListed());
+    }
+  }
+
+  @Test
+  void an_idle_round_costs_at_most_one_request() throws IOException {
+    try (World world = new World(1)) {
+      world.settle();
+      long before = world.store.calls;
+      world.writers[0].writePoint(false, Backup.Look.NOT_IF_IDLE);
+      world.writers[0].writePoint(false, Backup.Look.BRIEFLY_IF_IDLE);
+      assertThat(world.store.calls).isEqualTo(before + 1);
+    }
+  }
+
+  @Test
+  void a_partition_that_cannot_be_read_lags_and_the_last_point_before_that_stays() throws IOException {
+    try (World world = new World(1)) {
+      Point before = world.settle();
+      Backup writer = world.writers[0];
+      LogId table = world.logs.idOf("compacted");
+      world.logs.unreadable = table.topic();
+      world.logs.append("compacted", "key", "new");
+      assertThatThrownBy(writer::writePoint).hasMessage("injected");
+      for (int i = 0; i < 5; i++) {
+        world.logs.append("plain", "key", "value");
+        world.logs.clock.advanceMs(RETENTION_MS);
+        writer.writePoint(i == 0, Backup.Look.ALWAYS);
+        world.cleanUp(0, 10_000);
+      }
+      Point lagging = world.reliable.head().orElseThrow().point();
+      assertThat(lagging.number()).isEqualTo(before.number() + 5);
+      assertThat(lagging.lags()).containsExactly(Map.entry(table, new Point.Lag(before.timeMs(), "injected")));
+      assertThat(lagging.find(table).orElseThrow().runs()).isEqualTo(before.find(table).orElseThrow().runs());
+      assertThat(world.reliable.point(before.number())).isEqualTo(before);
+
+      world.logs.unreadable = null;
+      world.logs.clock.advanceMs(RETENTION_MS + 1);
+      writer.writePoint();
+      world.logs.clock.advanceMs(RETENTION_MS + 1);
+      assertThat(world.settle().lags()).isEmpty();
+    }
+  }
+
+  @Test
+  void a_table_that_is_compacted_faster_than_it_is_copied_is_not_copied_in_each_round() throws IOException {
+    try (World world = new World(1)) {
+      world.logs.append("compacted", "cold", "x".repeat(3000));
+      world.settle();
+      int[] fullCopies = {0};
+      world.logs.beforeRead =
+          (topic, offset) -> {
+            if (topic.equals("compacted")) {
+              fullCopies[0] += offset == 0 ? 1 : 0;
+              world.logs.clock.advanceMs(70_000);
+              world.logs.append("compacted", "key " + world.logs.clock.millis(), "value");
+              world.logs.compactAndExpire();
+            }
+          };
+      world.logs.beforeRead.accept("compacted", 1L);
+      for (int i = 0; i < 10; i++) {
+        world.logs.append("plain", "key", "value");
+        world.writers[0].writePoint(true, Backup.Look.ALWAYS);
+      }
+      assertThat(fullCopies[0]).isEqualTo(1);
+      assertThat(world.writers[0].lags().get(world.logs.idOf("compacted")).reason()).contains("Raise its delete.retention.ms");
+    }
+  }
+
   @Test
   void thinning_keeps_the_last_hour_and_the_points_before_deletions_and_idle_times() {
     long day = 86_400_000;
@@ -302,7 +507,7 @@ class BackupSimulationTest {
     for (long number = 1; now < 9 * day; number++) {
       kept.add(new Point.Entry(number, now, number == 5555));
       now += 60_000;
-      kept = new ArrayList<>(Thinning.keep(kept, 3, now, 7 * day));
+      kept = new ArrayList<>(Thinning.keep(kept, 3, now, 7 * day, false));
     }
     assertThat(kept).hasSizeBetween(60 + 138 + 144, 60 + 138 + 144 + 6);
     assertThat(kept)
@@ -310,7 +515,10 @@ class BackupSimulationTest {
         .startsWith(1L, 2L)
         .contains(5555L)
         .doesNotContain(2000L, 5556L);
-    assertThat(Thinning.keep(kept, 1, 100 * day, 7 * day))
-        .containsExactly(kept.get(kept.size() - 1));
+    assertThat(Thinning.keep(kept, 3, 100 * day, 7 * day, false)).as("after a step of the clock").hasSizeGreaterThan(100);
+
+    kept.add(2, new Point.Entry(3, 0, false, true));
+    assertThat(Thinning.keep(kept, 3, now, day, true)).contains(kept.get(2));
+    assertThat(Thinning.keep(kept, 3, now, day, false)).doesNotContain(kept.get(2));
   }
 }

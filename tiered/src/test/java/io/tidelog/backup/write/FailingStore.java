@@ -28,6 +28,8 @@ final class FailingStore implements ObjectStore {
   final NavigableMap<String, byte[]> objects;
   LongFunction<Fault> faults = call -> Fault.NONE;
   long calls;
+  boolean isFull;
+  boolean allowsRepairs;
   private final List<Runnable> late = new ArrayList<>();
 
   FailingStore(NavigableMap<String, byte[]> objects) {
@@ -59,6 +61,12 @@ final class FailingStore implements ObjectStore {
   @Override
   public void put(String key, Content content) throws IOException {
     byte[] bytes = content.source().open().readAllBytes();
+    if (isFull) {
+      throw new IOException("injected");
+    }
+    if (allowsRepairs) {
+      objects.remove(key);
+    }
     call(
         () ->
             assertThat(Arrays.equals(objects.computeIfAbsent(key, absent -> bytes), bytes))

@@ -61,6 +61,12 @@ final class SimulatedLogs implements AutoCloseable {
   final Map<Long, Map<String, Object>> states = new HashMap<>();
 
   boolean changesWhileRead = true;
+  String unreadable;
+  ReadHook beforeRead = (topic, offset) -> {};
+
+  interface ReadHook {
+ void accept(String topic, long offset) throws IOException;
+ }
 
   private final SplittableRandom random;
   private final Steps background = new Steps();
@@ -293,7 +299,9 @@ final class SimulatedLogs implements AutoCloseable {
           change();
         }
         String topic = log.id().topic();
-        if (log.leaderEpoch() != epoch
+        beforeRead.accept(topic, offset);
+        if (topic.equals(unreadable)
+ || log.leaderEpoch() != epoch
             || !log.id().equals(idOf(topic))
             || offset < log(topic).view().start()) {
           throw new IOException("injected");
@@ -303,7 +311,7 @@ final class SimulatedLogs implements AutoCloseable {
     };
   }
 
-  private LogId idOf(String topic) {
+  LogId idOf(String topic) {
     return new LogId(topic, Ids.uuid(log(topic).topicId()), 0);
   }
 
