@@ -34,12 +34,15 @@ final class Copier {
   private LogCopy usable;
 
   private long usableMs;
+  private int usableEpoch = -1;
   private boolean hasDroppedRecords;
 
   /** How long the last full copy took, and when the next may begin that compaction forces. */
   private long copyMs;
 
   private long nextRestartMs = Long.MIN_VALUE;
+
+  /** The full copies since the last usable one. */
   private int restarts;
 
   /** The partition cannot be copied now. The store has not failed. */
@@ -82,7 +85,7 @@ final class Copier {
   long fallBack() {
     if (!copy.equals(usable)) {
       copy = usable;
-      checkedEpoch = -1;
+      checkedEpoch = usableEpoch;
     }
     currentMs = usableMs;
     return usableMs;
@@ -124,13 +127,14 @@ final class Copier {
     }
     boolean isWhole = false;
     try {
-      isWhole = readOn(log, runs, cutMs);
+      isWhole = runs.isEmpty() && log.isCompacted() ? restart(log, runs, cutMs, restarts > 0) : readOn(log, runs, cutMs);
       return isWhole;
     } finally {
       copy = new LogCopy(log.id(), log.leaderEpoch(), log.start(), runs);
       // Each prefix of a log is one of its states, unless compaction has removed records.
       if (isWhole || (!log.isCompacted() && !runs.isEmpty() && copy.end() >= usable.end())) {
         usable = copy;
+        usableEpoch = checkedEpoch;
         usableMs = isWhole ? cutMs : usableMs;
         restarts = isWhole ? 0 : restarts;
       }
@@ -182,7 +186,7 @@ final class Copier {
         return false;
       }
       if (!isWhole && isResumed && mayHaveMissedDeletions(log)) {
-        return restart(log, runs, cutMs);
+        return restart(log, runs, cutMs, true);
       }
       packer.extend(runs, batches.get(0), last);
     }
@@ -191,9 +195,9 @@ final class Copier {
   }
 
   /** The pauses keep one table that is never copied in time from taking the others' bandwidth. */
-  private boolean restart(Source.Log log, List<Run> runs, long cutMs) throws IOException {
+  private boolean restart(Source.Log log, List<Run> runs, long cutMs, boolean mayWait) throws IOException {
     long beganMs = clock.millis();
-    if (beganMs < nextRestartMs && nextRestartMs - beganMs <= MAX_PAUSE_MS) {
+    if (mayWait && beganMs < nextRestartMs && nextRestartMs - beganMs <= MAX_PAUSE_MS) {
       throw new Unreadable(
           "%s is compacted faster than it is copied. Raise its delete.retention.ms above twice the time of a copy (%d s) and of the backup's interval."
               .formatted(log.id(), copyMs / 1000 + 1),
