@@ -58,6 +58,7 @@ public final class RequestSender implements Sender {
       Node node,
       AbstractRequest.Builder<?> request,
       long deadlineMs,
+      boolean mayReconnect,
       CompletableFuture<AbstractResponse> response) {}
 
   /**
@@ -75,7 +76,17 @@ public final class RequestSender implements Sender {
   @Override
   public CompletableFuture<AbstractResponse> send(
       Node node, AbstractRequest.Builder<?> request, long timeoutMs) {
-    Call call = new Call(node, request, time.hiResClockMs() + timeoutMs, new CompletableFuture<>());
+    return send(node, request, timeoutMs, true);
+  }
+
+  /**
+   * Sends a request.
+   *
+   * @param mayReconnect false to fail if the last connection has closed, because another process may
+   *     have the address by now
+   */
+  public CompletableFuture<AbstractResponse> send(Node node, AbstractRequest.Builder<?> request, long timeoutMs, boolean mayReconnect) {
+    Call call = new Call(node, request, time.hiResClockMs() + timeoutMs, mayReconnect, new CompletableFuture<>());
     synchronized (this) {
       if (isClosed) {
         return CompletableFuture.failedFuture(closed());
@@ -166,6 +177,8 @@ public final class RequestSender implements Sender {
       } else if (network.isReady(node, nowMs)) {
         transmit(network, call, (int) remainingMs);
         waitMs = Math.min(waitMs, remainingMs);
+      } else if (!call.mayReconnect() && network.connectionFailed(node)) {
+        fail(call, closed(node));
       } else {
         network.ready(node, nowMs); // Connects, unless an attempt has just failed.
         if (!network.connectionFailed(node)) {
@@ -221,13 +234,15 @@ public final class RequestSender implements Sender {
     } else if (response.wasTimedOut()) {
       fail(call, new TimeoutException("No response from " + addressOf(call.node()) + " in time."));
     } else if (response.wasDisconnected()) {
-      fail(
-          call,
-          new NetworkException("The connection to " + addressOf(call.node()) + " was closed."));
+      fail(call, closed(call.node()));
     } else {
       unanswered.remove(call);
       call.response().complete(response.responseBody());
     }
+  }
+
+  private static NetworkException closed(Node node) {
+    return new NetworkException("The connection to " + addressOf(node) + " was closed.");
   }
 
   private void fail(Call call, RuntimeException cause) {

@@ -44,7 +44,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Carries the Raft client's requests to the other voters. It sends a fetch only to a leader that
- * has passed an {@link OriginCheck} and has responded ever since.
+ * has passed an {@link OriginCheck} and has responded on that connection ever since.
  */
 final class RaftChannel implements NetworkChannel {
   private static final Logger LOG = LoggerFactory.getLogger(RaftChannel.class);
@@ -133,10 +133,10 @@ final class RaftChannel implements NetworkChannel {
 
   private CompletableFuture<AbstractResponse> fetch(Node node, FetchRequestData request) {
     Leader leader = new Leader(node, OriginCheck.partitionOf(request).currentLeaderEpoch());
-    OriginCheck check =
-        leader.equals(followed) && sinceFetchMs() < MAX_PAUSE_MS ? null : OriginCheck.of(log);
+    boolean continues = leader.equals(followed) && sinceFetchMs() < MAX_PAUSE_MS;
+    OriginCheck check = continues ? null : OriginCheck.of(log);
     followed = null;
-    return (check == null ? send(node, request) : checkAndFetch(node, request, check))
+    return (check == null ? sender.send(node, builder(request), requestTimeoutMs, !continues) : checkAndFetch(node, request, check))
         .thenApply(
             response -> {
               if (errorOf(response) == Errors.NONE) {
@@ -157,7 +157,7 @@ final class RaftChannel implements NetworkChannel {
                 return CompletableFuture.completedFuture(response);
               }
               if (!check.isRefutedBy(partitionOf(response))) {
-                return send(node, request);
+                return sender.send(node, builder(request), requestTimeoutMs, false);
               }
               String rejection =
                   "The controller at %s has a metadata log of another origin than this node's, which keeps its data. Controllers that lost their disks have started a second quorum. %s"
