@@ -1,13 +1,7 @@
 package io.tidelog.broker;
 
-import io.tidelog.config.FeatureSettings;
-import io.tidelog.feature.NodeFeature;
-import java.util.ServiceLoader;
-
-import io.tidelog.feature.NodeFeature.Phase;
-
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ClusterSettings;
+import io.tidelog.config.FeatureSettings;
 import io.tidelog.config.Limits;
 import io.tidelog.config.RemovedConfigs;
 import io.tidelog.config.ServerSettings;
@@ -15,10 +9,10 @@ import io.tidelog.coordinator.group.Groups;
 import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.disk.Internal;
 import io.tidelog.disk.NioDisk;
+import io.tidelog.feature.NodeFeature;
+import io.tidelog.feature.NodeFeature.Phase;
 import io.tidelog.handler.BrokerApis;
-import io.tidelog.metadata.IdentityFiles;
 import io.tidelog.metadata.NodeIdentity;
-import io.tidelog.metadata.StartupValidator;
 import io.tidelog.metrics.BrokerMetrics;
 import io.tidelog.net.Server;
 import io.tidelog.protocol.Dispatcher;
@@ -28,25 +22,19 @@ import io.tidelog.quota.Quotas;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
-import io.tidelog.store.DirectoryHealth;
-import io.tidelog.store.FileLimits;
 import io.tidelog.store.LogStore;
-import io.tidelog.store.ReplicaSettings;
-import io.tidelog.store.StoreSettings;
 import io.tidelog.store.Surroundings;
 import io.tidelog.store.ThreadScheduler;
-import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.ServiceLoader;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -191,7 +179,8 @@ public final class Broker implements AutoCloseable {
     listeners.follow(node.cache());
     Transactions transactions =
         parts.add(Phase.REQUESTS, Transactions.over(node, settings.transactions(), around));
-    Groups groups = parts.add(Phase.REQUESTS, Groups.over(node, settings.groups(), transactions, around));
+    Groups groups =
+        parts.add(Phase.REQUESTS, Groups.over(node, settings.groups(), transactions, around));
     BrokerApis apis =
         new BrokerApis(
             node,
@@ -260,7 +249,11 @@ public final class Broker implements AutoCloseable {
               .filter(provider -> provider.name().equals(name))
               .findFirst()
               .orElseThrow(
-                  () -> new IOException("The settings turn on " + name + ", but tidelog-tiered is not on the class path")));
+                  () ->
+                      new IOException(
+                          "The settings turn on "
+                              + name
+                              + ", but tidelog-tiered is not on the class path")));
     }
     return providers;
   }

@@ -1,30 +1,28 @@
 package io.tidelog.broker;
 
-import io.tidelog.security.acl.AccessControl;
+import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.config.Limits;
+import io.tidelog.config.ServerSettings;
+import io.tidelog.feature.NodeFeature;
+import io.tidelog.metadata.IdentityFiles;
+import io.tidelog.metadata.NodeIdentity;
+import io.tidelog.metadata.StartupValidator;
 import io.tidelog.replica.CombinedNode;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
+import io.tidelog.security.acl.AccessControl;
 import io.tidelog.store.DirectoryHealth;
 import io.tidelog.store.FileLimits;
-import java.io.IOException;
-import io.tidelog.metadata.IdentityFiles;
-import io.tidelog.config.Limits;
-import java.util.List;
 import io.tidelog.store.LogStore;
+import io.tidelog.store.ReplicaSettings;
+import io.tidelog.store.StoreSettings;
+import io.tidelog.store.Surroundings;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import java.util.Map;
-import io.tidelog.feature.NodeFeature;
-import io.tidelog.metadata.NodeIdentity;
-import java.nio.file.Path;
-import io.tidelog.store.ReplicaSettings;
-import io.tidelog.config.ServerSettings;
-import io.tidelog.metadata.StartupValidator;
-import io.tidelog.store.Surroundings;
-
-import io.tidelog.protocol.Request;
-import io.tidelog.checkpoint.TopicPartition;
-import io.tidelog.store.StoreSettings;
 
 /** The steps of a broker's startup that differ between a single node and a node of a cluster. */
 abstract class NodeStartup {
@@ -58,14 +56,14 @@ abstract class NodeStartup {
   LogStore openStore(StoreSettings storeSettings) throws IOException {
     FileLimits files = new FileLimits(limits.openSegments(), limits.indexCacheBytes());
     LogStore store =
-        parts.add(LogStore.open(settings.dataDirectories(), storeSettings.withFileLimits(files), around));
+        parts.add(
+            LogStore.open(settings.dataDirectories(), storeSettings.withFileLimits(files), around));
     store.scrub(settings.server().number("tidelog.scrub.bytes.per.second"));
     return store;
   }
 
   /** As in Kafka, a node stops when its metadata directory or its last data directory fails. */
-  static void watchDirectories(
-      DirectoryHealth health, Path metadata, Consumer<String> stop) {
+  static void watchDirectories(DirectoryHealth health, Path metadata, Consumer<String> stop) {
     health.addListener(
         directory -> {
           String reason = health.failureOf(directory).orElseThrow();
@@ -78,7 +76,6 @@ abstract class NodeStartup {
         });
     health.watch();
   }
-
 
   /** A node with its own controller. */
   static final class Alone extends NodeStartup {
@@ -95,11 +92,15 @@ abstract class NodeStartup {
       StartupValidator validator =
           new StartupValidator(around.disk(), settings.dataDirectories(), server);
       LogStore store =
-          openStore(settings.store(validator.admit(settings.nodeId())).withTopicIds(validator.topicIds()));
+          openStore(
+              settings
+                  .store(validator.admit(settings.nodeId()))
+                  .withTopicIds(validator.topicIds()));
       NodeIdentity identity =
           new IdentityFiles(around.disk(), store.directories(), around.random())
               .readOrCreate(settings.nodeId(), server.clusterId());
-      CombinedNode node = parts.add(CombinedNode.open(store, identity, server, around, access, limits));
+      CombinedNode node =
+          parts.add(CombinedNode.open(store, identity, server, around, access, limits));
       Path metadata = store.find(TopicPartition.METADATA).orElseThrow().directory().getParent();
       watchDirectories(
           store.health(),
@@ -132,7 +133,12 @@ abstract class NodeStartup {
     private final ClusterMember member;
     private final NodeIdentity identity;
 
-    InCluster(BrokerSettings settings, ClusterHost host, ClusterMember member, NodeIdentity identity, Parts parts) {
+    InCluster(
+        BrokerSettings settings,
+        ClusterHost host,
+        ClusterMember member,
+        NodeIdentity identity,
+        Parts parts) {
       super(settings, host.around(), host.limits(), parts);
       this.host = host;
       this.member = member;
@@ -142,20 +148,19 @@ abstract class NodeStartup {
     /** The logs are opened with the cluster's current configs, because retention starts at once. */
     @Override
     CombinedNode open(AccessControl access, Listeners listeners) throws IOException {
-    Map<Path, String> unusable = member.unusableDirectories();
-    List<Path> usable =
-        settings.dataDirectories().stream().filter(path -> !unusable.containsKey(path)).toList();
-    StartupValidator validator =
-        new StartupValidator(around.disk(), usable, settings.server());
-    StoreSettings storeSettings =
-        settings
-            .store(validator.admitReplicas(identity, member.awaitMetadata()))
-            .withTopicIds(validator.topicIds())
-            .inCluster(
-                new ReplicaSettings(
-                    settings.server().number("replica.high.watermark.checkpoint.interval.ms"),
-                    settings.server().text("tidelog.durability").equalsIgnoreCase("fsync"),
-                    unusable));
+      Map<Path, String> unusable = member.unusableDirectories();
+      List<Path> usable =
+          settings.dataDirectories().stream().filter(path -> !unusable.containsKey(path)).toList();
+      StartupValidator validator = new StartupValidator(around.disk(), usable, settings.server());
+      StoreSettings storeSettings =
+          settings
+              .store(validator.admitReplicas(identity, member.awaitMetadata()))
+              .withTopicIds(validator.topicIds())
+              .inCluster(
+                  new ReplicaSettings(
+                      settings.server().number("replica.high.watermark.checkpoint.interval.ms"),
+                      settings.server().text("tidelog.durability").equalsIgnoreCase("fsync"),
+                      unusable));
 
       LogStore store = openStore(storeSettings);
       parts.add(member); // Again, so that the metadata log is closed while the store has the locks.

@@ -1,17 +1,18 @@
 package io.tidelog.broker;
 
-import java.util.EnumMap;
-import java.util.Map;
-
-import io.tidelog.feature.NodeFeature.Phase;
-
 import io.tidelog.disk.Internal;
+import io.tidelog.feature.NodeFeature.Phase;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.EnumMap;
+import java.util.Map;
 
-/** The components that startup has opened. They are closed by phase, and within one in reverse order. */
+/**
+ * The components that startup has opened. They are closed by phase, and within one in reverse
+ * order.
+ */
 @Internal
 public final class Parts implements Closeable {
   private final Map<Phase, Deque<Closeable>> phases = new EnumMap<>(Phase.class);
@@ -32,19 +33,19 @@ public final class Parts implements Closeable {
   public void close() throws IOException {
     IOException failure = null;
     for (Deque<Closeable> opened : phases.values()) {
-while (!opened.isEmpty()) {
-      try {
-        opened.pop().close();
-      } catch (IOException | RuntimeException e) {
-        IOException here = e instanceof IOException io ? io : new IOException(e);
-        if (failure == null) {
-          failure = here;
-        } else {
-          failure.addSuppressed(here);
+      while (!opened.isEmpty()) {
+        try {
+          opened.pop().close();
+        } catch (IOException | RuntimeException e) {
+          IOException here = e instanceof IOException io ? io : new IOException(e);
+          if (failure == null) {
+            failure = here;
+          } else {
+            failure.addSuppressed(here);
+          }
         }
       }
     }
-}
     if (failure != null) {
       throw failure;
     }

@@ -179,8 +179,17 @@ public final class TierSettings {
         PASSWORD,
         null,
         "A passphrase that encrypts SCRAM users, delegation tokens and dynamic TLS and SASL configs. Without it they are not backed up.");
-    table.number(BackupSettings.CHECK_PERIOD_MS, LONG, "604800000", 0, "The time in which the newest point is downloaded and checked once, with at most one pack in each interval. 0 turns that off.");
-    table.text(BackupSettings.ON_EMPTY, STRING, "refuse", "What a single node does if its data directories are new and the location has restore points: `refuse` to start, `restore` the newest point, restore it and `take-over` the backup, or `start` empty.");
+    table.number(
+        BackupSettings.CHECK_PERIOD_MS,
+        LONG,
+        "604800000",
+        0,
+        "The time in which the newest point is downloaded and checked once, with at most one pack in each interval. 0 turns that off.");
+    table.text(
+        BackupSettings.ON_EMPTY,
+        STRING,
+        "refuse",
+        "What a single node does if its data directories are new and the location has restore points: `refuse` to start, `restore` the newest point, restore it and `take-over` the backup, or `start` empty.");
     table.connection(BackupSettings.PREFIX);
     return table.rows;
   }
@@ -207,9 +216,22 @@ public final class TierSettings {
         null,
         "The access key. Without it, the AWS SDK's usual credentials apply.");
     text(prefix + "s3.secret.access.key", PASSWORD, null, "The secret of that key.");
-    text(prefix + "s3.kms.key.id", STRING, null, "The KMS key that the server encrypts new objects with. Without it, the bucket's default applies.");
-    text(prefix + "s3.conditional.writes", BOOLEAN, "true", "False for a server without `If-None-Match`. Two writers that start at the same moment then do not notice each other.");
-    number(prefix + "timeout.ms", INT, "30000", 1, "How long a request to the store may make no progress.");
+    text(
+        prefix + "s3.kms.key.id",
+        STRING,
+        null,
+        "The KMS key that the server encrypts new objects with. Without it, the bucket's default applies.");
+    text(
+        prefix + "s3.conditional.writes",
+        BOOLEAN,
+        "true",
+        "False for a server without `If-None-Match`. Two writers that start at the same moment then do not notice each other.");
+    number(
+        prefix + "timeout.ms",
+        INT,
+        "30000",
+        1,
+        "How long a request to the store may make no progress.");
   }
 
   private void store() {

@@ -1,10 +1,9 @@
 package io.tidelog.config;
 
-import java.util.Optional;
-
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.internals.Topic;
@@ -73,7 +72,10 @@ public final class TopicNames {
             && partitions != TierSettings.metadataPartitions(settings)
         ? Optional.of(
             "%s must have the %d partitions of %s. The first upload creates it."
-                .formatted(name, TierSettings.metadataPartitions(settings), TierSettings.METADATA_PARTITIONS))
+                .formatted(
+                    name,
+                    TierSettings.metadataPartitions(settings),
+                    TierSettings.METADATA_PARTITIONS))
         : Optional.empty();
   }
 }

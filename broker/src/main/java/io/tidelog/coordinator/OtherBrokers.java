@@ -1,10 +1,7 @@
 package io.tidelog.coordinator;
 
-import io.tidelog.replica.Leaders;
-
-import io.tidelog.controller.ClusterControl;
 import io.tidelog.producer.EndTransactionMarker;
-import io.tidelog.replica.MetadataCache;
+import io.tidelog.replica.Leaders;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,19 +1,17 @@
 package io.tidelog.feature;
 
-import org.apache.kafka.common.requests.AbstractResponse;
-import java.util.concurrent.CompletableFuture;
-import org.apache.kafka.common.requests.DescribeConfigsRequest;
-import org.apache.kafka.common.requests.DescribeConfigsResponse;
-import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import io.tidelog.health.Fields;
-import java.util.function.Function;
+import io.tidelog.health.ReportConfigs;
+import io.tidelog.security.acl.Permission;
 import java.util.List;
 import java.util.Optional;
-import io.tidelog.security.acl.Permission;
-import io.tidelog.health.ReportConfigs;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.Stream;
-
-import io.tidelog.protocol.Request;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.DescribeConfigsRequest;
+import org.apache.kafka.common.requests.DescribeConfigsResponse;
 
 /**
  * A call to one broker whose arguments and results are lines of text.

@@ -1,13 +1,12 @@
 package io.tidelog.feature;
 
+import io.tidelog.protocol.Request;
 import io.tidelog.replica.CombinedNode;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
-import java.util.Optional;
-import java.util.function.Supplier;
-
-import io.tidelog.protocol.Request;
 
 /**
  * A private call between nodes, or from Tidelog's tools. It travels in DescribeConfigs, so that

@@ -1,15 +1,14 @@
 package io.tidelog.feature;
 
+import io.tidelog.config.ServerSettings;
+import io.tidelog.coordinator.txn.Transactions;
+import io.tidelog.health.Reporting;
+import io.tidelog.replica.CombinedNode;
+import io.tidelog.store.Surroundings;
 import java.io.Closeable;
 import java.io.IOException;
-import java.util.List;
 import java.nio.file.Path;
-import io.tidelog.health.Reporting;
-import io.tidelog.config.ServerSettings;
-import io.tidelog.store.Surroundings;
-import io.tidelog.coordinator.txn.Transactions;
-
-import io.tidelog.replica.CombinedNode;
+import java.util.List;
 
 /**
  * An optional part of a node that is running. It loads no class until its settings or a request ask

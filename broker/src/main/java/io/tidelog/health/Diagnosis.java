@@ -11,7 +11,6 @@ import io.tidelog.health.NodeReport.Coverage;
 import io.tidelog.health.NodeReport.Damage;
 import io.tidelog.health.NodeReport.Directory;
 import io.tidelog.health.NodeReport.OpenTransaction;
-import io.tidelog.metrics.BackupProbe;
 import io.tidelog.replica.Healer;
 import java.time.Duration;
 import java.time.Instant;

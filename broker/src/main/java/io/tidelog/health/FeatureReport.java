@@ -1,25 +1,18 @@
 package io.tidelog.health;
 
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-
 import io.tidelog.health.Finding.Check;
 import io.tidelog.health.Finding.Kind;
-import io.tidelog.metrics.BackupProbe;
-import io.tidelog.metrics.RemoteProbe;
-import io.tidelog.metrics.ShareWindow;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
- * The problems that a broker finds by itself, most of them in its features.
- * An earlier version ignores the kinds that it does not know.
+ * The problems that a broker finds by itself, most of them in its features. An earlier version
+ * ignores the kinds that it does not know.
  *
  * @param used the checks of the features that have started on the broker
  * @param backup null without a backup location

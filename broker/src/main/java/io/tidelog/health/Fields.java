@@ -1,10 +1,9 @@
 package io.tidelog.health;
 
-import java.util.stream.Collectors;
 import java.util.Iterator;
 import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
-
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
 
 /**

@@ -1,7 +1,5 @@
 package io.tidelog.health;
 
-import java.util.Map;
-
 import static io.tidelog.health.Fields.config;
 
 import io.tidelog.health.FeatureReport.Problem;
@@ -9,12 +7,11 @@ import io.tidelog.health.NodeReport.Certificate;
 import io.tidelog.health.NodeReport.Damage;
 import io.tidelog.health.NodeReport.Directory;
 import io.tidelog.health.NodeReport.OpenTransaction;
-import io.tidelog.metrics.BackupProbe;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;

@@ -1,7 +1,5 @@
 package io.tidelog.health;
 
-import java.util.Set;
-
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ClusterSettings;
 import io.tidelog.controller.ClusterControl;
@@ -27,6 +25,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.Stream;

@@ -1,11 +1,10 @@
 package io.tidelog.inspect;
 
-import java.util.Optional;
-
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.kafka.coordinator.transaction.TransactionLog;
 import org.apache.kafka.coordinator.transaction.TransactionMetadata;
 
@@ -13,7 +12,10 @@ import org.apache.kafka.coordinator.transaction.TransactionMetadata;
 public final class StoredTransactions {
   private final Map<String, TransactionSummary> transactions = new HashMap<>();
 
-  /** Applies the next record of a partition. Skips one that cannot be decoded. Returns the new state, if the record has one. */
+  /**
+   * Applies the next record of a partition. Skips one that cannot be decoded. Returns the new
+   * state, if the record has one.
+   */
   public Optional<TransactionSummary> add(ByteBuffer key, ByteBuffer value) {
     Object read;
     try {

@@ -342,7 +342,10 @@ public final class StartupValidator {
             throw new RejectedDirectoryException(
                 Reason.UNSUPPORTED_TOPIC_CONFIG,
                 "%s lists remote segments, but %s is %d. Set it to the number that the topic was created with."
-                    .formatted(one.getKey(), TierSettings.METADATA_PARTITIONS, TierSettings.metadataPartitions(server)));
+                    .formatted(
+                        one.getKey(),
+                        TierSettings.METADATA_PARTITIONS,
+                        TierSettings.metadataPartitions(server)));
           }
         }
       }

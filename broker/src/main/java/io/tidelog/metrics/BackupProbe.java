@@ -1,8 +1,5 @@
 package io.tidelog.metrics;
 
-import java.util.List;
-import java.util.concurrent.CompletableFuture;
-
 /** A broker's part in the continuous backup. Thread-safe. */
 public interface BackupProbe {
   /** The time since the last moment whose state the newest point has; -1 if none is known. */
@@ -13,5 +10,4 @@ public interface BackupProbe {
   long uploadedBytes();
 
   long requests();
-
-  }
+}

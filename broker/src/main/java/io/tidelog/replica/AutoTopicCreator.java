@@ -1,13 +1,12 @@
 package io.tidelog.replica;
 
-import io.tidelog.config.TierSettings;
-
 import static org.apache.kafka.common.internals.Topic.GROUP_METADATA_TOPIC_NAME;
 import static org.apache.kafka.common.internals.Topic.SHARE_GROUP_STATE_TOPIC_NAME;
 import static org.apache.kafka.common.internals.Topic.TRANSACTION_STATE_TOPIC_NAME;
 import static org.apache.kafka.common.internals.Topic.isInternal;
 
 import io.tidelog.config.ServerSettings;
+import io.tidelog.config.TierSettings;
 import io.tidelog.config.TopicNames;
 import io.tidelog.controller.ControlPlane;
 import io.tidelog.controller.Controller;
@@ -124,7 +123,9 @@ public final class AutoTopicCreator {
           .withConfigs(settings.shareStateTopicConfigs());
     }
     // The first upload creates the list of remote segments, with its own configs.
-    if (isInternal(name) || name.equals(TierSettings.METADATA_TOPIC) || !settings.createsTopicsOnDemand()) {
+    if (isInternal(name)
+        || name.equals(TierSettings.METADATA_TOPIC)
+        || !settings.createsTopicsOnDemand()) {
       throw new UnknownTopicOrPartitionException("Topic '" + name + "' does not exist.");
     }
     // As in Kafka, the controller's defaults apply unless this broker has its own.

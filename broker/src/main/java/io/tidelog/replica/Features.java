@@ -1,8 +1,8 @@
 package io.tidelog.replica;
 
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
  * The features that have started on a node. Health, metrics and the console find them here by the

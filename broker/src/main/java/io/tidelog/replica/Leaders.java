@@ -1,22 +1,21 @@
 package io.tidelog.replica;
 
-import org.apache.kafka.common.requests.AbstractRequest;
-import org.apache.kafka.common.requests.AbstractResponse;
 import io.tidelog.controller.ClusterControl;
+import io.tidelog.store.Scheduler;
 import java.util.Collection;
-import java.util.concurrent.CompletableFuture;
-import org.apache.kafka.common.protocol.Errors;
 import java.util.HashMap;
-import org.apache.kafka.common.IsolationLevel;
-import org.apache.kafka.common.requests.ListOffsetsRequest;
-import org.apache.kafka.common.requests.ListOffsetsResponse;
 import java.util.Map;
 import java.util.Optional;
-import io.tidelog.store.Scheduler;
 import java.util.TreeMap;
-
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.apache.kafka.common.requests.ListOffsetsResponse;
 
 /** Reaches the leader of a partition, whichever broker that is. Thread-safe. */
 public final class Leaders {

@@ -1,18 +1,16 @@
 package io.tidelog.replica;
 
-import org.apache.kafka.common.errors.KafkaStorageException;
-import java.util.List;
-
-import io.tidelog.store.Scheduler;
-import io.tidelog.log.Offer;
-
 import io.tidelog.log.LogSlice;
+import io.tidelog.log.Offer;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.producer.TransactionGuard;
 import io.tidelog.segment.LostOffsetsException;
+import io.tidelog.store.Scheduler;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.errors.KafkaStorageException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 

@@ -1,13 +1,9 @@
 package io.tidelog.replica;
 
-import java.util.function.Function;
-
-
-import io.tidelog.controller.ClusterControl;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.apache.kafka.common.IsolationLevel;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
@@ -48,9 +44,14 @@ record OtherLeader(
             .setPartitionIndex(partition.index())
             .setCurrentLeaderEpoch(partition.state().leaderEpoch)
             .setTimestamp(timestamp);
-    return network.apply(ListOffsetsRequest.Builder.forConsumer(true, IsolationLevel.READ_UNCOMMITTED)
-            .setTargetTimes(
-                List.of(new ListOffsetsTopic().setName(topic.name()).setPartitions(List.of(wanted)))))
+    return network
+        .apply(
+            ListOffsetsRequest.Builder.forConsumer(true, IsolationLevel.READ_UNCOMMITTED)
+                .setTargetTimes(
+                    List.of(
+                        new ListOffsetsTopic()
+                            .setName(topic.name())
+                            .setPartitions(List.of(wanted)))))
         .thenApply(
             response -> {
               ListOffsetsPartitionResponse result =
@@ -70,7 +71,8 @@ record OtherLeader(
             .setPartitionMaxBytes(maxBytes);
     FetchRequestData request = new FetchRequestData().setMaxBytes(maxBytes);
     request.topics().add(new FetchTopic().setTopicId(topic.id()).setPartitions(List.of(wanted)));
-    return network.apply(new FetchRequest.SimpleBuilder(request))
+    return network
+        .apply(new FetchRequest.SimpleBuilder(request))
         .thenCompose(response -> fetched(offset, (FetchResponse) response));
   }
 
@@ -99,7 +101,8 @@ record OtherLeader(
                 .setPartitionData(
                     List.of(
                         new PartitionProduceData().setIndex(partition.index()).setRecords(batch))));
-    return network.apply(ProduceRequest.builder(request))
+    return network
+        .apply(ProduceRequest.builder(request))
         .thenAccept(
             response -> {
               PartitionProduceResponse result =
@@ -125,5 +128,4 @@ record OtherLeader(
               }
             });
   }
-
-  }
+}

@@ -1,24 +1,22 @@
 package io.tidelog.share;
 
-import io.tidelog.security.acl.AccessControl;
-import io.tidelog.replica.CombinedNode;
-import java.util.concurrent.CompletableFuture;
-import io.tidelog.health.Fields;
-import java.util.Iterator;
-import io.tidelog.security.acl.Permission;
-import io.tidelog.metrics.ShareProbe;
-import java.util.function.Supplier;
-
 import io.tidelog.feature.NodeCall;
-import io.tidelog.protocol.Request;
-import io.tidelog.replica.Features;
-
+import io.tidelog.health.Fields;
+import io.tidelog.metrics.ShareProbe;
 import io.tidelog.metrics.ShareWindow;
+import io.tidelog.protocol.Request;
+import io.tidelog.replica.CombinedNode;
+import io.tidelog.replica.Features;
+import io.tidelog.security.acl.AccessControl;
+import io.tidelog.security.acl.Permission;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
@@ -27,7 +25,8 @@ import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfi
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
 
 /**
- * Carries the unfinished records of a share group in DescribeConfigs, by the rules of {@link Fields}. Only the leader of a partition knows them, so a reader asks every leader.
+ * Carries the unfinished records of a share group in DescribeConfigs, by the rules of {@link
+ * Fields}. Only the leader of a partition knows them, so a reader asks every leader.
  *
  * <pre>
  * tidelog.health.in-flight  (marks the response, and is the key that asks for it)
@@ -78,12 +77,14 @@ public final class InFlight {
     String group = groupOf(query).orElse(null);
     AccessControl access = node.access();
     boolean isNode = group != null && access.allowsQuietly(request, Permission.CLUSTER_ACTION);
-    if (group == null || (!isNode && !access.allowsQuietly(request, Permission.DESCRIBE_GROUP, group))) {
+    if (group == null
+        || (!isNode && !access.allowsQuietly(request, Permission.DESCRIBE_GROUP, group))) {
       return Optional.empty();
     }
     Predicate<String> showsTopic =
         topic -> isNode || access.allowsQuietly(request, Permission.DESCRIBE_TOPIC, topic);
-    return Optional.of(() -> CompletableFuture.completedFuture(response(node.features(), group, showsTopic)));
+    return Optional.of(
+        () -> CompletableFuture.completedFuture(response(node.features(), group, showsTopic)));
   }
 
   /** Reports this broker's partitions. Not for event loops. */
@@ -93,7 +94,8 @@ public final class InFlight {
     all.add(Fields.config("in-flight"));
     int left = MAX_RANGES;
     for (ShareWindow w :
-        features.find(ShareProbe.class)
+        features
+            .find(ShareProbe.class)
             .map(shares -> shares.windows(group::equals, MAX_RANGES_OF_PARTITION))
             .orElse(List.of())) {
       if (!showsTopic.test(w.topic())) {
@@ -148,7 +150,19 @@ public final class InFlight {
       List<ShareWindow> windows = new ArrayList<>();
       for (Fields f : Fields.in(configs, "window").toList()) {
         windows.add(
-            new ShareWindow(group, f.text(), f.integer(), f.number(), f.number(), f.number(), f.number(), f.number(), f.number(), f.number(), f.textOrNull(), take(ranges, f.integer())));
+            new ShareWindow(
+                group,
+                f.text(),
+                f.integer(),
+                f.number(),
+                f.number(),
+                f.number(),
+                f.number(),
+                f.number(),
+                f.number(),
+                f.number(),
+                f.textOrNull(),
+                take(ranges, f.integer())));
       }
       return Optional.of(windows);
     } catch (RuntimeException malformed) {
@@ -160,7 +174,14 @@ public final class InFlight {
     List<ShareWindow.Range> taken = new ArrayList<>();
     while (taken.size() < count) {
       Fields f = ranges.next();
-      taken.add(new ShareWindow.Range(f.number(), f.number(), ShareWindow.State.valueOf(f.text()), f.integer(), f.textOrNull(), f.number()));
+      taken.add(
+          new ShareWindow.Range(
+              f.number(),
+              f.number(),
+              ShareWindow.State.valueOf(f.text()),
+              f.integer(),
+              f.textOrNull(),
+              f.number()));
     }
     return taken;
   }

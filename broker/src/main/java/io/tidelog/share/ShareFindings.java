@@ -1,15 +1,14 @@
 package io.tidelog.share;
 
-import java.util.Comparator;
 import io.tidelog.health.FeatureReport;
-import io.tidelog.health.Finding;
-import io.tidelog.metrics.ShareProbe;
-import io.tidelog.metrics.ShareWindow;
-import java.util.concurrent.TimeUnit;
-
 import io.tidelog.health.FeatureReport.Problem;
+import io.tidelog.health.Finding;
 import io.tidelog.health.Finding.Check;
 import io.tidelog.health.Finding.Kind;
+import io.tidelog.metrics.ShareProbe;
+import io.tidelog.metrics.ShareWindow;
+import java.util.Comparator;
+import java.util.concurrent.TimeUnit;
 
 /** What health reports about a broker's share partitions. */
 public final class ShareFindings {
@@ -18,7 +17,6 @@ public final class ShareFindings {
 
   /** Leaves room for the rest of a detail. */
   private static final int MAX_GROUP_CHARS = 255;
-
 
   private ShareFindings() {}
 
@@ -58,5 +56,4 @@ public final class ShareFindings {
                 Finding.nameOf(first.state()),
                 first.deliveryCount()));
   }
-
 }

@@ -1,9 +1,8 @@
 package io.tidelog.cli;
 
-import io.tidelog.cli.backup.TakeOverCommand;
-
 import io.tidelog.cli.backup.BackupCommand;
 import io.tidelog.cli.backup.RestoreCommand;
+import io.tidelog.cli.backup.TakeOverCommand;
 import io.tidelog.cli.cluster.ClusterCommand;
 import io.tidelog.cli.cluster.HealthCommand;
 import io.tidelog.cli.configs.ConfigsCommand;

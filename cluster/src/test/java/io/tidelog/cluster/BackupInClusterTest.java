@@ -1,13 +1,12 @@
 package io.tidelog.cluster;
 
-import io.tidelog.backup.write.BackupAgent;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.tidelog.backup.format.Archive;
 import io.tidelog.backup.format.Run;
+import io.tidelog.backup.write.BackupAgent;
 import io.tidelog.broker.Broker;
 import io.tidelog.disk.NioDisk;
 import java.nio.file.Files;

@@ -1,10 +1,9 @@
 package io.tidelog.cluster;
 
-import io.tidelog.metrics.RemoteProbe;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tidelog.metrics.RemoteProbe;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.replica.Partition;
 import java.nio.file.Files;
@@ -77,7 +76,8 @@ class TieredReplicationTest {
                   .broker(3)
                   .internals()
                   .node()
-                  .features().find(RemoteProbe.class)
+                  .features()
+                  .find(RemoteProbe.class)
                   .orElseThrow()
                   .counters()
                   .get("orders")

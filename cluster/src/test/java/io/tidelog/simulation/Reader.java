@@ -42,8 +42,6 @@ final class Reader extends Client {
   boolean isActive = true;
   boolean stopsAtEnd;
 
-  
-
   long position;
 
   /** The broker that served the last response. */

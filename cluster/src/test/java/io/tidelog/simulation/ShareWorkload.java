@@ -1,7 +1,6 @@
 package io.tidelog.simulation;
 
 import io.tidelog.metrics.ShareProbe;
-
 import io.tidelog.metrics.ShareWindow;
 import io.tidelog.protocol.SliceRecords;
 import java.io.IOException;

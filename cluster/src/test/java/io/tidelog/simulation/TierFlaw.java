@@ -1,8 +1,7 @@
 package io.tidelog.simulation;
 
-import io.tidelog.metrics.RemoteProbe;
-
 import io.tidelog.log.LogView;
+import io.tidelog.metrics.RemoteProbe;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.RemoteTier;
 import java.io.IOException;

@@ -259,7 +259,11 @@ class ArrowsTest {
   void features_reach_other_brokers_only_through_leaders() {
     noClasses()
         .that()
-        .resideInAnyPackage("io.tidelog.tiered..", "io.tidelog.backup..", "io.tidelog.share", "io.tidelog.coordinator.share")
+        .resideInAnyPackage(
+            "io.tidelog.tiered..",
+            "io.tidelog.backup..",
+            "io.tidelog.share",
+            "io.tidelog.coordinator.share")
         .should()
         .callMethodWhere(
             DescribedPredicate.describe(

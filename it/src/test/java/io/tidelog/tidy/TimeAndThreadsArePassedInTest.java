@@ -62,8 +62,8 @@ class TimeAndThreadsArePassedInTest {
           entry("coordinator/group/GroupServices", "Kafka's group coordinator needs its own pool"),
           entry("broker/OfflineCredentials", NOT_A_NODE),
           entry("backup/restore/Download", NOT_A_NODE),
- entry("tiered/store/S3Store", SOCKETS),
- entry("library/RecordReader", NOT_A_NODE));
+          entry("tiered/store/S3Store", SOCKETS),
+          entry("library/RecordReader", NOT_A_NODE));
 
   @Test
   void only_the_listed_classes_use_the_system_clock_or_create_threads() throws IOException {

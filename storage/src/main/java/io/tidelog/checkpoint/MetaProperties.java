@@ -237,6 +237,7 @@ public record MetaProperties(
   /** Whether a restore of this directory was interrupted. */
   @Internal
   public static boolean isBeingRestored(Disk disk, Path directory) {
-    return disk.exists(directory.resolve(RESTORE_FILE_NAME)) && !disk.exists(directory.resolve(FILE_NAME));
+    return disk.exists(directory.resolve(RESTORE_FILE_NAME))
+        && !disk.exists(directory.resolve(FILE_NAME));
   }
 }

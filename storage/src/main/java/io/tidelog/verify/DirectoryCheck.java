@@ -23,17 +23,17 @@ final class DirectoryCheck {
   private static final Set<String> NAMES =
       Set.of(
           MetaProperties.FILE_NAME,
- MetaProperties.RESTORE_FILE_NAME,
+          MetaProperties.RESTORE_FILE_NAME,
           CleanShutdownMarker.FILE_NAME,
           CleanShutdownMarker.FSYNC_FILE_NAME,
           PendingTopics.FILE_NAME,
           TieredLogs.CACHE_DIRECTORY,
           "restored-from",
           "backup-checkpoint",
-"backup-identity",
-"remote-taken-from",
-"remote-checkpoint",
-"remote-identity",
+          "backup-identity",
+          "remote-taken-from",
+          "remote-checkpoint",
+          "remote-identity",
           "retention-checkpoint",
           ".lock");
 
@@ -135,7 +135,11 @@ final class DirectoryCheck {
             "version=0 (ZooKeeper)",
             "version=1 (KRaft)");
       } else if (MetaProperties.isBeingRestored(disk, directory)) {
-        report(FindingKind.RESTORE_UNFINISHED, directory.resolve(MetaProperties.RESTORE_FILE_NAME), "an unfinished restore", "meta.properties");
+        report(
+            FindingKind.RESTORE_UNFINISHED,
+            directory.resolve(MetaProperties.RESTORE_FILE_NAME),
+            "an unfinished restore",
+            "meta.properties");
       } else if (MetaProperties.read(disk, directory).isEmpty() && isBrokers()) {
         report(
             FindingKind.IDENTITY_MISSING,

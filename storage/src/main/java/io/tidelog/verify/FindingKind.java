@@ -347,11 +347,11 @@ public enum FindingKind {
   REMOTE_OFFSETS_MISSING(
       Severity.DAMAGE,
       "offsets above the log start offset are neither local nor in a finished remote segment",
-      "add the data directory of the node that leads __remote_log_metadata, because a replica may be behind; if they stay missing, restore that topic from a backup"),
+      "add the data directory of the node that leads __remote_log_metadata, because a replica may be behind; if they stay missing, start the node and run `tidelog cluster relist-remote`"),
   REMOTE_METADATA_INCOMPLETE(
       Severity.DAMAGE,
       "records of __remote_log_metadata are lost or malformed, so its orphans were not looked for",
-      "restore that partition from another replica or a backup"),
+      "restore that partition from another replica, or start the node and run `tidelog cluster relist-remote`"),
   REMOTE_ORPHAN(
       Severity.WARNING,
       "no metadata lists this object, so no broker reads or deletes it",

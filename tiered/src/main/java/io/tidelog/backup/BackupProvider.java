@@ -1,14 +1,13 @@
 package io.tidelog.backup;
 
-import java.util.List;
-import java.nio.file.Path;
-import io.tidelog.config.ServerSettings;
-import io.tidelog.store.Surroundings;
-
 import io.tidelog.backup.write.BackupAgent;
 import io.tidelog.config.FeatureSettings;
-import java.io.IOException;
+import io.tidelog.config.ServerSettings;
 import io.tidelog.feature.NodeFeature;
+import io.tidelog.store.Surroundings;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
 
 /** Starts the continuous backup with the store that a broker's settings name. */
 public final class BackupProvider implements NodeFeature.Provider {
@@ -18,7 +17,8 @@ public final class BackupProvider implements NodeFeature.Provider {
   }
 
   @Override
-  public void prepare(ServerSettings settings, List<Path> directories, Surroundings around) throws IOException {
+  public void prepare(ServerSettings settings, List<Path> directories, Surroundings around)
+      throws IOException {
     try {
       EmptyStart.check(settings, directories, around);
     } catch (IllegalArgumentException e) {

@@ -4,7 +4,8 @@
  * <p>Start reading at: {@link io.tidelog.backup.BackupProvider}, then {@link
  * io.tidelog.backup.write.BackupAgent}.
  *
- * <p>Uses: backup.write, feature.
+ * <p>Uses: backup.write, feature, backup.format, backup.restore, checkpoint, config, disk, store,
+ * tiered.store.
  *
  * <p>Threads: the thread that starts the broker.
  */

@@ -1,14 +1,14 @@
 package io.tidelog.tiered;
 
 import io.tidelog.config.FeatureSettings;
-import java.util.HashMap;
-import java.io.IOException;
-import java.util.Map;
-import io.tidelog.replica.MetadataCache;
 import io.tidelog.feature.NodeFeature;
-import org.apache.kafka.server.log.remote.storage.RemoteStorageManager;
+import io.tidelog.replica.MetadataCache;
 import io.tidelog.tiered.layout.StorageManagers;
 import io.tidelog.tiered.log.Tier;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+import org.apache.kafka.server.log.remote.storage.RemoteStorageManager;
 
 /** Starts tiered storage with the store that a broker's settings name. */
 public final class TierProvider implements NodeFeature.Provider {

@@ -1,33 +1,31 @@
 package io.tidelog.tiered;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import java.nio.ByteBuffer;
-import java.util.stream.Collectors;
-import java.util.concurrent.CompletionException;
-import org.apache.kafka.common.config.ConfigResource;
-import java.time.Duration;
-import java.nio.file.Files;
-import java.io.IOException;
-import java.util.List;
-import io.tidelog.log.LogSlice;
-import io.tidelog.producer.OffsetRange;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.nio.file.Path;
-import io.tidelog.log.ReadUpTo;
-import io.tidelog.testkit.Sample;
-import java.nio.file.StandardCopyOption;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
-import org.apache.kafka.common.utils.Utils;
-import static org.assertj.core.api.Assertions.assertThat;
-
-import org.junit.jupiter.params.provider.ValueSource;
-import org.apache.kafka.common.TopicPartition;
 import io.tidelog.health.FeatureReport.Problem;
 import io.tidelog.health.Finding.Kind;
+import io.tidelog.log.LogSlice;
+import io.tidelog.log.ReadUpTo;
+import io.tidelog.producer.OffsetRange;
+import io.tidelog.testkit.Sample;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletionException;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.utils.Utils;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The topic has nine records in three remote segments, and none on the local disk. */
 class DamagedTierTest {
@@ -57,15 +55,24 @@ class DamagedTierTest {
     }
     for (String name : List.of("recovery-point", "replication", "log-start")) {
       Path file = node.data.resolve(name + "-offset-checkpoint");
-      List<String> rows = Files.readAllLines(file).stream().filter(row -> row.startsWith("orders") || row.startsWith("__cluster")).toList();
-      Files.writeString(file, "0\n" + rows.size() + "\n" + rows.stream().map(row -> row + "\n").collect(Collectors.joining()));
+      List<String> rows =
+          Files.readAllLines(file).stream()
+              .filter(row -> row.startsWith("orders") || row.startsWith("__cluster"))
+              .toList();
+      Files.writeString(
+          file,
+          "0\n"
+              + rows.size()
+              + "\n"
+              + rows.stream().map(row -> row + "\n").collect(Collectors.joining()));
     }
   }
 
   /** The base offset of the batch that a fetch gets, or -1 for an error. */
   private long fetch(long offset) {
     try {
-      LogSlice slice = node.partition("orders").readRemote(offset, 1, ReadUpTo.HIGH_WATERMARK).join();
+      LogSlice slice =
+          node.partition("orders").readRemote(offset, 1, ReadUpTo.HIGH_WATERMARK).join();
       ByteBuffer bytes = ByteBuffer.allocate(slice.sizeBytes());
       slice.read(bytes, 0);
       slice.release();
@@ -81,7 +88,8 @@ class DamagedTierTest {
     Path share = Files.move(node.bucket, directory.resolve("unmounted"));
     node.start();
     node.until(() -> node.probe().storeError() != null);
-    assertThat(node.probe().storeError()).contains("orders-0 is incomplete", "Check that it is mounted");
+    assertThat(node.probe().storeError())
+        .contains("orders-0 is incomplete", "Check that it is mounted");
     assertThat(fetch(0)).isEqualTo(-1);
     assertThat(node.partition("orders").log().losses().all()).isEmpty();
 
@@ -116,12 +124,14 @@ class DamagedTierTest {
     Files.delete(log);
     node.until(() -> node.probe().storeError() == null);
     assertThat(node.read("orders", 0)).containsExactly(0, 1, 2, 6, 7, 8);
-    assertThat(node.partition("orders").log().losses().skipped()).containsExactly(new OffsetRange(3, 6));
+    assertThat(node.partition("orders").log().losses().skipped())
+        .containsExactly(new OffsetRange(3, 6));
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void a_damaged_object_costs_only_its_own_records_and_is_named_until_it_is_back(boolean isRemoved) throws Exception {
+  void a_damaged_object_costs_only_its_own_records_and_is_named_until_it_is_back(boolean isRemoved)
+      throws Exception {
     List<Path> objects = node.objects("orders", "");
     assertThat(objects).hasSize(9);
     for (int index : Sample.oneIn(2).variant(isRemoved ? 0 : 1).of(objects.size()).toArray()) {
@@ -139,9 +149,14 @@ class DamagedTierTest {
       long first = index / 3 * 3L;
       for (long offset = 8; offset >= 0; offset--) {
         boolean isInObject = isLog && (isRemoved ? offset / 3 * 3 == first : offset == first + 1);
-        assertThat(fetch(offset)).as("offset %d without %s", offset, object).isEqualTo(isInObject ? -1 : offset);
+        assertThat(fetch(offset))
+            .as("offset %d without %s", offset, object)
+            .isEqualTo(isInObject ? -1 : offset);
       }
-      node.partition("orders").searchRemote(node.firstMs + first + 1).exceptionally(failure -> null).join();
+      node.partition("orders")
+          .searchRemote(node.firstMs + first + 1)
+          .exceptionally(failure -> null)
+          .join();
       assertThat(node.findings())
           .as("without %s", object)
           .extracting(Problem::kind)
@@ -157,8 +172,15 @@ class DamagedTierTest {
     node.stop();
     node.settings = node.settings.with("tidelog.remote.delete.delay.ms", "600000");
     node.start();
-    node.alter(ConfigResource.Type.TOPIC, "orders", "remote.storage.enable", "false", "remote.log.delete.on.disable", "true");
-    node.until(() -> node.offsets("orders").start() == 9 && node.probe().segments("orders", 0).isEmpty());
+    node.alter(
+        ConfigResource.Type.TOPIC,
+        "orders",
+        "remote.storage.enable",
+        "false",
+        "remote.log.delete.on.disable",
+        "true");
+    node.until(
+        () -> node.offsets("orders").start() == 9 && node.probe().segments("orders", 0).isEmpty());
     node.alter(ConfigResource.Type.TOPIC, "orders", "remote.log.delete.on.disable", "false");
     node.stop();
     assertThat(node.objects("orders", "")).hasSize(9);
@@ -169,13 +191,19 @@ class DamagedTierTest {
   }
 
   @Test
-  void records_that_expire_as_they_arrive_roll_one_segment_for_each_retention_check() throws Exception {
+  void records_that_expire_as_they_arrive_roll_one_segment_for_each_retention_check()
+      throws Exception {
     node.stop();
     node.settings = node.settings.with("remote.log.manager.task.interval.ms", "5");
     node.start();
     node.write("orders", 9, 10);
     await().until(() -> node.offsets("orders").localStart() == 10);
     node.write("orders", 10, 11);
-    await().during(Duration.ofMillis(300)).until(() -> node.partition("orders").log().segmentInfos().size() == 1 && node.offsets("orders").localStart() == 10);
+    await()
+        .during(Duration.ofMillis(300))
+        .until(
+            () ->
+                node.partition("orders").log().segmentInfos().size() == 1
+                    && node.offsets("orders").localStart() == 10);
   }
 }

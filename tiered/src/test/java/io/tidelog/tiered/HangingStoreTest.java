@@ -8,16 +8,13 @@ import io.tidelog.tiered.layout.TidelogRemoteStorageManager;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.clients.admin.ListOffsetsOptions;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -134,7 +131,8 @@ class HangingStoreTest {
   }
 
   @Test
-  void a_segment_is_uploaded_once_although_rounds_run_during_its_upload(@TempDir Path directory) throws Exception {
+  void a_segment_is_uploaded_once_although_rounds_run_during_its_upload(@TempDir Path directory)
+      throws Exception {
     try (TieredNode node = new TieredNode(directory, Plugin.class, InstantSource.system())) {
       node.create("once", "local.retention.ms", "-2");
       List<CompletableFuture<Void>> rounds = new ArrayList<>();

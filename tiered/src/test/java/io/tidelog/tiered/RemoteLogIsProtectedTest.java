@@ -1,28 +1,25 @@
 package io.tidelog.tiered;
 
-import io.tidelog.tiered.store.DirectoryStore;
-import java.time.InstantSource;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.clients.admin.NewTopic;
-import io.tidelog.disk.NioDisk;
-import io.tidelog.tiered.owner.NodeClaims;
-import io.tidelog.tiered.store.ObjectStore;
-import io.tidelog.tiered.owner.Ownership;
-import org.junit.jupiter.params.ParameterizedTest;
-import io.tidelog.config.TierSettings;
-import org.junit.jupiter.params.provider.ValueSource;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tidelog.config.TierSettings;
+import io.tidelog.disk.NioDisk;
 import io.tidelog.library.LogDirectory;
+import io.tidelog.tiered.owner.NodeClaims;
+import io.tidelog.tiered.owner.Ownership;
+import io.tidelog.tiered.store.DirectoryStore;
+import io.tidelog.tiered.store.ObjectStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -31,6 +28,8 @@ import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Mistakes and faults elsewhere must not cost a tiered topic its remote records. */
 class RemoteLogIsProtectedTest {
@@ -169,7 +168,8 @@ class RemoteLogIsProtectedTest {
       try (KafkaConsumer<String, String> consumer = node.consumer(LIST, 0)) {
         assertThat(consumer.partitionsFor(LIST)).isEmpty();
       }
-      assertThatThrownBy(() -> node.admin.createTopics(List.of(new NewTopic(LIST, 1, (short) 1))).all().get())
+      assertThatThrownBy(
+              () -> node.admin.createTopics(List.of(new NewTopic(LIST, 1, (short) 1))).all().get())
           .hasMessageContaining("must have the 2 partitions");
       assertThat(node.admin.listTopics().names().get()).isEmpty();
     }
@@ -180,7 +180,11 @@ class RemoteLogIsProtectedTest {
     try (TieredNode node = withSixRemoteRecords()) {
       node.stop();
       Path original = Files.move(node.data, directory.resolve("original"));
-      assertThat(new ProcessBuilder("cp", "-R", original.toString(), node.data.toString()).start().waitFor()).isZero();
+      assertThat(
+              new ProcessBuilder("cp", "-R", original.toString(), node.data.toString())
+                  .start()
+                  .waitFor())
+          .isZero();
       node.start();
       node.admin.deleteTopics(List.of("kept")).all().get();
       node.until(() -> node.probe().counters().isEmpty() && node.probe().storeError() != null);

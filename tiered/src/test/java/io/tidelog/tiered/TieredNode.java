@@ -1,14 +1,13 @@
 package io.tidelog.tiered;
 
-import io.tidelog.health.FeatureReport;
-import io.tidelog.health.Reporting;
-
 import static org.awaitility.Awaitility.await;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerHooks;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.disk.NioDisk;
+import io.tidelog.health.FeatureReport;
+import io.tidelog.health.Reporting;
 import io.tidelog.log.LogView;
 import io.tidelog.metrics.RemoteProbe;
 import io.tidelog.replica.Partition;

@@ -1,37 +1,22 @@
 package io.tidelog.coordinator.share;
 
-import io.tidelog.replica.Leaders;
-
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.Printable;
 import io.tidelog.controller.Controller;
 import io.tidelog.controller.NewTopic;
 import io.tidelog.coordinator.share.ShareServices.DeadLetterTopic;
-import io.tidelog.log.Offer;
 import io.tidelog.replica.CombinedNode;
-import io.tidelog.replica.Partition;
+import io.tidelog.replica.Leaders;
 import io.tidelog.replica.Topic;
 import io.tidelog.store.Scheduler;
-import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
-import org.apache.kafka.common.errors.KafkaStorageException;
-import org.apache.kafka.common.errors.LeaderNotAvailableException;
-import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
-import org.apache.kafka.common.message.ProduceRequestData;
-import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
-import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
-import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.requests.ProduceRequest;
-import org.apache.kafka.common.requests.ProduceResponse;
 import org.apache.kafka.image.ConfigurationsImage;
 
 /** Checks the topics of dead letters by Kafka's rules, and appends to them. Thread-safe. */

@@ -1,10 +1,9 @@
 package io.tidelog.coordinator.share;
 
-import io.tidelog.replica.Leaders;
-
 import io.tidelog.coordinator.LazyCoordinator;
 import io.tidelog.coordinator.share.StateApi.Result;
 import io.tidelog.replica.CombinedNode;
+import io.tidelog.replica.Leaders;
 import io.tidelog.replica.Topic;
 import io.tidelog.store.Surroundings;
 import java.util.ArrayDeque;
@@ -160,7 +159,8 @@ final class StateCalls<P, R> {
     calls.forEach(
         (key, call) -> topics.computeIfAbsent(key.topicId, id -> new ArrayList<>()).add(call.body));
     CompletableFuture<?> unused =
-        node.leaders().send(lane.brokerId, api.request().apply(lane.group, topics), Leaders.Lane.NODE)
+        node.leaders()
+            .send(lane.brokerId, api.request().apply(lane.group, topics), Leaders.Lane.NODE)
             .whenComplete(
                 (response, failure) -> {
                   if (failure == null) {

@@ -1,9 +1,7 @@
 package io.tidelog.handler.admin;
 
-import java.util.Optional;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.config.TopicNames;
-
 import io.tidelog.handler.common.Unique;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
@@ -13,6 +11,7 @@ import io.tidelog.security.acl.Permission;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
@@ -26,7 +25,8 @@ import org.apache.kafka.common.requests.CreateTopicsRequest;
  * CreateTopics: each topic succeeds or fails separately. The response waits until the topics are
  * usable.
  */
-record CreateTopicsHandler(TopicWriter writer, AccessControl access, ServerSettings settings) implements RequestHandler {
+record CreateTopicsHandler(TopicWriter writer, AccessControl access, ServerSettings settings)
+    implements RequestHandler {
   /** The configs of a topic take several hundred times the bytes that ask for it. */
   static final int MAX_DESCRIBED = 1_000;
 
@@ -49,7 +49,8 @@ record CreateTopicsHandler(TopicWriter writer, AccessControl access, ServerSetti
     boolean mayCreateAll = access.allowsQuietly(request, Permission.CREATE_IN_CLUSTER);
     for (CreatableTopic topic : unique.parts().values()) {
       String name = topic.name();
-      int partitions = topic.assignments().isEmpty() ? topic.numPartitions() : topic.assignments().size();
+      int partitions =
+          topic.assignments().isEmpty() ? topic.numPartitions() : topic.assignments().size();
       Optional<String> mismatch = TopicNames.whyNotWith(name, partitions, settings);
       if (name.equals(Topic.CLUSTER_METADATA_TOPIC_NAME)) {
         rejected.add(result(name, RESERVED));

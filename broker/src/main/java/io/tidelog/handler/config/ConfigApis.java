@@ -102,8 +102,7 @@ public final class ConfigApis {
         new EnumMap<>(handlers(node, groupSettings, around.scheduler()::execute));
     handlers.compute(
         ApiKeys.DESCRIBE_CONFIGS,
-        (api, configs) ->
-            new NodeCalls(node, transactions, around, diskWorkers, configs));
+        (api, configs) -> new NodeCalls(node, transactions, around, diskWorkers, configs));
     return handlers;
   }
 

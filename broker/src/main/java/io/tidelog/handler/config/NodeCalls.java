@@ -1,28 +1,27 @@
 package io.tidelog.handler.config;
 
-import io.tidelog.security.acl.AccessControl;
-import io.tidelog.handler.common.Background;
-import io.tidelog.replica.CombinedNode;
-import java.util.concurrent.CompletableFuture;
-import org.apache.kafka.common.requests.DescribeConfigsRequest;
-import org.apache.kafka.common.message.DescribeConfigsRequestData;
-import org.apache.kafka.common.message.DescribeConfigsResponseData;
-import java.util.concurrent.Executor;
-import java.util.function.Function;
+import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.feature.NodeCall;
 import io.tidelog.feature.NodeFeature;
-import java.util.Optional;
-import io.tidelog.security.acl.Permission;
+import io.tidelog.handler.common.Background;
 import io.tidelog.health.ReportConfigs;
 import io.tidelog.health.Reporter;
+import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
-import java.util.stream.Stream;
-import java.util.function.Supplier;
+import io.tidelog.replica.CombinedNode;
+import io.tidelog.security.acl.AccessControl;
+import io.tidelog.security.acl.Permission;
 import io.tidelog.store.Surroundings;
-import io.tidelog.coordinator.txn.Transactions;
-
-import io.tidelog.protocol.Request;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.requests.DescribeConfigsRequest;
 
 /**
  * Responds to the DescribeConfigs requests that are private calls: the health report, and those of
@@ -49,7 +48,9 @@ record NodeCalls(
         .ifPresentOrElse(
             work ->
                 Background.run(
-                    workers.apply(request), responder, () -> responder.completeWhenDone(work.get())),
+                    workers.apply(request),
+                    responder,
+                    () -> responder.completeWhenDone(work.get())),
             () -> configs.handle(request, responder));
   }
 
@@ -69,7 +70,9 @@ record NodeCalls(
             new Reporter(asked, transactions, around)
                 .respond(
                     query,
-                    topic -> isNode || access.allowsQuietly(request, Permission.DESCRIBE_TOPIC, topic),
-                    topic -> isNode || access.allowsQuietly(request, Permission.READ_TOPIC, topic)));
+                    topic ->
+                        isNode || access.allowsQuietly(request, Permission.DESCRIBE_TOPIC, topic),
+                    topic ->
+                        isNode || access.allowsQuietly(request, Permission.READ_TOPIC, topic)));
   }
 }

@@ -1,20 +1,18 @@
 package io.tidelog.handler.share;
 
-import io.tidelog.health.FeatureReport;
-import io.tidelog.share.InFlight;
-import java.util.List;
+import io.tidelog.coordinator.share.ShareServices;
 import io.tidelog.feature.NodeCall;
 import io.tidelog.feature.NodeFeature;
-import io.tidelog.share.ShareFindings;
-import io.tidelog.metrics.ShareProbe;
-
-import io.tidelog.coordinator.share.ShareServices;
 import io.tidelog.handler.common.AdvertisedAddress;
+import io.tidelog.health.FeatureReport;
+import io.tidelog.metrics.ShareProbe;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Workers;
 import io.tidelog.replica.CombinedNode;
+import io.tidelog.share.InFlight;
+import io.tidelog.share.ShareFindings;
 import io.tidelog.store.Surroundings;
-import java.io.Closeable;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.ApiKeys;

@@ -1,9 +1,5 @@
 package io.tidelog.metrics.snapshot;
 
-import io.tidelog.replica.Leaders;
-
-import io.tidelog.replica.Features;
-
 import io.tidelog.controller.ClusterControl;
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.coordinator.txn.Transactions;
@@ -13,6 +9,8 @@ import io.tidelog.metrics.Distribution;
 import io.tidelog.metrics.ListenerStats;
 import io.tidelog.metrics.Traffic;
 import io.tidelog.replica.CombinedNode;
+import io.tidelog.replica.Features;
+import io.tidelog.replica.Leaders;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.ReplicaManager;
@@ -146,7 +144,9 @@ public final class BrokerMonitor {
    * coordinator only if {@code __consumer_offsets} has records.
    */
   public GroupLags groups(Duration wait) {
-    return new LagReader(groups, cache, cluster.map(any -> leaders), metrics.nanoClock(), wait.toNanos()).read();
+    return new LagReader(
+            groups, cache, cluster.map(any -> leaders), metrics.nanoClock(), wait.toNanos())
+        .read();
   }
 
   /** Empty if the transaction coordinator is still loading, or does not respond in time. */

@@ -1,23 +1,16 @@
 package io.tidelog.metrics.snapshot;
 
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import io.tidelog.replica.Leaders;
-import java.util.concurrent.TimeUnit;
-
-import java.util.concurrent.TimeoutException;
-
-import io.tidelog.controller.ClusterControl;
-import io.tidelog.replica.MetadataCache;
-import io.tidelog.replica.Partition;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.apache.kafka.common.TopicPartition;
 
 /**
@@ -42,7 +35,9 @@ final class HighWatermarks {
   void read(Collection<TopicPartition> partitions) throws InterruptedException {
     Map<TopicPartition, CompletableFuture<Long>> offsets =
         leaders.highWatermarks(
-            partitions.stream().filter(name -> asked.add(name) && !silent.contains(leaderOf(name))).toList(),
+            partitions.stream()
+                .filter(name -> asked.add(name) && !silent.contains(leaderOf(name)))
+                .toList(),
             Leaders.Lane.NODE);
     try {
       CompletableFuture.allOf(offsets.values().toArray(CompletableFuture<?>[]::new))

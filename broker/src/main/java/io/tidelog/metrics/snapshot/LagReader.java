@@ -1,9 +1,7 @@
 package io.tidelog.metrics.snapshot;
 
-import io.tidelog.replica.Leaders;
-
-import io.tidelog.controller.ClusterControl;
 import io.tidelog.coordinator.group.Groups;
+import io.tidelog.replica.Leaders;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;

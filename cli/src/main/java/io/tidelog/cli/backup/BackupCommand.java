@@ -1,25 +1,17 @@
 package io.tidelog.cli.backup;
 
-import io.tidelog.backup.format.BadObjectException;
-import java.util.Collections;
-import io.tidelog.cli.client.ExecuteOption;
-import io.tidelog.health.FeatureReport;
-import io.tidelog.backup.restore.PointReader;
-
-import io.tidelog.backup.write.Pruning;
-
-import io.tidelog.health.Finding;
-
-import io.tidelog.health.BackupStatus;
-
 import io.tidelog.backup.format.Archive;
+import io.tidelog.backup.format.BadObjectException;
 import io.tidelog.backup.format.Point;
 import io.tidelog.backup.format.SecretBox;
 import io.tidelog.backup.restore.PointCheck;
+import io.tidelog.backup.restore.PointReader;
 import io.tidelog.backup.restore.RestoredMetadata;
+import io.tidelog.backup.write.Pruning;
 import io.tidelog.backup.write.StoppedDirectory;
 import io.tidelog.cli.client.BrokerOptions;
 import io.tidelog.cli.client.ClusterSurvey;
+import io.tidelog.cli.client.ExecuteOption;
 import io.tidelog.cli.client.OutputOptions;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
@@ -31,8 +23,10 @@ import io.tidelog.config.BackupSettings;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskLock;
+import io.tidelog.health.BackupStatus;
 import io.tidelog.health.Facts;
-import io.tidelog.metrics.BackupProbe;
+import io.tidelog.health.FeatureReport;
+import io.tidelog.health.Finding;
 import io.tidelog.repair.DryRunDisk;
 import io.tidelog.store.StoreEvents;
 import java.io.IOException;
@@ -42,6 +36,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -108,7 +103,9 @@ public final class BackupCommand {
           String status =
               !backup.error().isEmpty()
                   ? "failing"
-                  : backup.isStale() || backup.point() == 0 ? "uploading" : lags.isEmpty() ? "current" : "lagging";
+                  : backup.isStale() || backup.point() == 0
+                      ? "uploading"
+                      : lags.isEmpty() ? "current" : "lagging";
           format
               .open(streams)
               .table(
@@ -136,7 +133,10 @@ public final class BackupCommand {
 
   @Command(
       name = "list",
-      description = {"List the restore points, the oldest first. An owner is named by a directory id.", ""},
+      description = {
+        "List the restore points, the oldest first. An owner is named by a directory id.",
+        ""
+      },
       footer = {"", "Example:", "  tidelog backup list --config server.properties"})
   static final class ListPoints implements Callable<Integer> {
     private final Disk disk;
@@ -174,7 +174,11 @@ public final class BackupCommand {
                 .with("time", Instant.ofEpochMilli(one.timeMs()))
                 .with("beforeTopicDeletion", one.precedesDeletion())
                 .with("beforeLoss", one.precedesLoss())
-                .with("owner", ofOwner == null ? null : ofOwner.origin().directories().stream().findFirst().orElse(null)));
+                .with(
+                    "owner",
+                    ofOwner == null
+                        ? null
+                        : ofOwner.origin().directories().stream().findFirst().orElse(null)));
       }
       Collections.reverse(rows);
       format.open(streams).table(rows);
@@ -190,7 +194,11 @@ public final class BackupCommand {
         "A running broker does this by itself. The newest point always stays.",
         ""
       },
-      footer = {"", "Example:", "  tidelog backup prune /mnt/backup --set tidelog.backup.retention.ms=86400000 --execute"})
+      footer = {
+        "",
+        "Example:",
+        "  tidelog backup prune /mnt/backup --set tidelog.backup.retention.ms=86400000 --execute"
+      })
   static final class Prune implements Callable<Integer> {
     private final Disk disk;
     private final InstantSource clock;
@@ -213,12 +221,18 @@ public final class BackupCommand {
 
     private int prune(Archive archive, Map<String, String> settings) throws IOException {
       if (!store.hasSettingsFile() && !settings.containsKey(BackupSettings.RETENTION_MS)) {
-        throw CommandException.usage("Give the broker's --config, or --set " + BackupSettings.RETENTION_MS + "=MS.");
+        throw CommandException.usage(
+            "Give the broker's --config, or --set " + BackupSettings.RETENTION_MS + "=MS.");
       }
       List<Point.Entry> points = StoreOptions.pointsOf(archive);
       long retentionMs = new ServerSettings(settings).number(BackupSettings.RETENTION_MS);
       Pruning.Result pruned =
-          Pruning.run(archive, archive.point(points.get(points.size() - 1).number()), clock.millis(), retentionMs, execute.isSet());
+          Pruning.run(
+              archive,
+              archive.point(points.get(points.size() - 1).number()),
+              clock.millis(),
+              retentionMs,
+              execute.isSet());
       Output output = format.open(streams);
       output.table(
           List.of(
@@ -282,7 +296,10 @@ public final class BackupCommand {
           points = StoreOptions.pointsOf(archive);
           long last = points.get(points.size() - 1).number();
           problems.put(last, check.problemsOf(last));
-          listed = StoreOptions.pointsOf(archive).stream().map(Point.Entry::number).collect(Collectors.toSet());
+          listed =
+              StoreOptions.pointsOf(archive).stream()
+                  .map(Point.Entry::number)
+                  .collect(Collectors.toSet());
           problems.keySet().retainAll(listed);
         }
         List<Row> rows = new ArrayList<>();
@@ -298,7 +315,8 @@ public final class BackupCommand {
           throw CommandException.failed(StoreOptions.adviceAfterDamage(check, points));
         }
         Point newest = archive.point(points.get(points.size() - 1).number());
-        RestoredMetadata unused = new RestoredMetadata(new PointReader(archive, newest, null), SecretBox.of(settings));
+        RestoredMetadata unused =
+            new RestoredMetadata(new PointReader(archive, newest, null), SecretBox.of(settings));
         output.table(
             List.of(
                 StoreOptions.rowOf(newest)

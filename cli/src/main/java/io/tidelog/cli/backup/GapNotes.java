@@ -1,10 +1,10 @@
 package io.tidelog.cli.backup;
 
-import io.tidelog.backup.restore.Gaps;
-import java.util.HashSet;
 import io.tidelog.backup.format.LogId;
+import io.tidelog.backup.restore.Gaps;
 import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Progress;
+import java.util.HashSet;
 import java.util.Set;
 
 /** Prints each gap of a restore once. */

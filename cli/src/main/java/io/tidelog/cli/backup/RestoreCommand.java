@@ -1,12 +1,5 @@
 package io.tidelog.cli.backup;
 
-import java.io.BufferedReader;
-import java.util.stream.Collectors;
-import java.io.InputStreamReader;
-import io.tidelog.backup.restore.PointReader;
-import io.tidelog.config.Printable;
-import java.util.Set;
-import io.tidelog.backup.restore.StoredRecords;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidelog.backup.format.Archive;
@@ -16,8 +9,10 @@ import io.tidelog.backup.format.Point;
 import io.tidelog.backup.format.RestoreMark;
 import io.tidelog.backup.format.SecretBox;
 import io.tidelog.backup.restore.PointCheck;
+import io.tidelog.backup.restore.PointReader;
 import io.tidelog.backup.restore.Restore;
 import io.tidelog.backup.restore.RestoredMetadata;
+import io.tidelog.backup.restore.StoredRecords;
 import io.tidelog.cli.client.BrokerOptions;
 import io.tidelog.cli.client.ExecuteOption;
 import io.tidelog.cli.client.OutputOptions;
@@ -28,12 +23,15 @@ import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Progress;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.config.BackupSettings;
+import io.tidelog.config.Printable;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.disk.Disk;
 import io.tidelog.store.StoreEvents;
 import io.tidelog.store.Surroundings;
 import io.tidelog.store.ThreadScheduler;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Instant;
@@ -41,7 +39,9 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -93,7 +93,8 @@ public final class RestoreCommand implements Callable<Integer> {
 
   @Option(
       names = "--trial",
-      description = "The node never writes to the original's backup (default, unless you are asked).")
+      description =
+          "The node never writes to the original's backup (default, unless you are asked).")
   private boolean isTrial;
 
   @Option(
@@ -160,14 +161,21 @@ public final class RestoreCommand implements Callable<Integer> {
       } catch (BadObjectException e) {
         List<Point.Entry> now = StoreOptions.pointsOf(archive);
         long chosen = points.get(points.size() - 1).number();
-        if (directory != null && number == null && attempt < MAX_POINTS && now.stream().noneMatch(one -> one.number() == chosen)) {
-          output.note("Point " + chosen + " was thinned out meanwhile. The restore begins again with a kept one.");
+        if (directory != null
+            && number == null
+            && attempt < MAX_POINTS
+            && now.stream().noneMatch(one -> one.number() == chosen)) {
+          output.note(
+              "Point "
+                  + chosen
+                  + " was thinned out meanwhile. The restore begins again with a kept one.");
           continue;
         }
         output.note(e.getMessage() + ". Looking for a point that is whole.");
         try (Progress progress = Progress.of(streams, "MiB")) {
           throw CommandException.failed(
-              StoreOptions.adviceAfterDamage(new PointCheck(archive, bytes -> progress.at(bytes >> 20)), now));
+              StoreOptions.adviceAfterDamage(
+                  new PointCheck(archive, bytes -> progress.at(bytes >> 20)), now));
         }
       }
     }
@@ -178,25 +186,39 @@ public final class RestoreCommand implements Callable<Integer> {
     if (!streams.isOutTerminal() || streams.errors() != Streams.ErrorOutput.TERMINAL) {
       return false;
     }
-    streams.err().printf("Is the original node gone for good, so that this one continues the backup in %s? [y/N] ", archive.location());
+    streams
+        .err()
+        .printf(
+            "Is the original node gone for good, so that this one continues the backup in %s? [y/N] ",
+            archive.location());
     streams.err().flush();
     String reply = new BufferedReader(new InputStreamReader(streams.in(), UTF_8)).readLine();
     return reply != null && reply.strip().matches("(?i)y(es)?");
   }
 
-  private void restore(Archive archive, List<Point.Entry> points, Map<String, String> settings, Output output) throws IOException {
+  private void restore(
+      Archive archive, List<Point.Entry> points, Map<String, String> settings, Output output)
+      throws IOException {
     try (Progress progress = Progress.of(streams, topic == null ? "MiB" : "records")) {
       GapNotes gaps = skipsDamage ? new GapNotes(output, progress) : null;
       if (topic == null) {
-        restoreDirectory(new PointReader(archive, lastReadable(archive, points, gaps), gaps), settings, output, progress);
+        restoreDirectory(
+            new PointReader(archive, lastReadable(archive, points, gaps), gaps),
+            settings,
+            output,
+            progress);
       } else {
         new TopicRestore(archive, topic, newName, broker, output, gaps)
-            .run(number == null ? points : points.subList(points.size() - 1, points.size()), execute, progress);
+            .run(
+                number == null ? points : points.subList(points.size() - 1, points.size()),
+                execute,
+                progress);
       }
     }
   }
 
-  private Point lastReadable(Archive archive, List<Point.Entry> points, GapNotes gaps) throws IOException {
+  private Point lastReadable(Archive archive, List<Point.Entry> points, GapNotes gaps)
+      throws IOException {
     for (int i = points.size() - 1; ; i--) {
       try {
         return archive.point(points.get(i).number());
@@ -223,7 +245,8 @@ public final class RestoreCommand implements Callable<Integer> {
       throw CommandException.usage("--at needs a time, such as -2h or 2024-05-31T12:00:00Z");
     }
     for (int i = all.size() - 1; i >= 0; i--) {
-      if (wanted != null ? all.get(i).number() == wanted
+      if (wanted != null
+          ? all.get(i).number() == wanted
           : time == null || all.get(i).timeMs() <= time.number()) {
         return all.subList(0, i + 1);
       }
@@ -236,7 +259,8 @@ public final class RestoreCommand implements Callable<Integer> {
   }
 
   private void restoreDirectory(
-      PointReader reader, Map<String, String> settings, Output output, Progress progress) throws IOException {
+      PointReader reader, Map<String, String> settings, Output output, Progress progress)
+      throws IOException {
     Point point = reader.point();
     Optional<SecretBox> key = skipsSecrets ? Optional.empty() : SecretBox.of(settings);
     if (point.secrets() != null && key.isEmpty() && !skipsSecrets) {
@@ -314,21 +338,35 @@ public final class RestoreCommand implements Callable<Integer> {
   /** Says what lags in a point, and names a better one. */
   static void noteImpairment(PointReader reader, Output output) throws IOException {
     Point point = reader.point();
-    point.lags().forEach((id, lag) -> output.note("The point has %s: %s".formatted(lag.describe(id), lag.reason())));
+    point
+        .lags()
+        .forEach(
+            (id, lag) ->
+                output.note("The point has %s: %s".formatted(lag.describe(id), lag.reason())));
     if (!point.lags().isEmpty()) {
       Set<String> split = new StoredRecords(reader).splitTransactions();
       output.note(
           "Committed offsets may lie beyond the end of such a partition, and its later transactions are restored only in the others."
-              + (split.isEmpty() ? "" : " That includes those of: " + Printable.of(String.join(", ", split))));
+              + (split.isEmpty()
+                  ? ""
+                  : " That includes those of: " + Printable.of(String.join(", ", split))));
     }
     if (!point.losses().isEmpty()) {
       output.note(
           "The node had lost records of %s."
-              .formatted(point.losses().stream().map(LogId::toString).sorted().collect(Collectors.joining(", "))));
+              .formatted(
+                  point.losses().stream()
+                      .map(LogId::toString)
+                      .sorted()
+                      .collect(Collectors.joining(", "))));
     }
     point.earlier().stream()
         .filter(one -> point.isImpaired() && one.precedesLoss())
         .reduce((first, second) -> second)
-        .ifPresent(one -> output.note("Point %d of %s is the last before that.".formatted(one.number(), Instant.ofEpochMilli(one.timeMs()))));
+        .ifPresent(
+            one ->
+                output.note(
+                    "Point %d of %s is the last before that."
+                        .formatted(one.number(), Instant.ofEpochMilli(one.timeMs()))));
   }
 }

@@ -1,7 +1,5 @@
 package io.tidelog.cli.backup;
 
-import io.tidelog.tiered.store.StoreWatch;
-
 import io.tidelog.backup.format.Archive;
 import io.tidelog.backup.format.BadObjectException;
 import io.tidelog.backup.format.Point;
@@ -13,6 +11,7 @@ import io.tidelog.config.BrokerConfigDef;
 import io.tidelog.config.ConfigProviders;
 import io.tidelog.config.SettingsFile;
 import io.tidelog.disk.Disk;
+import io.tidelog.tiered.store.StoreWatch;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -70,7 +69,8 @@ final class StoreOptions {
   }
 
   /** The settings of a file, which may be null, with those of the command line. */
-  static Map<String, String> read(Path serverProperties, Map<String, String> overrides) throws IOException {
+  static Map<String, String> read(Path serverProperties, Map<String, String> overrides)
+      throws IOException {
     Map<String, String> settings =
         new TreeMap<>(serverProperties == null ? Map.of() : SettingsFile.read(serverProperties));
     for (String name : overrides.keySet()) {

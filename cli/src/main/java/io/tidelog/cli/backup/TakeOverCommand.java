@@ -1,40 +1,39 @@
 package io.tidelog.cli.backup;
 
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
-
 import io.tidelog.backup.format.Archive;
-import java.util.ArrayList;
-import java.util.concurrent.Callable;
-import io.tidelog.tiered.owner.Claim;
-import io.tidelog.cli.terminal.CommandException;
-import io.tidelog.disk.Disk;
 import io.tidelog.cli.client.ExecuteOption;
+import io.tidelog.cli.client.OutputOptions;
+import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.cli.terminal.Output;
+import io.tidelog.cli.terminal.Row;
+import io.tidelog.cli.terminal.Streams;
 import io.tidelog.config.FeatureSettings;
-import java.io.IOException;
+import io.tidelog.config.ServerSettings;
+import io.tidelog.disk.Disk;
 import io.tidelog.metadata.IdentityFiles;
+import io.tidelog.metadata.NodeIdentity;
+import io.tidelog.tiered.layout.StorageManagers;
+import io.tidelog.tiered.owner.Claim;
+import io.tidelog.tiered.owner.NodeClaims;
+import io.tidelog.tiered.owner.Ownership;
+import io.tidelog.tiered.store.ObjectStore;
+import io.tidelog.tiered.store.StoreWatch;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import io.tidelog.tiered.owner.NodeClaims;
-import io.tidelog.metadata.NodeIdentity;
-import io.tidelog.tiered.store.ObjectStore;
 import java.util.OptionalInt;
-import io.tidelog.cli.terminal.Output;
-import io.tidelog.cli.client.OutputOptions;
-import io.tidelog.tiered.owner.Ownership;
-import java.nio.file.Path;
-import org.apache.kafka.server.log.remote.storage.RemoteStorageManager;
-import io.tidelog.cli.terminal.Row;
-import io.tidelog.config.ServerSettings;
-import io.tidelog.tiered.layout.StorageManagers;
-import io.tidelog.tiered.store.StoreWatch;
+import java.util.concurrent.Callable;
 import java.util.stream.Stream;
-import io.tidelog.cli.terminal.Streams;
+import org.apache.kafka.server.log.remote.storage.RemoteStorageManager;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** {@code tidelog take-over}. */
 @Command(
@@ -53,10 +52,16 @@ public final class TakeOverCommand implements Callable<Integer> {
   @Option(names = "--config", paramLabel = "FILE", description = "The node's server.properties.")
   private Path serverProperties;
 
-  @Option(names = "--set", paramLabel = "NAME=VALUE", description = "A setting, such as tidelog.backup.location. May be repeated.")
+  @Option(
+      names = "--set",
+      paramLabel = "NAME=VALUE",
+      description = "A setting, such as tidelog.backup.location. May be repeated.")
   private Map<String, String> overrides = new LinkedHashMap<>();
 
-  @Option(names = "--data", paramLabel = "DIR", description = "A data directory (default: from --config). May be repeated.")
+  @Option(
+      names = "--data",
+      paramLabel = "DIR",
+      description = "A data directory (default: from --config). May be repeated.")
   private List<Path> data = new ArrayList<>();
 
   @Mixin private ExecuteOption execute;
@@ -85,34 +90,49 @@ public final class TakeOverCommand implements Callable<Integer> {
     List<Path> directories = data.isEmpty() ? directoriesIn(settings) : data;
     NodeIdentity node =
         IdentityFiles.read(disk, directories, OptionalInt.empty())
-            .orElseThrow(() -> CommandException.usage("Give the data directories of a node, with --data or in --config."));
+            .orElseThrow(
+                () ->
+                    CommandException.usage(
+                        "Give the data directories of a node, with --data or in --config."));
     List<Place> places = placesIn(settings, node.nodeId());
     if (places.isEmpty()) {
-      throw CommandException.usage("The settings name neither a backup location nor a remote store.");
+      throw CommandException.usage(
+          "The settings name neither a backup location nor a remote store.");
     }
     List<Row> rows = new ArrayList<>();
     for (Place place : places) {
       if (execute.isSet()) {
-        new Ownership(place.use, place.location, disk, node.directoryIds().keySet()).takeOver(place.last);
+        new Ownership(place.use, place.location, disk, node.directoryIds().keySet())
+            .takeOver(place.last);
       }
       rows.add(
           Row.of("location")
               .with("use", place.use.name().toLowerCase(Locale.ROOT))
               .with("location", place.location)
               .with("lastWriter", place.last == null ? null : place.last.nodeId())
-              .with("lastWrite", place.last == null ? null : Instant.ofEpochMilli(place.last.timeMs()))
+              .with(
+                  "lastWrite",
+                  place.last == null ? null : Instant.ofEpochMilli(place.last.timeMs()))
               .with("status", execute.status()));
     }
     Output output = format.open(streams);
     output.table(rows);
-    output.note("The original must not run again with these locations. This node's retention and topic deletions then apply to them.");
+    output.note(
+        "The original must not run again with these locations. This node's retention and topic deletions then apply to them.");
     execute.noteDryRun(output, "take them over");
     return ExitCode.OK;
   }
 
   private static List<Path> directoriesIn(Map<String, String> settings) {
-    String all = settings.getOrDefault("log.dirs", settings.getOrDefault("log.dir", "")) + "," + settings.getOrDefault("metadata.log.dir", "");
-    return Stream.of(all.split(",", -1)).filter(name -> !name.isBlank()).map(name -> Path.of(name.strip())).distinct().toList();
+    String all =
+        settings.getOrDefault("log.dirs", settings.getOrDefault("log.dir", ""))
+            + ","
+            + settings.getOrDefault("metadata.log.dir", "");
+    return Stream.of(all.split(",", -1))
+        .filter(name -> !name.isBlank())
+        .map(name -> Path.of(name.strip()))
+        .distinct()
+        .toList();
   }
 
   private List<Place> placesIn(Map<String, String> settings, int nodeId) throws IOException {
@@ -120,14 +140,21 @@ public final class TakeOverCommand implements Callable<Integer> {
     List<Place> places = new ArrayList<>();
     if (features.contains(FeatureSettings.BACKUP)) {
       try (Archive archive = Archive.of(settings, disk)) {
-        places.add(new Place(Ownership.Use.BACKUP, archive.location(), archive.head().map(head -> head.point().claim()).orElse(null)));
+        places.add(
+            new Place(
+                Ownership.Use.BACKUP,
+                archive.location(),
+                archive.head().map(head -> head.point().claim()).orElse(null)));
       }
     }
     if (features.contains(FeatureSettings.TIERED_STORAGE)) {
       try (RemoteStorageManager manager = StorageManagers.open(settings, disk)) {
         ObjectStore store = StorageManagers.storeOf(manager).orElse(null);
         places.add(
-            new Place(Ownership.Use.TIER, StorageManagers.locationOf(manager), store == null ? null : NodeClaims.lastFor(store, nodeId).orElse(null)));
+            new Place(
+                Ownership.Use.TIER,
+                StorageManagers.locationOf(manager),
+                store == null ? null : NodeClaims.lastFor(store, nodeId).orElse(null)));
       }
     }
     return places;

@@ -1,12 +1,11 @@
 package io.tidelog.cli.backup;
 
-import io.tidelog.backup.restore.Gaps;
-import io.tidelog.backup.restore.PointReader;
-
 import io.tidelog.backup.format.Archive;
 import io.tidelog.backup.format.BadObjectException;
 import io.tidelog.backup.format.LogCopy;
 import io.tidelog.backup.format.Point;
+import io.tidelog.backup.restore.Gaps;
+import io.tidelog.backup.restore.PointReader;
 import io.tidelog.backup.restore.RestoredMetadata;
 import io.tidelog.backup.restore.StoredRecords;
 import io.tidelog.cli.client.BrokerAdmin;
@@ -74,7 +73,8 @@ record TopicRestore(
       int replicas = Math.min(stored, admin.brokers().size());
       row.with("replicationFactor", replicas == 0 ? null : replicas);
       if (replicas < stored) {
-        output.note("The topic had %d replicas, but only %d broker(s) are up.".formatted(stored, replicas));
+        output.note(
+            "The topic had %d replicas, but only %d broker(s) are up.".formatted(stored, replicas));
       }
       admin.await(
           "topic " + newName + " could not be created",
@@ -82,7 +82,10 @@ record TopicRestore(
               .admin()
               .createTopics(
                   List.of(
-                      new NewTopic(newName, Optional.of(logs.size()), Optional.of((short) replicas).filter(known -> known > 0))
+                      new NewTopic(
+                              newName,
+                              Optional.of(logs.size()),
+                              Optional.of((short) replicas).filter(known -> known > 0))
                           .configs(first)),
                   new CreateTopicsOptions().validateOnly(!execute.isSet()))
               .all());

@@ -1,10 +1,9 @@
 package io.tidelog.cli.client;
 
-import io.tidelog.health.Facts;
-import java.util.List;
-
 import io.tidelog.cli.terminal.CommandException;
+import io.tidelog.health.Facts;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;

@@ -27,6 +27,6 @@ public final class ClusterCommand {
         .addSubcommand(new DrainCommand(streams))
         .addSubcommand(new CancelMovesCommand(streams))
         .addSubcommand(new GiveUpCommand(streams))
-.addSubcommand(new RelistCommand(streams));
+        .addSubcommand(new RelistCommand(streams));
   }
 }

@@ -1,25 +1,22 @@
 package io.tidelog.cli.cluster;
 
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
-
-import java.util.ArrayList;
 import io.tidelog.cli.client.BrokerAdmin;
 import io.tidelog.cli.client.BrokerOptions;
-import java.util.concurrent.Callable;
 import io.tidelog.cli.client.ClusterSurvey;
-import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.client.ExecuteOption;
-import io.tidelog.cli.terminal.ExitCode;
-import io.tidelog.health.Facts;
-import java.util.List;
-import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.client.OutputOptions;
+import io.tidelog.cli.terminal.CommandException;
+import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Streams;
-
+import io.tidelog.health.Facts;
 import io.tidelog.tiered.log.Tier;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 
 /** {@code tidelog cluster relist-remote}. */
 @Command(
@@ -54,7 +51,9 @@ final class RelistCommand implements Callable<Integer> {
       for (Facts.Broker one : brokers) {
         List<String> lines =
             survey
-                .send(one, Tier.RELIST.request(one.id(), List.of(execute.isSet() ? "execute" : "plan")))
+                .send(
+                    one,
+                    Tier.RELIST.request(one.id(), List.of(execute.isSet() ? "execute" : "plan")))
                 .thenApply(Tier.RELIST::results)
                 .exceptionally(failure -> List.of("silent"))
                 .join();

@@ -11,8 +11,8 @@ import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.health.Facts;
 import io.tidelog.health.Finding;
-import io.tidelog.share.InFlight;
 import io.tidelog.metrics.ShareWindow;
+import io.tidelog.share.InFlight;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -61,9 +61,8 @@ final class GroupsInFlightCommand implements Callable<Integer> {
       Groups groups = new Groups(admin);
       groups.requireShare(group);
       groups.members(List.of(group)).get(group).forEach(m -> clientIds.put(m.id(), m.clientId()));
-      brokers =
-          admin.brokers();
-}
+      brokers = admin.brokers();
+    }
     List<ShareWindow> windows = new ArrayList<>();
     List<Integer> unknown = new ArrayList<>();
     try (ClusterSurvey survey = ClusterSurvey.open(broker)) {

@@ -1,21 +1,15 @@
 package io.tidelog.cli.backup;
 
-import java.util.Locale;
-import java.nio.file.attribute.PosixFilePermissions;
-
-import org.apache.kafka.common.utils.Utils;
-
-import io.tidelog.backup.write.BackupAgent;
-import io.tidelog.metrics.RemoteProbe;
-
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.tidelog.backup.write.BackupAgent;
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.cli.CommandRun;
+import io.tidelog.metrics.RemoteProbe;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.testkit.KafkaNode;
 import io.tidelog.testkit.Ports;
@@ -23,10 +17,12 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -37,6 +33,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -190,7 +187,8 @@ class BackupCommandsTest {
     assertThat(root.resolve("new")).doesNotExist();
     ok("restore ~/store --data ~/new --execute --set " + KEY + "=passphrase");
     ok("verify --deep ~/new");
-    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(root.resolve("new")))).isEqualTo("rwx------");
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(root.resolve("new"))))
+        .isEqualTo("rwx------");
 
     start("new", secured);
     assertThat(read("orders --group billing")).isEqualTo("unread\nat shutdown\n");
@@ -240,7 +238,8 @@ class BackupCommandsTest {
     ok("topics delete orders @");
     point(broker);
     assertThat(fails("restore ~/store --topic order --as back @")).contains("orders");
-    assertThat(ok("restore ~/store --topic orders --as back --execute @")).contains("records=1", "replicationFactor=1");
+    assertThat(ok("restore ~/store --topic orders --as back --execute @"))
+        .contains("records=1", "replicationFactor=1");
     assertThat(read("back")).isEqualTo("committed\n");
     assertThat(ok("topics describe back @"))
         .contains("compact")
@@ -260,16 +259,19 @@ class BackupCommandsTest {
     ok("restore ~/store --data ~/drill --take-over --execute");
     ok("one\n", "produce orders @");
     point(original);
-    assertThatThrownBy(() -> start("empty")).hasMessageContainingAll("has restore points", "tidelog restore");
+    assertThatThrownBy(() -> start("empty"))
+        .hasMessageContainingAll("has restore points", "tidelog restore");
     assertThat(root.resolve("empty")).doesNotExist();
-    assertThat(ok("restore ~/store --data ~/trial --execute")).contains("will not write to this backup");
+    assertThat(ok("restore ~/store --data ~/trial --execute"))
+        .contains("will not write to this backup");
     for (String other : List.of("empty", "drill", "trial")) {
       start(other, "cluster.id", KafkaNode.CLUSTER_ID, ON_EMPTY, "start");
       assertThatThrownBy(() -> point(broker)).hasMessageContaining("belongs to another node");
     }
 
     ok("restore ~/store --data ~/new --execute");
-    String takeOver = "take-over --data ~/new --set tidelog.backup.location=" + root.resolve("store").toUri();
+    String takeOver =
+        "take-over --data ~/new --set tidelog.backup.location=" + root.resolve("store").toUri();
     assertThat(ok(takeOver)).contains("lastWriter=1", "planned");
     ok(takeOver + " --execute");
     Map<Path, String> before = filesIn("store");
@@ -288,7 +290,12 @@ class BackupCommandsTest {
     broker.close();
     assertThat(filesIn("store")).containsAllEntriesOf(before);
     ok("backup verify ~/store --all");
-    assertThat(ok("backup list ~/store").lines().map(line -> line.replaceAll(".* owner=", "")).distinct()).hasSize(2);
+    assertThat(
+            ok("backup list ~/store")
+                .lines()
+                .map(line -> line.replaceAll(".* owner=", ""))
+                .distinct())
+        .hasSize(2);
   }
 
   @Test
@@ -342,7 +349,10 @@ class BackupCommandsTest {
 
   private void flipInStore(String text) throws IOException {
     for (Map.Entry<Path, String> pack : filesIn("store/_tidelog/backup/packs").entrySet()) {
-      Files.writeString(pack.getKey(), pack.getValue().replace(text, text.toUpperCase(Locale.ROOT)), StandardCharsets.ISO_8859_1);
+      Files.writeString(
+          pack.getKey(),
+          pack.getValue().replace(text, text.toUpperCase(Locale.ROOT)),
+          StandardCharsets.ISO_8859_1);
     }
   }
 
@@ -356,27 +366,44 @@ class BackupCommandsTest {
     flipInStore("corrupt");
 
     assertThat(fails("restore ~/store --data ~/new --execute")).contains("--skip-damage");
-    for (String command : List.of("verify ~/new", "repair ~/new", "backup create ~/other --data ~/new")) {
+    for (String command :
+        List.of("verify ~/new", "repair ~/new", "backup create ~/other --data ~/new")) {
       assertThat(fails(command)).as(command).contains("`tidelog restore`");
     }
     assertThatThrownBy(() -> start("new")).hasMessageContaining("Repeat `tidelog restore`");
 
-    assertThat(ok("restore ~/store --data ~/new --execute --skip-damage")).contains("is corrupt", "orders-0 lacks the offsets 1 to 1");
+    assertThat(ok("restore ~/store --data ~/new --execute --skip-damage"))
+        .contains("is corrupt", "orders-0 lacks the offsets 1 to 1");
     start("new");
     assertThat(read("orders")).isEqualTo("first\nlast\n");
-    assertThat(ok("restore ~/store --topic orders --as back --execute --skip-damage @")).contains("records=2", "offsets 1 to 1");
+    assertThat(ok("restore ~/store --topic orders --as back --execute --skip-damage @"))
+        .contains("records=2", "offsets 1 to 1");
   }
 
   @Test
   void an_abort_that_is_lost_with_its_pack_exposes_no_record() throws Exception {
     start("old");
-    try (var producer = new KafkaProducer<>(client(), new StringSerializer(), new StringSerializer())) {
+    try (var producer =
+        new KafkaProducer<>(client(), new StringSerializer(), new StringSerializer())) {
       producer.initTransactions();
       producer.beginTransaction();
       producer.send(new ProducerRecord<>("orders", "aborted")).get();
       point(broker);
       producer.abortTransaction();
-      await().until(() -> broker.internals().node().cache().find("orders").orElseThrow().partitions().get(0).offsets().stable() == 2);
+      await()
+          .until(
+              () ->
+                  broker
+                          .internals()
+                          .node()
+                          .cache()
+                          .find("orders")
+                          .orElseThrow()
+                          .partitions()
+                          .get(0)
+                          .offsets()
+                          .stable()
+                      == 2);
       point(broker);
       Path withMarker = Collections.max(filesIn("store/_tidelog/backup/packs").keySet());
       producer.beginTransaction();
@@ -386,7 +413,8 @@ class BackupCommandsTest {
       broker.close();
       Files.delete(withMarker);
     }
-    assertThat(ok("restore ~/store --data ~/new --execute --skip-damage")).contains("at offset 0 of orders-0 may have lost its marker");
+    assertThat(ok("restore ~/store --data ~/new --execute --skip-damage"))
+        .contains("at offset 0 of orders-0 may have lost its marker");
     start("new");
     assertThat(read("orders")).isEqualTo("committed\n");
   }
@@ -436,8 +464,10 @@ class BackupCommandsTest {
       ok("more\n", "produce other @");
       point(broker);
     }
-    assertThat(ok("restore ~/store --data ~/new")).contains("had lost records of orders-0", "Point " + before + " of");
-    assertThat(ok("restore ~/store --topic orders --as back --execute --point " + before + " @")).contains("records=1");
+    assertThat(ok("restore ~/store --data ~/new"))
+        .contains("had lost records of orders-0", "Point " + before + " of");
+    assertThat(ok("restore ~/store --topic orders --as back --execute --point " + before + " @"))
+        .contains("records=1");
   }
 
   @Test
@@ -476,10 +506,18 @@ class BackupCommandsTest {
         .atMost(Duration.ofMinutes(1))
         .until(
             () -> {
-              broker.internals().node().features().find(RemoteProbe.class).orElseThrow().runNow().get();
+              broker
+                  .internals()
+                  .node()
+                  .features()
+                  .find(RemoteProbe.class)
+                  .orElseThrow()
+                  .runNow()
+                  .get();
               return cache.find("orders").orElseThrow().partitions().get(0).isRemote(0);
             });
-    assertThat(ok("cluster relist-remote --execute @")).contains("topic=orders", "unlistedSegments=0");
+    assertThat(ok("cluster relist-remote --execute @"))
+        .contains("topic=orders", "unlistedSegments=0");
     broker.close();
     start("old", "tidelog.remote.location", tier);
     await().atMost(Duration.ofMinutes(1)).ignoreExceptions().until(() -> point(broker) > 0);

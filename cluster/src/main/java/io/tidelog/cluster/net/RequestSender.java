@@ -82,11 +82,18 @@ public final class RequestSender implements Sender {
   /**
    * Sends a request.
    *
-   * @param mayReconnect false to fail if the last connection has closed, because another process may
-   *     have the address by now
+   * @param mayReconnect false to fail if the last connection has closed, because another process
+   *     may have the address by now
    */
-  public CompletableFuture<AbstractResponse> send(Node node, AbstractRequest.Builder<?> request, long timeoutMs, boolean mayReconnect) {
-    Call call = new Call(node, request, time.hiResClockMs() + timeoutMs, mayReconnect, new CompletableFuture<>());
+  public CompletableFuture<AbstractResponse> send(
+      Node node, AbstractRequest.Builder<?> request, long timeoutMs, boolean mayReconnect) {
+    Call call =
+        new Call(
+            node,
+            request,
+            time.hiResClockMs() + timeoutMs,
+            mayReconnect,
+            new CompletableFuture<>());
     synchronized (this) {
       if (isClosed) {
         return CompletableFuture.failedFuture(closed());

@@ -136,7 +136,9 @@ final class RaftChannel implements NetworkChannel {
     boolean continues = leader.equals(followed) && sinceFetchMs() < MAX_PAUSE_MS;
     OriginCheck check = continues ? null : OriginCheck.of(log);
     followed = null;
-    return (check == null ? sender.send(node, builder(request), requestTimeoutMs, !continues) : checkAndFetch(node, request, check))
+    return (check == null
+            ? sender.send(node, builder(request), requestTimeoutMs, !continues)
+            : checkAndFetch(node, request, check))
         .thenApply(
             response -> {
               if (errorOf(response) == Errors.NONE) {

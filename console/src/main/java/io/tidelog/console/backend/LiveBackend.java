@@ -1,7 +1,5 @@
 package io.tidelog.console.backend;
 
-import io.tidelog.replica.Features;
-
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.console.http.User;
 import io.tidelog.disk.Disk;

@@ -1,12 +1,8 @@
 package io.tidelog.console.backend;
 
-import io.tidelog.controller.Outcome;
-import io.tidelog.metrics.RemoteProbe;
-
-import io.tidelog.replica.Features;
-
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.console.http.HttpException;
+import io.tidelog.controller.Outcome;
 import io.tidelog.disk.Disk;
 import io.tidelog.log.LogClosedException;
 import io.tidelog.log.LogSettings;
@@ -16,8 +12,10 @@ import io.tidelog.log.OffsetOutOfRangeException;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.log.SegmentInfo;
+import io.tidelog.metrics.RemoteProbe;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.record.RecordBatch;
+import io.tidelog.replica.Features;
 import io.tidelog.replica.Partition;
 import io.tidelog.segment.CorruptLogException;
 import io.tidelog.segment.LostOffsetsException;

@@ -1,9 +1,9 @@
 package io.tidelog.console.backend;
 
-import io.tidelog.share.InFlight;
 import io.tidelog.inspect.GroupMember;
 import io.tidelog.inspect.Lag;
 import io.tidelog.metrics.ShareWindow;
+import io.tidelog.share.InFlight;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

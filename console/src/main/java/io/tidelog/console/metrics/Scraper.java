@@ -1,12 +1,11 @@
 package io.tidelog.console.metrics;
 
-import io.tidelog.metrics.BackupProbe;
-import io.tidelog.metrics.RemoteProbe;
-import io.tidelog.metrics.ShareProbe;
-
 import io.tidelog.console.http.User;
 import io.tidelog.disk.Disk;
 import io.tidelog.health.NodeSurvey;
+import io.tidelog.metrics.BackupProbe;
+import io.tidelog.metrics.RemoteProbe;
+import io.tidelog.metrics.ShareProbe;
 import io.tidelog.metrics.snapshot.BrokerMonitor;
 import io.tidelog.metrics.snapshot.TopicStats;
 import io.tidelog.security.acl.Permission;
@@ -61,7 +60,9 @@ final class Scraper {
     CoordinatorFamilies.writeTransactions(out, monitor.transactions(TRANSACTIONS_WAIT));
     if (monitor.features().find(ShareProbe.class).isPresent()) {
       ShareFamilies.write(
-          out, monitor.features().find(ShareProbe.class).get(), id -> user.may(Permission.DESCRIBE_GROUP, id));
+          out,
+          monitor.features().find(ShareProbe.class).get(),
+          id -> user.may(Permission.DESCRIBE_GROUP, id));
     }
     if (monitor.features().find(RemoteProbe.class).isPresent()) {
       RemoteFamilies.write(out, monitor.features().find(RemoteProbe.class).get());

@@ -3,18 +3,16 @@ package io.tidelog.console.testing;
 import io.tidelog.health.BackupStatus;
 import io.tidelog.health.FeatureReport;
 import io.tidelog.health.Reporting;
-import io.tidelog.segment.Segment;
-import java.util.Set;
-import io.tidelog.tiered.log.TierFindings;
-
-import io.tidelog.replica.Features;
-
 import io.tidelog.metrics.BackupProbe;
 import io.tidelog.metrics.RemoteProbe;
 import io.tidelog.metrics.ShareProbe;
 import io.tidelog.metrics.ShareWindow;
+import io.tidelog.replica.Features;
+import io.tidelog.segment.Segment;
+import io.tidelog.tiered.log.TierFindings;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
@@ -32,10 +30,10 @@ public final class FakeProbes {
   private static final class Backup implements BackupProbe {
     @Override
     public long ageMs() {
- return 4500;
-}
+      return 4500;
+    }
 
-@Override
+    @Override
     public boolean isWriter() {
       return true;
     }
@@ -49,10 +47,9 @@ public final class FakeProbes {
     public long requests() {
       return 4;
     }
+  }
 
-    }
-
-public static FakeProbes in(TestConsole console) {
+  public static FakeProbes in(TestConsole console) {
     FakeProbes fake = new FakeProbes();
     Features features = console.broker().internals().node().features();
     Remote remote = fake.new Remote();
@@ -60,7 +57,9 @@ public static FakeProbes in(TestConsole console) {
     features.add(new Backup());
     features.add(remote);
     features.add((Reporting) () -> TierFindings.of(remote, List.of()));
-    features.add((Reporting) () -> new FeatureReport(Set.of(), List.of(), new BackupStatus(1, 7, 4500, false, "")));
+    features.add(
+        (Reporting)
+            () -> new FeatureReport(Set.of(), List.of(), new BackupStatus(1, 7, 4500, false, "")));
     return fake;
   }
 

@@ -273,7 +273,7 @@ class BackupKillLoopIT {
   }
 
   private void restore(Path data) throws IOException {
-    tidelog("restore", "--config", config(), "--data", data, "--execute");
+    tidelog("restore", "--config", config(), "--data", data, "--take-over", "--execute");
   }
 
   private static void tidelog(Object... arguments) {

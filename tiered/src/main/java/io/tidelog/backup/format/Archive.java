@@ -1,8 +1,5 @@
 package io.tidelog.backup.format;
 
-import java.util.ArrayList;
-import java.util.Set;
-
 import io.tidelog.config.BackupSettings;
 import io.tidelog.disk.Disk;
 import io.tidelog.tiered.store.Content;
@@ -15,13 +12,14 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.nio.file.FileSystemException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
@@ -34,7 +32,7 @@ import java.util.regex.Pattern;
 public final class Archive implements Closeable {
   private static final String POINTS = "_tidelog/backup/points/";
   private static final String PACKS = "_tidelog/backup/packs/";
-  private static final Pattern NAME = Pattern.compile("00[0-9]{18}(-[0-9a-f]+-[0-9]+)?");
+  static final Pattern NAME = Pattern.compile("00[0-9]{18}(-[0-9a-f]+-[0-9]+)?");
   private static final int DIGITS = 20;
   private static final int MAX_PACK_BYTES = 1 << 30;
   private static final int PAGE_KEYS = 1000;
@@ -120,7 +118,8 @@ public final class Archive implements Closeable {
     for (long number : numbers.descendingSet()) {
       try {
         Point point = point(number);
-        return Optional.of(new Head(point, numbers.last(), listed(point, numbers, corrupt == null)));
+        return Optional.of(
+            new Head(point, numbers.last(), listed(point, numbers, corrupt == null)));
       } catch (BadObjectException e) {
         corrupt = e;
       }
@@ -226,7 +225,8 @@ public final class Archive implements Closeable {
   }
 
   /** Downloads a range of a pack, unchecked. The result is shorter if the pack ends earlier. */
-  public ByteBuffer read(String pack, int position, int sizeBytes, byte[] target) throws IOException {
+  public ByteBuffer read(String pack, int position, int sizeBytes, byte[] target)
+      throws IOException {
     try (InputStream in = get(PACKS + pack, position, sizeBytes)) {
       int size = 0;
       // The JDK reads a file through a direct buffer as large as the request.

@@ -1,13 +1,11 @@
 package io.tidelog.backup.format;
 
-import java.time.Instant;
-import java.util.Optional;
-
 import io.tidelog.tiered.owner.Claim;
-
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -44,7 +42,9 @@ public record Point(
    */
   public record Lag(long sinceMs, String reason) {
     public String describe(LogId id) {
-      return sinceMs == 0 ? "no complete copy of " + id : id + " as of " + Instant.ofEpochMilli(sinceMs);
+      return sinceMs == 0
+          ? "no complete copy of " + id
+          : id + " as of " + Instant.ofEpochMilli(sinceMs);
     }
   }
 

@@ -1,8 +1,5 @@
 package io.tidelog.backup.format;
 
-import java.util.HashMap;
-import java.util.HashSet;
-
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.BufferedReader;
@@ -16,6 +13,8 @@ import java.io.OutputStreamWriter;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -78,7 +77,13 @@ final class PointFormat {
         line(out, "setting", setting.getKey(), URLEncoder.encode(setting.getValue(), UTF_8));
       }
       for (Point.Entry entry : point.earlier()) {
-        line(out, "earlier", entry.number(), entry.timeMs(), entry.precedesDeletion(), entry.precedesLoss());
+        line(
+            out,
+            "earlier",
+            entry.number(),
+            entry.timeMs(),
+            entry.precedesDeletion(),
+            entry.precedesLoss());
       }
       write(out, "metadata", point.metadata());
       if (point.secrets() != null) {
@@ -158,7 +163,7 @@ final class PointFormat {
             new InputStreamReader(
                 new GZIPInputStream(new ByteArrayInputStream(bytes), 8192), UTF_8))) {
       String version = in.readLine();
- return VERSION.equals(version) || WITH_LAGS.equals(version) ? parse(in) : null;
+      return VERSION.equals(version) || WITH_LAGS.equals(version) ? parse(in) : null;
     }
   }
 
@@ -195,7 +200,10 @@ final class PointFormat {
             losses.add(id);
           }
         }
-        case "lag" -> lags.put(logs.get(logs.size() - 1).id(), new Point.Lag(Long.parseLong(f[1]), URLDecoder.decode(f[2], UTF_8)));
+        case "lag" ->
+            lags.put(
+                logs.get(logs.size() - 1).id(),
+                new Point.Lag(Long.parseLong(f[1]), URLDecoder.decode(f[2], UTF_8)));
         default -> throw new IOException("it has an unknown line");
       }
     }
@@ -225,9 +233,12 @@ final class PointFormat {
   }
 
   private static Run run(String[] f) {
+    if (!Archive.NAME.matcher(f[1]).matches()) {
+      throw new IllegalArgumentException("it names no pack in a run");
+    }
     return new Run(
         f[1].intern(),
-        Integer.parseInt(f[2]),
+        Objects.checkIndex(Integer.parseInt(f[2]), 1 << 30),
         Objects.checkIndex(Integer.parseInt(f[3]), 1 << 30),
         Integer.parseInt(f[4]),
         Long.parseLong(f[5]),

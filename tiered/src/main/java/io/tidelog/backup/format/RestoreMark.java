@@ -1,9 +1,8 @@
 package io.tidelog.backup.format;
 
-import io.tidelog.checkpoint.MetaProperties;
-
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.StateFile;
 import io.tidelog.disk.Disk;
 import java.io.IOException;

@@ -4,7 +4,7 @@
  * <p>Start reading at: {@link io.tidelog.backup.format.Point}, then {@link
  * io.tidelog.backup.format.Archive}.
  *
- * <p>Uses: disk, tiered.store, metadata, config, checkpoint, record.
+ * <p>Uses: disk, tiered.store, metadata, config, checkpoint, record, tiered.owner.
  *
  * <p>Threads: none.
  */

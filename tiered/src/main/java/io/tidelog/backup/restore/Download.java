@@ -1,9 +1,5 @@
 package io.tidelog.backup.restore;
 
-import java.util.Arrays;
-import java.util.HashMap;
-import java.util.Map;
-
 import io.tidelog.backup.format.Archive;
 import io.tidelog.backup.format.Run;
 import io.tidelog.store.Platform;
@@ -11,9 +7,12 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
@@ -60,7 +59,9 @@ final class Download implements AutoCloseable {
         span.usedBytes += run.sizeBytes();
       }
     }
-    spans.values().removeIf(span -> span.runs < 2 || span.to - span.from > 4 * span.usedBytes + SMALL_BYTES);
+    spans
+        .values()
+        .removeIf(span -> span.runs < 2 || span.to - span.from > 4 * span.usedBytes + SMALL_BYTES);
   }
 
   /** A span stays on the heap until its last run, so only some fit. */
@@ -69,7 +70,8 @@ final class Download implements AutoCloseable {
     int sizeBytes = span == null ? 0 : span.to - span.from;
     if (span != null && span.bytes == null && spanBytes + sizeBytes <= AHEAD_BYTES) {
       spanBytes += sizeBytes;
-      span.bytes = pool.submit(() -> archive.read(run.pack(), span.from, sizeBytes, new byte[sizeBytes]));
+      span.bytes =
+          pool.submit(() -> archive.read(run.pack(), span.from, sizeBytes, new byte[sizeBytes]));
     }
     if (span != null && --span.runs == 0) {
       spans.remove(run.pack());

@@ -1,22 +1,22 @@
 package io.tidelog.backup.restore;
 
 import io.tidelog.backup.format.Archive;
-import java.util.Arrays;
 import io.tidelog.backup.format.BadObjectException;
-import java.nio.ByteBuffer;
-import java.util.stream.Collectors;
-import java.util.HashMap;
-import java.io.IOException;
-import java.util.List;
 import io.tidelog.backup.format.LogCopy;
 import io.tidelog.backup.format.LogId;
+import io.tidelog.backup.format.Point;
+import io.tidelog.backup.format.Run;
+import io.tidelog.record.RecordBatch;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
-import io.tidelog.backup.format.Point;
-import io.tidelog.record.RecordBatch;
-import io.tidelog.backup.format.Run;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /**
  * Reads the runs of one point. A run that is damaged or was deleted meanwhile is taken from a
@@ -52,7 +52,8 @@ public final class PointReader {
    *
    * @param from the offsets below it are not needed
    */
-  ByteBuffer next(Download download, LogId log, Run run, Salvage salvage, long from) throws IOException {
+  ByteBuffer next(Download download, LogId log, Run run, Salvage salvage, long from)
+      throws IOException {
     ByteBuffer bytes;
     try {
       bytes = download.next(run);
@@ -68,7 +69,10 @@ public final class PointReader {
         gaps.lacks(e.getMessage() + ".");
         return salvage.of(
             run,
-            e.isMissing() ? ByteBuffer.allocate(0) : archive.read(run.pack(), run.position(), run.sizeBytes(), new byte[run.sizeBytes()]),
+            e.isMissing()
+                ? ByteBuffer.allocate(0)
+                : archive.read(
+                    run.pack(), run.position(), run.sizeBytes(), new byte[run.sizeBytes()]),
             from);
       }
     }
@@ -108,9 +112,15 @@ public final class PointReader {
 
   /** The last point before a merge has its parts, and a later one has the result. Null if none. */
   private ByteBuffer fromOtherPoint(LogId log, Run run) throws IOException {
-    NavigableSet<Long> numbers = listed().stream().map(Point.Entry::number).collect(Collectors.toCollection(TreeSet::new));
-    for (Long number : Arrays.asList(numbers.lower(Archive.numberOf(run.pack())), numbers.higher(point.number()), numbers.floor(Long.MAX_VALUE))) {
-      LogCopy copy = number == null ? null : other(number).flatMap(other -> other.find(log)).orElse(null);
+    NavigableSet<Long> numbers =
+        listed().stream().map(Point.Entry::number).collect(Collectors.toCollection(TreeSet::new));
+    for (Long number :
+        Arrays.asList(
+            numbers.lower(Archive.numberOf(run.pack())),
+            numbers.higher(point.number()),
+            numbers.floor(Long.MAX_VALUE))) {
+      LogCopy copy =
+          number == null ? null : other(number).flatMap(other -> other.find(log)).orElse(null);
       ByteBuffer bytes = copy == null || copy.runs().contains(run) ? null : gather(copy, run);
       if (bytes != null && run.matches(bytes)) {
         return bytes;
@@ -125,7 +135,9 @@ public final class PointReader {
       for (Run run : copy.runs()) {
         if (run.end() > wanted.base() && run.base() < wanted.end()) {
           for (RecordBatch batch : Run.batchesOf(archive.read(run))) {
-            if (batch.baseOffset() >= wanted.base() && batch.nextOffset() <= wanted.end() && batch.sizeBytes() <= all.remaining()) {
+            if (batch.baseOffset() >= wanted.base()
+                && batch.nextOffset() <= wanted.end()
+                && batch.sizeBytes() <= all.remaining()) {
               all.put(batch.buffer().slice(batch.position(), batch.sizeBytes()));
             }
           }

@@ -1,9 +1,5 @@
 package io.tidelog.backup.restore;
 
-import io.tidelog.checkpoint.PartitionFolder;
-
-import io.tidelog.tiered.owner.Ownership;
-
 import io.tidelog.backup.format.Archive;
 import io.tidelog.backup.format.LogCopy;
 import io.tidelog.backup.format.LogId;
@@ -11,6 +7,7 @@ import io.tidelog.backup.format.Point;
 import io.tidelog.backup.format.RestoreMark;
 import io.tidelog.backup.format.Run;
 import io.tidelog.checkpoint.MetaProperties;
+import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
@@ -31,6 +28,7 @@ import io.tidelog.store.NewPartition;
 import io.tidelog.store.Scheduler;
 import io.tidelog.store.StoreSettings;
 import io.tidelog.store.Surroundings;
+import io.tidelog.tiered.owner.Ownership;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -79,7 +77,8 @@ public final class Restore {
    *
    * @throws IOException if the directory holds anything but an unfinished restore of this point
    */
-  public Restore(PointReader reader, RestoredMetadata metadata, Disk disk, Path directory) throws IOException {
+  public Restore(PointReader reader, RestoredMetadata metadata, Disk disk, Path directory)
+      throws IOException {
     this.reader = reader;
     this.archive = reader.archive;
     this.point = reader.point;
@@ -108,7 +107,8 @@ public final class Restore {
   /** Whether the point of an unfinished restore has been thinned out, so that it cannot resume. */
   private boolean hasLostItsPoint() throws IOException {
     Optional<Long> begun = inProgress.number();
-    return begun.isPresent() && reader.listed().stream().noneMatch(one -> one.number() == begun.get());
+    return begun.isPresent()
+        && reader.listed().stream().noneMatch(one -> one.number() == begun.get());
   }
 
   private void deleteLogs() throws IOException {
@@ -135,7 +135,8 @@ public final class Restore {
    *
    * @param takesOver whether the node replaces the original, and so continues its backup
    */
-  public void run(int nodeId, boolean takesOver, Surroundings around, Listener listener) throws IOException {
+  public void run(int nodeId, boolean takesOver, Surroundings around, Listener listener)
+      throws IOException {
     Map<LogId, Integer> epochs = new LinkedHashMap<>();
     Point newest;
     Scheduler scheduler = around.scheduler();
@@ -188,7 +189,8 @@ public final class Restore {
     metadata.write(MetadataDirectory.in(disk, directory), node, epochs, around);
     RetentionHold.recordRestored(disk, directory, point.origin().settings());
     if (takesOver) {
-      new Ownership(Ownership.Use.BACKUP, archive.location(), disk, List.of(directory)).takeOver(newest.claim());
+      new Ownership(Ownership.Use.BACKUP, archive.location(), disk, List.of(directory))
+          .takeOver(newest.claim());
     }
     new MetaProperties(node.clusterId(), nodeId, Optional.of(Ids.topicId(directoryId)), Map.of())
         .write(disk, directory);
@@ -233,7 +235,9 @@ public final class Restore {
       throws IOException {
     Salvage salvage = new Salvage(copy.id(), reader.gaps, log.epochAt(log.view().end() - 1));
     for (ActiveProducer producer : log.activeProducers()) {
-      producer.transactionStart().ifPresent(start -> salvage.isOpen(producer.producerId(), producer.epoch(), start));
+      producer
+          .transactionStart()
+          .ifPresent(start -> salvage.isOpen(producer.producerId(), producer.epoch(), start));
     }
     for (Run run : missingRuns(copy, log)) {
       ByteBuffer bytes = reader.next(download, copy.id(), run, salvage, log.view().end());

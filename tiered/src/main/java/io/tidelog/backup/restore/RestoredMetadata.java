@@ -1,11 +1,7 @@
 package io.tidelog.backup.restore;
 
-import io.tidelog.backup.format.BadObjectException;
-import java.util.HashMap;
-import java.time.Instant;
-import org.apache.kafka.image.TopicImage;
-
 import io.tidelog.backup.format.Archive;
+import io.tidelog.backup.format.BadObjectException;
 import io.tidelog.backup.format.LogId;
 import io.tidelog.backup.format.MetadataCopy;
 import io.tidelog.backup.format.Point;
@@ -25,7 +21,9 @@ import io.tidelog.metadata.SnapshotName;
 import io.tidelog.metadata.SnapshotWriter;
 import io.tidelog.store.Surroundings;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,6 +40,7 @@ import org.apache.kafka.image.ConfigurationsImage;
 import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.MetadataProvenance;
+import org.apache.kafka.image.TopicImage;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 /** The metadata of a point, as a single node needs it. */
@@ -67,18 +66,23 @@ public final class RestoredMetadata {
     }
     try {
       if (point.secrets() != null && key.isPresent()) {
-        records.addAll(MetadataCopy.decode(key.get().decrypt(reader.archive.read(point.secrets()))));
+        records.addAll(
+            MetadataCopy.decode(key.get().decrypt(reader.archive.read(point.secrets()))));
       }
     } catch (BadObjectException e) {
       if (reader.gaps == null) {
         throw e;
       }
-      reader.gaps.lacks(e.getMessage() + ". SCRAM users, delegation tokens and dynamic TLS and SASL configs are not restored.");
+      reader.gaps.lacks(
+          e.getMessage()
+              + ". SCRAM users, delegation tokens and dynamic TLS and SASL configs are not restored.");
     }
     stored = imageOf(records);
   }
 
-  /** Takes an earlier point's metadata, if any is valid. A topic that it lacks keeps all records. */
+  /**
+   * Takes an earlier point's metadata, if any is valid. A topic that it lacks keeps all records.
+   */
   private void replaceDamaged(PointReader reader, BadObjectException damage) throws IOException {
     Point earlier = readEarlier(reader);
     if (earlier == null) {
@@ -93,14 +97,16 @@ public final class RestoredMetadata {
     records.removeIf(
         one ->
             (one.message() instanceof TopicRecord topic && !known.containsKey(topic.name()))
-                || (one.message() instanceof PartitionRecord partition && !known.containsValue(partition.topicId()))
+                || (one.message() instanceof PartitionRecord partition
+                    && !known.containsValue(partition.topicId()))
                 || (one.message() instanceof ConfigRecord config
                     && config.resourceType() == ConfigResource.Type.TOPIC.id()
                     && !known.containsKey(config.resourceName())));
     unknown.forEach(
         (name, id) -> {
           records.add(MetadataRecords.topic(name, id));
-          PendingTopics.KEEP_ALL.forEach((config, value) -> records.add(MetadataRecords.topicConfig(name, config, value)));
+          PendingTopics.KEEP_ALL.forEach(
+              (config, value) -> records.add(MetadataRecords.topicConfig(name, config, value)));
         });
     reader.gaps.lacks(
         "%s. %s%s"
@@ -108,8 +114,12 @@ public final class RestoredMetadata {
                 damage.getMessage(),
                 earlier == null
                     ? "Configs, ACLs and quotas are not restored."
-                    : "Configs, ACLs and quotas are those of %s, so check them.".formatted(Instant.ofEpochMilli(earlier.timeMs())),
-                unknown.isEmpty() ? "" : " These topics keep all records until you set their configs: " + String.join(", ", unknown.keySet())));
+                    : "Configs, ACLs and quotas are those of %s, so check them."
+                        .formatted(Instant.ofEpochMilli(earlier.timeMs())),
+                unknown.isEmpty()
+                    ? ""
+                    : " These topics keep all records until you set their configs: "
+                        + String.join(", ", unknown.keySet())));
   }
 
   /** Null if no earlier point has valid metadata. */
@@ -117,7 +127,10 @@ public final class RestoredMetadata {
     long before = Archive.numberOf(point.metadata().pack());
     List<Point.Entry> listed = reader.listed();
     for (int i = listed.size() - 1; i >= 0; i--) {
-      Point other = listed.get(i).number() < before ? reader.other(listed.get(i).number()).orElse(null) : null;
+      Point other =
+          listed.get(i).number() < before
+              ? reader.other(listed.get(i).number()).orElse(null)
+              : null;
       if (other != null) {
         try {
           records.addAll(MetadataCopy.decode(reader.archive.read(other.metadata())));
@@ -135,7 +148,10 @@ public final class RestoredMetadata {
     TopicImage found = stored.topics().getTopic(topic);
     return found == null
         ? 0
-        : found.partitions().values().stream().mapToInt(one -> one.replicas.length - one.removingReplicas.length).max().orElse(0);
+        : found.partitions().values().stream()
+            .mapToInt(one -> one.replicas.length - one.removingReplicas.length)
+            .max()
+            .orElse(0);
   }
 
   private MetadataImage imageOf(List<ApiMessageAndVersion> all) {

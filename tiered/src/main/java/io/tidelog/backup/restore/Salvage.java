@@ -1,20 +1,19 @@
 package io.tidelog.backup.restore;
 
+import io.tidelog.backup.format.LogId;
+import io.tidelog.backup.format.Run;
+import io.tidelog.log.Filler;
+import io.tidelog.producer.EndTransactionMarker;
+import io.tidelog.producer.EndTransactionMarker.Outcome;
+import io.tidelog.producer.TransactionProtocol;
+import io.tidelog.record.Codecs;
+import io.tidelog.record.RecordBatch;
+import io.tidelog.record.compress.KafkaCodecs;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
-import io.tidelog.record.Codecs;
-import io.tidelog.producer.EndTransactionMarker;
-import io.tidelog.log.Filler;
-import io.tidelog.record.compress.KafkaCodecs;
 import java.util.LinkedHashMap;
 import java.util.List;
-import io.tidelog.backup.format.LogId;
 import java.util.Map;
-import io.tidelog.record.RecordBatch;
-import io.tidelog.backup.format.Run;
-import io.tidelog.producer.TransactionProtocol;
-
-import io.tidelog.producer.EndTransactionMarker.Outcome;
 
 /**
  * Takes what can be proven from the damaged runs of one log. Its invariants:
@@ -102,6 +101,7 @@ final class Salvage {
         || batch.baseOffset() >= run.end()
         || !isWhole(bytes, batch.position())
         || batch.crc() != batch.computeCrc()
+        || batch.lastOffsetDelta() < 0
         || batch.nextOffset() > run.end()) {
       return false;
     }
@@ -116,14 +116,16 @@ final class Salvage {
   /** Compaction leaves gaps, so a successor confirms only the order. */
   private static boolean confirms(RecordBatch successor, RecordBatch batch, boolean follows) {
     return successor.baseOffset() == batch.nextOffset()
-        || (successor.baseOffset() > batch.nextOffset() && (follows || successor.crc() == successor.computeCrc()));
+        || (successor.baseOffset() > batch.nextOffset()
+            && (follows || successor.crc() == successor.computeCrc()));
   }
 
   private static boolean isWhole(ByteBuffer bytes, int at) {
     long sizeBytes =
         at + RecordBatch.HEADER_BYTES > bytes.limit()
             ? 0
-            : (long) bytes.getInt(at + RecordBatch.BATCH_LENGTH_AT) + RecordBatch.LOG_OVERHEAD_BYTES;
+            : (long) bytes.getInt(at + RecordBatch.BATCH_LENGTH_AT)
+                + RecordBatch.LOG_OVERHEAD_BYTES;
     return sizeBytes >= RecordBatch.HEADER_BYTES && at + sizeBytes <= bytes.limit();
   }
 
@@ -164,7 +166,8 @@ final class Salvage {
   private RecordBatch abort(long producerId, short epoch, long offset) {
     try (Codecs codecs = KafkaCodecs.create()) {
       RecordBatch marker =
-          new EndTransactionMarker(producerId, epoch, 0, Outcome.ABORT, TransactionProtocol.V1).batch(0, codecs);
+          new EndTransactionMarker(producerId, epoch, 0, Outcome.ABORT, TransactionProtocol.V1)
+              .batch(0, codecs);
       marker.stampBaseOffset(offset);
       marker.stampLeaderEpoch(leaderEpoch);
       return marker;

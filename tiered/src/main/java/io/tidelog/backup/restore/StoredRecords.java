@@ -1,14 +1,11 @@
 package io.tidelog.backup.restore;
 
-import io.tidelog.inspect.TransactionSummary;
-import java.util.TreeSet;
-
-import io.tidelog.backup.format.Archive;
 import io.tidelog.backup.format.LogCopy;
 import io.tidelog.backup.format.LogId;
 import io.tidelog.backup.format.Point;
 import io.tidelog.backup.format.Run;
 import io.tidelog.inspect.StoredTransactions;
+import io.tidelog.inspect.TransactionSummary;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -16,6 +13,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.MutableRecordBatch;
@@ -66,7 +64,9 @@ public final class StoredRecords {
       LogId id = lag.getKey();
       if (state.state().equals("PrepareCommit")
           && state.startMs() + state.timeoutMs() >= lag.getValue().sinceMs()
-          && state.partitions().contains(new org.apache.kafka.common.TopicPartition(id.topic(), id.index()))) {
+          && state
+              .partitions()
+              .contains(new org.apache.kafka.common.TopicPartition(id.topic(), id.index()))) {
         split.add(state.id());
       }
     }
@@ -138,9 +138,11 @@ public final class StoredRecords {
   private void forEachBatch(LogCopy log, java.util.function.Consumer<MutableRecordBatch> action)
       throws IOException {
     try (Download download = new Download(reader.archive, log.runs())) {
- Salvage salvage = new Salvage(log.id(), reader.gaps, 0);
+      Salvage salvage = new Salvage(log.id(), reader.gaps, 0);
       for (Run run : log.runs()) {
-        MemoryRecords.readableRecords(reader.next(download, log.id(), run, salvage, 0)).batches().forEach(action);
+        MemoryRecords.readableRecords(reader.next(download, log.id(), run, salvage, 0))
+            .batches()
+            .forEach(action);
       }
     }
   }

@@ -1,42 +1,33 @@
 package io.tidelog.backup.write;
 
-import java.util.HashSet;
-import java.util.NavigableMap;
-
-import io.tidelog.tiered.owner.Claim;
-import io.tidelog.tiered.owner.Ownership;
-
 import io.tidelog.backup.format.Archive;
 import io.tidelog.backup.format.BadObjectException;
 import io.tidelog.backup.format.LogCopy;
 import io.tidelog.backup.format.LogId;
 import io.tidelog.backup.format.MetadataCopy;
 import io.tidelog.backup.format.Point;
-import io.tidelog.backup.format.RestoreMark;
 import io.tidelog.backup.format.Run;
 import io.tidelog.backup.format.SecretBox;
 import io.tidelog.config.BackupSettings;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.disk.Disk;
 import io.tidelog.metadata.NodeIdentity;
+import io.tidelog.tiered.owner.Claim;
+import io.tidelog.tiered.owner.Ownership;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import org.apache.kafka.common.DirectoryId;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.image.MetadataImage;
 import org.slf4j.Logger;
@@ -91,8 +82,10 @@ final class Backup {
     this.archive = archive;
     this.source = source;
     this.settings = settings;
-    this.ownership = new Ownership(Ownership.Use.BACKUP, archive.location(), disk, source.node().directoryIds().keySet());
- ownership.begin();
+    this.ownership =
+        new Ownership(
+            Ownership.Use.BACKUP, archive.location(), disk, source.node().directoryIds().keySet());
+    ownership.begin();
     this.clock = clock;
     this.box = SecretBox.of(settings.explicit());
     this.check = new PackCheck(archive, source);
@@ -154,18 +147,23 @@ final class Backup {
   }
 
   /** Copies up to a cut. Returns whether each partition has reached it, or has failed. */
-  private boolean advance(Source.Cut cut, long cutMs, Map<LogId, String> failures, boolean mayLag, boolean isLast) throws IOException {
+  private boolean advance(
+      Source.Cut cut, long cutMs, Map<LogId, String> failures, boolean mayLag, boolean isLast)
+      throws IOException {
     Set<LogId> ids = cut.logs().stream().map(Source.Log::id).collect(Collectors.toSet());
     copiers.keySet().retainAll(ids);
     failures.keySet().retainAll(ids);
     boolean isDone = true;
     for (Source.Log log : cut.logs()) {
       Copier copier =
-          copiers.computeIfAbsent(log.id(), id -> new Copier(source, packer, clock, new LogCopy(id, 0, 0, List.of()), 0));
+          copiers.computeIfAbsent(
+              log.id(),
+              id -> new Copier(source, packer, clock, new LogCopy(id, 0, 0, List.of()), 0));
       try {
         if (!failures.containsKey(log.id()) && !copier.advance(log, cutMs)) {
           if (isLast) {
-            throw new Copier.Unreadable("compaction removes records of " + log.id() + " faster than they are copied", null);
+            throw new Copier.Unreadable(
+                "compaction removes records of " + log.id() + " faster than they are copied", null);
           }
           isDone = false;
         }
@@ -179,10 +177,16 @@ final class Backup {
     return isDone;
   }
 
-  private void finish(Source.Cut cut, long cutMs, Map<LogId, String> failures, long uploadedBefore) throws IOException {
+  private void finish(Source.Cut cut, long cutMs, Map<LogId, String> failures, long uploadedBefore)
+      throws IOException {
     Map<LogId, Point.Lag> lags = new HashMap<>();
-    failures.forEach((id, reason) -> lags.put(id, new Point.Lag(copiers.get(id).fallBack(), reason)));
-    Set<LogId> losses = cut.logs().stream().filter(Source.Log::hasLoss).map(Source.Log::id).collect(Collectors.toSet());
+    failures.forEach(
+        (id, reason) -> lags.put(id, new Point.Lag(copiers.get(id).fallBack(), reason)));
+    Set<LogId> losses =
+        cut.logs().stream()
+            .filter(Source.Log::hasLoss)
+            .map(Source.Log::id)
+            .collect(Collectors.toSet());
     copyMetadata(cut.image());
     if (isNewestDamaged
         || newest()
@@ -238,7 +242,9 @@ final class Backup {
       point
           .logs()
           .forEach(
-              log -> copiers.put(log.id(), new Copier(source, packer, clock, log, point.timeOf(log.id()))));
+              log ->
+                  copiers.put(
+                      log.id(), new Copier(source, packer, clock, log, point.timeOf(log.id()))));
     }
     firstOwn = isSameOwner ? point.firstOwn() : found.lastNumber() + 1;
     head = found;
@@ -249,10 +255,10 @@ final class Backup {
     ownership.expectClaims();
   }
 
-private Point.Origin origin() {
+  private Point.Origin origin() {
     NodeIdentity node = source.node();
     Set<String> directories = Claim.directoriesOf(node, source.image());
-Map<String, String> retention = new TreeMap<>(settings.explicit());
+    Map<String, String> retention = new TreeMap<>(settings.explicit());
     retention
         .keySet()
         .removeIf(name -> !name.matches("(log|offsets)\\.(retention\\.[a-z]+|cleanup\\.policy)"));
@@ -271,7 +277,7 @@ Map<String, String> retention = new TreeMap<>(settings.explicit());
     if (!now.secret().isEmpty() && box.isPresent()) {
       secrets = packer.add(box.get().encrypt(MetadataCopy.encode(now.secret())), 0, 0, 0, 0);
     }
-metadata = now;
+    metadata = now;
   }
 
   private List<LogCopy> copiesOf(Source.Cut cut, Map<LogId, Point.Lag> lags) {
@@ -307,7 +313,8 @@ metadata = now;
     }
   }
 
-  private void commit(List<LogCopy> logs, Set<LogId> losses, Map<LogId, Point.Lag> lags, long cutMs) throws IOException {
+  private void commit(List<LogCopy> logs, Set<LogId> losses, Map<LogId, Point.Lag> lags, long cutMs)
+      throws IOException {
     packer.flush();
     long timeMs = cutMs;
     List<Point.Entry> earlier = new ArrayList<>();
@@ -321,10 +328,11 @@ metadata = now;
       earlier.addAll(head.listed());
       earlier.set(
           earlier.size() - 1,
-          new Point.Entry(last.number(), last.timeMs(), !topics.containsAll(last.topicIds()), precedesLoss));
- if (isNewestDamaged) {
- earlier.remove(earlier.size() - 1);
-}
+          new Point.Entry(
+              last.number(), last.timeMs(), !topics.containsAll(last.topicIds()), precedesLoss));
+      if (isNewestDamaged) {
+        earlier.remove(earlier.size() - 1);
+      }
       timeMs += cutMs == last.timeMs() ? 1 : 0;
     }
     Point point =
@@ -336,7 +344,11 @@ metadata = now;
             source.isStopped()
                 ? earlier
                 : Thinning.keep(
-                    earlier, firstOwn, timeMs, settings.number(BackupSettings.RETENTION_MS), !losses.isEmpty() || !lags.isEmpty()),
+                    earlier,
+                    firstOwn,
+                    timeMs,
+                    settings.number(BackupSettings.RETENTION_MS),
+                    !losses.isEmpty() || !lags.isEmpty()),
             plain,
             secrets,
             metadata.secret().size(),
@@ -352,16 +364,29 @@ metadata = now;
     copiers.values().forEach(Copier::stored);
     damagedRuns.clear();
     isNewestDamaged = false;
-    damage.headMap(point.listed().stream().mapToLong(Point.Entry::number).filter(number -> number >= firstOwn).min().orElseThrow()).clear();
+    damage
+        .headMap(
+            point.listed().stream()
+                .mapToLong(Point.Entry::number)
+                .filter(number -> number >= firstOwn)
+                .min()
+                .orElseThrow())
+        .clear();
     ownership.claimed(point.number());
   }
 
   /** Does one step of the clean-up, and returns whether the pass has more. */
   boolean cleanUp() throws IOException {
     Point newest = newest().orElse(null);
-    boolean hasMore = newest != null && cleanup.step(newest, clock.millis(), settings.number(BackupSettings.RETENTION_MS));
+    boolean hasMore =
+        newest != null
+            && cleanup.step(newest, clock.millis(), settings.number(BackupSettings.RETENTION_MS));
     if (newest != null && !hasMore) {
-      newest.runs().filter(cleanup::isLost).findFirst().ifPresent(run -> noteDamage("The pack " + run.pack() + " is missing or too short"));
+      newest
+          .runs()
+          .filter(cleanup::isLost)
+          .findFirst()
+          .ifPresent(run -> noteDamage("The pack " + run.pack() + " is missing or too short"));
     }
     return hasMore;
   }

@@ -1,30 +1,25 @@
 package io.tidelog.backup.write;
 
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Comparator;
-
-import io.tidelog.health.FeatureReport.Problem;
-import io.tidelog.health.Finding.Kind;
-
-import io.tidelog.tiered.store.StoreWatch;
-
-import io.tidelog.health.BackupStatus;
-import io.tidelog.health.FeatureReport;
-import io.tidelog.feature.NodeCall;
-import io.tidelog.feature.NodeFeature;
-import java.util.Set;
-
 import io.tidelog.backup.format.Archive;
 import io.tidelog.config.BackupSettings;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.coordinator.txn.Transactions;
+import io.tidelog.feature.NodeCall;
+import io.tidelog.feature.NodeFeature;
+import io.tidelog.health.BackupStatus;
+import io.tidelog.health.FeatureReport;
+import io.tidelog.health.FeatureReport.Problem;
+import io.tidelog.health.Finding.Kind;
 import io.tidelog.metrics.BackupProbe;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.store.Surroundings;
-import java.io.Closeable;
+import io.tidelog.tiered.store.StoreWatch;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -153,7 +148,8 @@ public final class BackupAgent implements BackupProbe, NodeFeature {
       if (isWriter()) {
         boolean looks = beganMs >= lookDueMs;
         writePoint(hasFailedLong(), looks ? Backup.Look.BRIEFLY_IF_IDLE : Backup.Look.NOT_IF_IDLE);
-        lookDueMs = looks ? beganMs + Math.min(STALE_MS / 2, INTERVALS_PER_LOOK * intervalMs) : lookDueMs;
+        lookDueMs =
+            looks ? beganMs + Math.min(STALE_MS / 2, INTERVALS_PER_LOOK * intervalMs) : lookDueMs;
         cleanUp(beganMs + intervalMs / 2);
         checkNextPack();
         problems = findProblems();
@@ -217,7 +213,8 @@ public final class BackupAgent implements BackupProbe, NodeFeature {
   private void cleanUp(long untilMs) {
     long endMs = Math.max(untilMs, elapsedMs() + intervalMs / 10);
     try {
-      isCleaning |= cleanedPoint < 0 || elapsedMs() - cleanedMs >= intervalsPerCleanup() * intervalMs;
+      isCleaning |=
+          cleanedPoint < 0 || elapsedMs() - cleanedMs >= intervalsPerCleanup() * intervalMs;
       while (isCleaning && backup.newest().isPresent() && elapsedMs() < endMs && !isClosed.get()) {
         isCleaning = backup.cleanUp();
         if (!isCleaning) {
@@ -232,7 +229,9 @@ public final class BackupAgent implements BackupProbe, NodeFeature {
   }
 
   private int intervalsPerCleanup() {
-    return !error.isEmpty() ? INTERVALS_PER_LOOK : point == cleanedPoint ? INTERVALS_PER_IDLE_CLEANUP : INTERVALS_PER_CLEANUP;
+    return !error.isEmpty()
+        ? INTERVALS_PER_LOOK
+        : point == cleanedPoint ? INTERVALS_PER_IDLE_CLEANUP : INTERVALS_PER_CLEANUP;
   }
 
   /** Spreads the packs over the period, with at most one in each interval. */
@@ -266,11 +265,18 @@ public final class BackupAgent implements BackupProbe, NodeFeature {
                     new Problem(
                         Kind.BACKUP_LAGGING,
                         lag.getKey().topic(),
-                        "the restore points have %s: %s".formatted(lag.getValue().describe(lag.getKey()), lag.getValue().reason()),
+                        "the restore points have %s: %s"
+                            .formatted(
+                                lag.getValue().describe(lag.getKey()), lag.getValue().reason()),
                         "The other partitions are backed up, and a restore can split their transactions with this one. Remove the cause, and it catches up.")));
     for (Lasting failure : Arrays.asList(cleanupFailure, checkFailure)) {
       if (failure != null && elapsedMs() - failure.sinceMs >= LAST_POINT_MS) {
-        found.add(new Problem(Kind.BACKUP_FAILING, "", failure.message, "Points are still written. Check the store's permissions and its lifecycle rules."));
+        found.add(
+            new Problem(
+                Kind.BACKUP_FAILING,
+                "",
+                failure.message,
+                "Points are still written. Check the store's permissions and its lifecycle rules."));
       }
     }
     backup
@@ -281,7 +287,8 @@ public final class BackupAgent implements BackupProbe, NodeFeature {
                     new Problem(
                         Kind.BACKUP_DAMAGED,
                         "",
-                        "the restore points up to %d may be damaged: %s".formatted(damage.getKey(), damage.getValue()),
+                        "the restore points up to %d may be damaged: %s"
+                            .formatted(damage.getKey(), damage.getValue()),
                         "Later points have the records that the node still has. `tidelog backup verify --all` checks each point. Find out what has changed the store.")));
     if (backup.lacksSecrets()) {
       found.add(

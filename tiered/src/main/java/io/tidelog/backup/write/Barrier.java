@@ -1,14 +1,13 @@
 package io.tidelog.backup.write;
 
-import io.tidelog.feature.LineCall;
-import io.tidelog.security.acl.Permission;
-
 import io.tidelog.backup.format.LogId;
 import io.tidelog.coordinator.txn.MarkerGate;
 import io.tidelog.coordinator.txn.Transactions;
+import io.tidelog.feature.LineCall;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
+import io.tidelog.security.acl.Permission;
 import io.tidelog.store.Scheduler;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,12 +25,13 @@ import org.apache.kafka.metadata.PartitionRegistration;
 
 /**
  * One broker's side of a cut. The writer takes all brokers through each step before the next. A
- * step is its name, the cut's id and the writer's {@link #viewOf view}. The response is
- * "ok" and a line for each partition, or the reason for a failure. Nodes of different versions
- * exchange these, so only add fields at the end. Thread-safe.
+ * step is its name, the cut's id and the writer's {@link #viewOf view}. The response is "ok" and a
+ * line for each partition, or the reason for a failure. Nodes of different versions exchange these,
+ * so only add fields at the end. Thread-safe.
  */
 final class Barrier {
-  static final LineCall CALL = new LineCall("tidelog.backup.barrier", "barrier", Permission.CLUSTER_ACTION);
+  static final LineCall CALL =
+      new LineCall("tidelog.backup.barrier", "barrier", Permission.CLUSTER_ACTION);
   static final String OK = "ok";
 
   /** A writer that dies delays the markers for this long. */
@@ -162,7 +162,7 @@ final class Barrier {
                       log.end(),
                       log.sizeBytes(),
                       log.deleteRetentionMs(),
- log.hasLoss())
+                      log.hasLoss())
                   .map(Object::toString)
                   .collect(Collectors.joining(" ")));
         }
@@ -181,6 +181,6 @@ final class Barrier {
         Long.parseLong(f[6]),
         Long.parseLong(f[7]),
         Long.parseLong(f[8]),
- f.length > 9 && Boolean.parseBoolean(f[9]));
+        f.length > 9 && Boolean.parseBoolean(f[9]));
   }
 }

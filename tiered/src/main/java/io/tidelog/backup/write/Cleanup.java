@@ -16,7 +16,8 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Deletes the points that are not listed or have expired, and the packs that no other point uses, in small steps.
+ * Deletes the points that are not listed or have expired, and the packs that no other point uses,
+ * in small steps.
  *
  * <p>A later point uses only packs of its predecessor and packs with its own number, whoever writes
  * it. So what is unused at one point stays unused, and a stale writer deletes nothing that is
@@ -67,8 +68,7 @@ final class Cleanup {
     } else if (!unusedPacks.isEmpty()) {
       archive.deletePack(unusedPacks.remove());
     } else {
-      NavigableSet<Long> listed =
-          Thinning.unexpired(newest, nowMs, retentionMs);
+      NavigableSet<Long> listed = Thinning.unexpired(newest, nowMs, retentionMs);
       read.retainAll(listed);
       unreadable.retainAll(listed);
       for (long number : listed) {

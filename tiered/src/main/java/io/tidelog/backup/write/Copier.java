@@ -1,11 +1,10 @@
 package io.tidelog.backup.write;
 
-import io.tidelog.tiered.store.StoreWatch;
-
 import io.tidelog.backup.format.LogCopy;
 import io.tidelog.backup.format.Run;
 import io.tidelog.log.Filler;
 import io.tidelog.record.RecordBatch;
+import io.tidelog.tiered.store.StoreWatch;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -77,8 +76,8 @@ final class Copier {
   }
 
   /**
-   * Goes back to the last usable copy, for a point in which the partition lags. The rest would be in
-   * packs that no point keeps.
+   * Goes back to the last usable copy, for a point in which the partition lags. The rest would be
+   * in packs that no point keeps.
    *
    * @return the time of its state
    */
@@ -118,7 +117,7 @@ final class Copier {
     if (checkedEpoch != log.leaderEpoch() || copy.end() > log.end()) {
       while (!runs.isEmpty() && !isInLog(runs.get(runs.size() - 1), log)) {
         runs.subList(log.isCompacted() ? 0 : runs.size() - 1, runs.size()).clear();
- hasDroppedRecords |= !log.isCompacted() || copy.end() > log.end();
+        hasDroppedRecords |= !log.isCompacted() || copy.end() > log.end();
       }
       checkedEpoch = log.leaderEpoch();
     }
@@ -127,7 +126,10 @@ final class Copier {
     }
     boolean isWhole = false;
     try {
-      isWhole = runs.isEmpty() && log.isCompacted() ? restart(log, runs, cutMs, restarts > 0) : readOn(log, runs, cutMs);
+      isWhole =
+          runs.isEmpty() && log.isCompacted()
+              ? restart(log, runs, cutMs, restarts > 0)
+              : readOn(log, runs, cutMs);
       return isWhole;
     } finally {
       copy = new LogCopy(log.id(), log.leaderEpoch(), log.start(), runs);
@@ -175,7 +177,9 @@ final class Copier {
             || batch.leaderEpoch() > log.leaderEpoch()
             || batch.nextOffset() <= next
             || (batch.baseOffset() < next && !mayStartEarlier)) {
-          throw new Unreadable("%s has a corrupt batch at offset %d. Run tidelog verify.".formatted(log.id(), next), null);
+          throw new Unreadable(
+              "%s has a corrupt batch at offset %d. Run tidelog verify.".formatted(log.id(), next),
+              null);
         }
         isWhole &=
             batch.baseOffset() <= next && batch.recordCount() == batch.lastOffsetDelta() + 1L;
@@ -195,7 +199,8 @@ final class Copier {
   }
 
   /** The pauses keep one table that is never copied in time from taking the others' bandwidth. */
-  private boolean restart(Source.Log log, List<Run> runs, long cutMs, boolean mayWait) throws IOException {
+  private boolean restart(Source.Log log, List<Run> runs, long cutMs, boolean mayWait)
+      throws IOException {
     long beganMs = clock.millis();
     if (mayWait && beganMs < nextRestartMs && nextRestartMs - beganMs <= MAX_PAUSE_MS) {
       throw new Unreadable(
@@ -206,7 +211,9 @@ final class Copier {
     runs.clear();
     boolean isWhole = readOn(log, runs, cutMs);
     copyMs = Math.max(0, clock.millis() - beganMs);
-    nextRestartMs = clock.millis() + Math.min(MAX_PAUSE_MS, (PAUSE_FACTOR * copyMs) << Math.min(restarts++, 10));
+    nextRestartMs =
+        clock.millis()
+            + Math.min(MAX_PAUSE_MS, (PAUSE_FACTOR * copyMs) << Math.min(restarts++, 10));
     return isWhole;
   }
 

@@ -1,19 +1,15 @@
 package io.tidelog.backup.write;
 
-import io.tidelog.replica.Leaders;
-import io.tidelog.replica.PartitionLeader;
-
-import io.tidelog.replica.Topic;
-
 import io.tidelog.backup.format.LogId;
 import io.tidelog.backup.write.Barrier.Step;
 import io.tidelog.config.BackupSettings;
-import io.tidelog.health.ReportConfigs;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.metadata.NodeIdentity;
-import io.tidelog.metrics.BackupProbe;
 import io.tidelog.replica.CombinedNode;
+import io.tidelog.replica.Leaders;
 import io.tidelog.replica.Partition;
+import io.tidelog.replica.PartitionLeader;
+import io.tidelog.replica.Topic;
 import io.tidelog.store.Platform;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -28,14 +24,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.common.message.FetchRequestData;
-import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.requests.DescribeConfigsRequest;
-import org.apache.kafka.common.requests.DescribeConfigsResponse;
-import org.apache.kafka.common.requests.FetchRequest;
-import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.metadata.BrokerRegistration;
 
@@ -105,8 +94,14 @@ final class NodeSource implements Source {
     await(released);
     Map<LogId, Source.Log> ends = parse(lines);
     return new Cut(
-        image, ids.stream()
- .map(id -> starts.containsKey(id) && ends.containsKey(id) ? ends.get(id).startingAt(starts.get(id).start()) : Source.Log.offline(id)).toList());
+        image,
+        ids.stream()
+            .map(
+                id ->
+                    starts.containsKey(id) && ends.containsKey(id)
+                        ? ends.get(id).startingAt(starts.get(id).start())
+                        : Source.Log.offline(id))
+            .toList());
   }
 
   private record Attempt(List<Integer> brokers, String id, String view) {}
@@ -118,16 +113,17 @@ final class NodeSource implements Source {
   }
 
   private Map<Integer, CompletableFuture<List<String>>> send(Attempt attempt, Step step) {
-    List<String> keys =
-        List.of(step.name(), attempt.id, attempt.view, storeWithPoint.get());
+    List<String> keys = List.of(step.name(), attempt.id, attempt.view, storeWithPoint.get());
     Map<Integer, CompletableFuture<List<String>>> responses = new TreeMap<>();
     for (int broker : attempt.brokers) {
       responses.put(
           broker,
           broker == node().nodeId()
               ? barrier.run(keys)
-              : node.leaders().send(broker, Barrier.CALL.request(broker, keys), Leaders.Lane.NODE).thenApply(Barrier.CALL::results));
-}
+              : node.leaders()
+                  .send(broker, Barrier.CALL.request(broker, keys), Leaders.Lane.NODE)
+                  .thenApply(Barrier.CALL::results));
+    }
     return responses;
   }
 
@@ -206,6 +202,8 @@ final class NodeSource implements Source {
   }
 
   private Topic topicOf(Source.Log log) {
-    return node.cache().find(log.id().topicId()).orElseThrow(Errors.UNKNOWN_TOPIC_OR_PARTITION::exception);
+    return node.cache()
+        .find(log.id().topicId())
+        .orElseThrow(Errors.UNKNOWN_TOPIC_OR_PARTITION::exception);
   }
 }

@@ -1,27 +1,27 @@
 package io.tidelog.backup.write;
 
 import io.tidelog.backup.format.Archive;
-import java.util.Arrays;
 import io.tidelog.backup.format.BadObjectException;
-import java.nio.ByteBuffer;
-import java.util.stream.Collectors;
-import java.util.HashSet;
-import java.io.IOException;
-import java.util.List;
 import io.tidelog.backup.format.LogCopy;
 import io.tidelog.backup.format.LogId;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import io.tidelog.backup.format.Point;
+import io.tidelog.backup.format.Run;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import io.tidelog.backup.format.Point;
-import io.tidelog.backup.format.Run;
 import java.util.Set;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Downloads the packs of the newest point, one in each step, and repairs a damaged one from the logs.
- * It writes only bytes that have the checksum which the point records. For one thread.
+ * Downloads the packs of the newest point, one in each step, and repairs a damaged one from the
+ * logs. It writes only bytes that have the checksum which the point records. For one thread.
  */
 final class PackCheck {
   private static final Logger LOG = LoggerFactory.getLogger(PackCheck.class);
@@ -54,7 +54,10 @@ final class PackCheck {
     String pack =
         last == null
             ? packs.get(Math.floorMod(nowMs, packs.size()))
-            : packs.stream().filter(name -> name.compareTo(last) > 0).findFirst().orElse(packs.get(0));
+            : packs.stream()
+                .filter(name -> name.compareTo(last) > 0)
+                .findFirst()
+                .orElse(packs.get(0));
     last = pack;
     List<Run> runs = newest.runs().filter(run -> run.pack().equals(pack)).toList();
     byte[] stored;
@@ -63,7 +66,8 @@ final class PackCheck {
     } catch (BadObjectException missing) {
       return Optional.of(new Damage(missing.getMessage(), Set.copyOf(runs)));
     }
-    int neededBytes = runs.stream().mapToInt(run -> run.position() + run.sizeBytes()).max().orElse(0);
+    int neededBytes =
+        runs.stream().mapToInt(run -> run.position() + run.sizeBytes()).max().orElse(0);
     byte[] bytes = neededBytes > stored.length ? Arrays.copyOf(stored, neededBytes) : stored;
     String message = null;
     Set<Run> bad = new HashSet<>();
@@ -78,7 +82,8 @@ final class PackCheck {
     if (bad.isEmpty() && neededBytes <= stored.length) {
       return Optional.empty();
     }
-    Map<LogId, Source.Log> byId = logs.stream().collect(Collectors.toMap(Source.Log::id, log -> log));
+    Map<LogId, Source.Log> byId =
+        logs.stream().collect(Collectors.toMap(Source.Log::id, log -> log));
     for (LogCopy copy : newest.logs()) {
       Source.Log log = byId.get(copy.id());
       for (Run run : copy.runs()) {

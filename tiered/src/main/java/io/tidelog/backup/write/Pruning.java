@@ -1,8 +1,8 @@
 package io.tidelog.backup.write;
 
 import io.tidelog.backup.format.Archive;
-import java.io.IOException;
 import io.tidelog.backup.format.Point;
+import java.io.IOException;
 
 /** Deletes what has expired in a backup, for an operator. A broker may write to it meanwhile. */
 public final class Pruning {
@@ -11,7 +11,9 @@ public final class Pruning {
 
   private Pruning() {}
 
-  public static Result run(Archive archive, Point newest, long nowMs, long retentionMs, boolean executes) throws IOException {
+  public static Result run(
+      Archive archive, Point newest, long nowMs, long retentionMs, boolean executes)
+      throws IOException {
     Cleanup cleanup = new Cleanup(archive);
     Result nothing = new Result(0, 0, 0);
     boolean hasMore = true;

@@ -53,7 +53,7 @@ interface Source {
           view.highWatermark(),
           view.sizeBytes(),
           settings.compacts() ? settings.compaction().deleteRetentionMs() : -1,
- !partition.log().losses().all().isEmpty() || !partition.log().lostRanges().isEmpty());
+          !partition.log().losses().all().isEmpty() || !partition.log().lostRanges().isEmpty());
     }
 
     boolean isCompacted() {

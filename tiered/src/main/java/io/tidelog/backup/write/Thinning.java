@@ -1,15 +1,17 @@
 package io.tidelog.backup.write;
 
-import java.util.NavigableSet;
-import java.util.Set;
-import java.util.TreeSet;
-
 import io.tidelog.backup.format.Point;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
 
-/** Which points are kept: all of the last hour, one in ten minutes for a day, then one an hour. A point's age counts from its successor, because it had the current state until then. */
+/**
+ * Which points are kept: all of the last hour, one in ten minutes for a day, then one an hour. A
+ * point's age counts from its successor, because it had the current state until then.
+ */
 final class Thinning {
   private static final long HOUR_MS = 3_600_000;
   private static final long DAY_MS = 24 * HOUR_MS;
@@ -25,7 +27,8 @@ final class Thinning {
    * @param nowMs the time of the point that follows these
    * @param keepsLosses whether a loss lasts, so that the points before losses do not expire
    */
-  static List<Point.Entry> keep(List<Point.Entry> points, long firstOwn, long nowMs, long retentionMs, boolean keepsLosses) {
+  static List<Point.Entry> keep(
+      List<Point.Entry> points, long firstOwn, long nowMs, long retentionMs, boolean keepsLosses) {
     Deque<Point.Entry> kept = new ArrayDeque<>();
     long nextMs = nowMs;
     long ageMs = 0;
@@ -34,7 +37,8 @@ final class Thinning {
       Point.Entry point = points.get(i);
       long stepMs = ageMs < HOUR_MS ? 1 : ageMs < DAY_MS ? HOUR_MS / 6 : HOUR_MS;
       boolean isLastOfStep = point.timeMs() / stepMs != nextMs / stepMs;
-      boolean isMarked = (point.precedesDeletion() || point.precedesLoss()) && ++marked <= MAX_MARKED;
+      boolean isMarked =
+          (point.precedesDeletion() || point.precedesLoss()) && ++marked <= MAX_MARKED;
       if (point.number() < firstOwn
           || (isMarked && point.precedesLoss() && keepsLosses)
           || (ageMs <= retentionMs && (isLastOfStep || isMarked))) {
@@ -53,7 +57,8 @@ final class Thinning {
     long ageMs = pauseMs(nextMs, nowMs, retentionMs);
     for (int i = newest.earlier().size() - 1; i >= 0; i--) {
       Point.Entry point = newest.earlier().get(i);
-      if (point.number() >= newest.firstOwn() && (ageMs <= retentionMs || (point.precedesLoss() && newest.isImpaired()))) {
+      if (point.number() >= newest.firstOwn()
+          && (ageMs <= retentionMs || (point.precedesLoss() && newest.isImpaired()))) {
         kept.add(point.number());
       }
       ageMs += pauseMs(point.timeMs(), nextMs, retentionMs);

@@ -3,16 +3,19 @@
  *
  * <ol>
  *   <li>A point has each partition exactly up to one cut, at which no transaction has only some of
- *       its markers ({@code Barrier}).
+ *       its markers ({@code Barrier}). A partition that lags has an earlier state, and the point
+ *       says so.
  *   <li>No record of a point was compacted away in favour of one after its cut, and no copy
  *       continues a log that was truncated below its end ({@code Copier}).
  *   <li>Every pack of a listed point is stored ({@code Backup}, {@code Cleanup}).
- *   <li>An owner deletes nothing of an earlier one, and no object is replaced by other bytes.
+ *   <li>An owner deletes nothing of an earlier one, and an object is replaced only by the bytes
+ *       that its points expect ({@code PackCheck}).
  * </ol>
  *
  * <p>Start reading at: {@link io.tidelog.backup.write.Backup}.
  *
- * <p>Uses: backup.format, health, coordinator.txn, replica, metrics, metadata, config, store, log, segment, checkpoint, record, disk, feature, security.acl.
+ * <p>Uses: backup.format, health, coordinator.txn, replica, metrics, metadata, config, store, log,
+ * segment, checkpoint, record, disk, feature, security.acl, tiered.owner, tiered.store.
  *
  * <p>Threads: one, {@code tidelog-backup}, does all reading and uploading. The steps of the barrier
  * also run on the broker's workers.

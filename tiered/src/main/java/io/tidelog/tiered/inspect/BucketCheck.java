@@ -1,7 +1,6 @@
 package io.tidelog.tiered.inspect;
 
 import io.tidelog.checkpoint.MetaProperties;
-
 import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.metadata.Ids;
@@ -14,7 +13,6 @@ import io.tidelog.tiered.metadata.RemoteSegment;
 import io.tidelog.tiered.metadata.RemoteSegments;
 import io.tidelog.tiered.metadata.SegmentCatalog;
 import io.tidelog.tiered.store.ObjectStore;
-import io.tidelog.tiered.store.StoredObject;
 import io.tidelog.verify.Finding;
 import io.tidelog.verify.FindingKind;
 import io.tidelog.verify.TieredLogs;
@@ -116,10 +114,13 @@ public final class BucketCheck {
   /** All objects of another cluster would look like orphans. */
   private void requireOwn(ObjectStore store) throws IOException {
     Optional<String> owner = StoreOwner.ownerOf(store);
-    Optional<String> own = MetaProperties.read(tier.disk(), tier.dataDirectories().get(0)).map(MetaProperties::clusterId);
+    Optional<String> own =
+        MetaProperties.read(tier.disk(), tier.dataDirectories().get(0))
+            .map(MetaProperties::clusterId);
     if (owner.isPresent() && own.isPresent() && !owner.equals(own)) {
       throw new IOException(
-          "%s belongs to the cluster %s, and this directory to %s".formatted(store.location(), owner.get(), own.get()));
+          "%s belongs to the cluster %s, and this directory to %s"
+              .formatted(store.location(), owner.get(), own.get()));
     }
   }
 
@@ -164,7 +165,7 @@ public final class BucketCheck {
     store.check();
     Map<String, Long> sizes = new HashMap<>();
     store.listAll("").forEach(object -> sizes.put(object.key(), object.sizeBytes()));
-return sizes;
+    return sizes;
   }
 
   private long reportOrphans(Map<String, Long> objects, Set<RemoteLogSegmentId> known)

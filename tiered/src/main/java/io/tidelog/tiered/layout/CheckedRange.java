@@ -1,7 +1,6 @@
 package io.tidelog.tiered.layout;
 
 import io.tidelog.tiered.store.DamagedObjectException;
-
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.zip.CRC32C;
@@ -39,12 +38,14 @@ final class CheckedRange extends InputStream {
       crc.update(target, offset, count);
       leftBytes -= count;
     } else if (leftBytes > 0) {
-      throw new DamagedObjectException(name + " is corrupt: it ends " + leftBytes + " bytes early", null);
+      throw new DamagedObjectException(
+          name + " is corrupt: it ends " + leftBytes + " bytes early", null);
     }
     if (leftBytes == 0 && expectedCrc != NO_CRC && crc.getValue() != expectedCrc) {
       throw new DamagedObjectException(
           "%s is corrupt: its CRC is %08x, expected %08x"
-              .formatted(name, crc.getValue(), expectedCrc), null);
+              .formatted(name, crc.getValue(), expectedCrc),
+          null);
     }
     return count;
   }

@@ -1,11 +1,11 @@
 package io.tidelog.tiered.layout;
 
-import io.tidelog.tiered.store.DamagedObjectException;
-
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tidelog.tiered.store.DamagedObjectException;
+import java.io.CharConversionException;
 import java.io.IOException;
 import java.util.EnumMap;
 import java.util.Map;
@@ -107,7 +107,7 @@ public final class Manifest {
         throw new IOException(name + " describes an encrypted segment, which is not supported");
       }
       return new Manifest(root);
-    } catch (JsonProcessingException e) {
+    } catch (JsonProcessingException | CharConversionException e) {
       throw new DamagedObjectException(name + " is corrupt: it is not JSON", e);
     } catch (RuntimeException e) {
       throw new DamagedObjectException(name + " is corrupt: " + e.getMessage(), e);

@@ -1,8 +1,7 @@
 package io.tidelog.tiered.layout;
 
-import io.tidelog.tiered.store.DamagedObjectException;
-
 import io.tidelog.tiered.store.Content;
+import io.tidelog.tiered.store.DamagedObjectException;
 import io.tidelog.tiered.store.MissingObjectException;
 import io.tidelog.tiered.store.ObjectStore;
 import java.io.IOException;
@@ -83,7 +82,9 @@ public final class StoreOwner {
     }
   }
 
-  /** Why an empty listing may be that of a wrong or unmounted store; null if it is this cluster's. */
+  /**
+   * Why an empty listing may be that of a wrong or unmounted store; null if it is this cluster's.
+   */
   public String whyNotClaimed() throws IOException {
     ObjectStore store = StorageManagers.storeOf(manager).orElseThrow();
     return ownerOf(store).equals(Optional.of(clusterId)) ? null : lacksSegments(store);
@@ -134,14 +135,16 @@ public final class StoreOwner {
             || (segment.brokerId() == nodeId && whyNotClaimed() == null));
   }
 
-  private static void requireWhole(TidelogRemoteStorageManager builtIn, RemoteLogSegmentMetadata segment) throws IOException {
+  private static void requireWhole(
+      TidelogRemoteStorageManager builtIn, RemoteLogSegmentMetadata segment) throws IOException {
     SegmentKey key = builtIn.keyOf(segment);
     Manifest manifest = builtIn.manifest(key, segment);
     requireSize(builtIn.store(), key.log(), manifest.storedLogBytes());
     requireSize(builtIn.store(), key.indexes(), manifest.indexesBytes());
   }
 
-  private static void requireSize(ObjectStore store, String key, long sizeBytes) throws IOException {
+  private static void requireSize(ObjectStore store, String key, long sizeBytes)
+      throws IOException {
     try (InputStream last = store.get(key, Math.max(0, sizeBytes - 1), 1)) {
       if (sizeBytes > 0 && last.read() < 0) {
         throw new DamagedObjectException(store.location() + "/" + key + " is too short", null);

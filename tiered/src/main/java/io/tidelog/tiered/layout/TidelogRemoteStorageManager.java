@@ -1,11 +1,10 @@
 package io.tidelog.tiered.layout;
 
-import io.tidelog.tiered.store.DamagedObjectException;
-
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.tiered.layout.Manifest.Index;
 import io.tidelog.tiered.store.Content;
+import io.tidelog.tiered.store.DamagedObjectException;
 import io.tidelog.tiered.store.MissingObjectException;
 import io.tidelog.tiered.store.ObjectStore;
 import io.tidelog.tiered.store.StoreSettings;
@@ -180,7 +179,8 @@ public final class TidelogRemoteStorageManager implements RemoteStorageManager {
     Manifest manifest = manifest(key);
     if (!manifest.segment().remoteLogSegmentId().equals(segment.remoteLogSegmentId())
         || manifest.logBytes() != segment.segmentSizeInBytes()) {
-      throw new DamagedObjectException(store.location() + "/" + key.manifest() + " describes another segment", null);
+      throw new DamagedObjectException(
+          store.location() + "/" + key.manifest() + " describes another segment", null);
     }
     return manifest;
   }

@@ -1,15 +1,15 @@
 package io.tidelog.tiered.log;
 
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
-import java.util.HashMap;
 import io.tidelog.log.LogSlice;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.function.Supplier;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /**
  * Keeps a remote read going when its fetch has ended, for the next fetch of the same records. A
@@ -68,7 +68,9 @@ final class AbandonedReads {
   private synchronized void abandon(Object key, CompletableFuture<LogSlice> read) {
     try {
       if (!reads.containsKey(key)) {
-        Future<?> expiry = timer.schedule(() -> adopt(key).ifPresent(AbandonedReads::drop), KEEP_MS, TimeUnit.MILLISECONDS);
+        Future<?> expiry =
+            timer.schedule(
+                () -> adopt(key).ifPresent(AbandonedReads::drop), KEEP_MS, TimeUnit.MILLISECONDS);
         reads.put(key, new Abandoned(read, expiry));
         return;
       }

@@ -1,8 +1,7 @@
 package io.tidelog.tiered.log;
 
-import io.tidelog.tiered.store.DamagedObjectException;
-
 import io.tidelog.tiered.metadata.RemoteSegment;
+import io.tidelog.tiered.store.DamagedObjectException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
@@ -56,7 +55,9 @@ final class CopyCheck {
         services.owner.confirmHolds(segment.toKafka());
         found.add(segment.id());
       } catch (IOException e) {
-        if (DamagedObjectException.isIn(e) && services.owner.shouldHold(segment.toKafka(), services.nodeId()) && damaged.add(segment.id())) {
+        if (DamagedObjectException.isIn(e)
+            && services.owner.shouldHold(segment.toKafka(), services.nodeId())
+            && damaged.add(segment.id())) {
           progressed.run();
         }
         throw e;

@@ -1,7 +1,5 @@
 package io.tidelog.tiered.log;
 
-import org.apache.kafka.image.ConfigurationsImage;
-
 import io.tidelog.metadata.Ids;
 import io.tidelog.replica.Topic;
 import io.tidelog.tiered.metadata.MetadataRecords;
@@ -11,10 +9,12 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.image.ConfigurationsImage;
 
 /**
- * Deletes the remote segments of deleted topics, and finishes the recorded deletions of topics that are no longer tiered. The leader of the metadata partition that lists
- * them does it, so no crash or change of leaders leaks them.
+ * Deletes the remote segments of deleted topics, and finishes the recorded deletions of topics that
+ * are no longer tiered. The leader of the metadata partition that lists them does it, so no crash
+ * or change of leaders leaks them.
  */
 final class DeletedTopics {
   /** Leaders change, so every broker looks now and then. */

@@ -1,10 +1,9 @@
 package io.tidelog.tiered.log;
 
-import io.tidelog.tiered.store.StoreWatch;
-
 import io.tidelog.metrics.RemoteProbe.Counters;
 import io.tidelog.tiered.metadata.RemoteSegment;
 import io.tidelog.tiered.metadata.RemoteSegments;
+import io.tidelog.tiered.store.StoreWatch;
 import java.io.IOException;
 import java.util.Iterator;
 import java.util.List;
@@ -95,7 +94,9 @@ final class Deleter {
         services.cache.find(topic).isPresent() ? services.countersOf(topic) : new Counters();
     counters.deleteRequests.increment();
     try {
-      services.changeStore(StoreWatch.Call.DELETE, described,
+      services.changeStore(
+          StoreWatch.Call.DELETE,
+          described,
           () -> {
             services.manager.deleteLogSegmentData(described);
             return null;

@@ -3,7 +3,10 @@ package io.tidelog.tiered.log;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** Asynchronous work of which one run at a time is in progress. A run ends on the planner's thread, so a plan sees either all its effects or the run. Thread-safe. */
+/**
+ * Asynchronous work of which one run at a time is in progress. A run ends on the planner's thread,
+ * so a plan sees either all its effects or the run. Thread-safe.
+ */
 final class Job {
   private final Services services;
   private final Object subject;

@@ -1,14 +1,13 @@
 package io.tidelog.tiered.log;
 
-import java.util.function.Predicate;
-import java.util.function.ToLongFunction;
-
 import io.tidelog.log.EpochEnd;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.tiered.metadata.RemoteSegment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 
 /**
  * The parts of the finished remote segments that belong to one replica's log. Segments overlap,
@@ -31,7 +30,12 @@ final class Lineage {
   }
 
   Lineage(PartitionLog log, List<RemoteSegment> finished, Predicate<RemoteSegment> isLeftOut) {
-    this(log.view().start(), finished, segment -> sharedTo(log, segment), log.tier().epochsBegin() <= log.view().start(), isLeftOut);
+    this(
+        log.view().start(),
+        finished,
+        segment -> sharedTo(log, segment),
+        log.tier().epochsBegin() <= log.view().start(),
+        isLeftOut);
   }
 
   /**
@@ -39,13 +43,21 @@ final class Lineage {
    * @param knowsEpochs whether the log has its leader epochs from the start offset on
    * @param isLeftOut the segments that must be uploaded again
    */
-  Lineage(long start, List<RemoteSegment> finished, ToLongFunction<RemoteSegment> sharedTo, boolean knowsEpochs, Predicate<RemoteSegment> isLeftOut) {
+  Lineage(
+      long start,
+      List<RemoteSegment> finished,
+      ToLongFunction<RemoteSegment> sharedTo,
+      boolean knowsEpochs,
+      Predicate<RemoteSegment> isLeftOut) {
     this.sharedTo = sharedTo;
     this.knowsEpochs = knowsEpochs;
     this.isLeftOut = isLeftOut;
     long next = start;
     for (RemoteSegment segment : finished) {
-      long to = segment.endOffset() < next || isLeftOut.test(segment) ? next : sharedTo.applyAsLong(segment);
+      long to =
+          segment.endOffset() < next || isLeftOut.test(segment)
+              ? next
+              : sharedTo.applyAsLong(segment);
       if (to > Math.max(next, segment.startOffset())) {
         pieces.add(new Piece(segment, Math.max(next, segment.startOffset()), to));
         next = to;

@@ -77,7 +77,8 @@ final class Lookups {
     return abandoned.read(key, () -> begin(log, offset, limit, bound));
   }
 
-  private CompletableFuture<LogSlice> begin(PartitionLog log, long offset, int limit, ReadUpTo bound) {
+  private CompletableFuture<LogSlice> begin(
+      PartitionLog log, long offset, int limit, ReadUpTo bound) {
     CompletableFuture<LogSlice> result = new CompletableFuture<>();
     run(
         log,
@@ -221,7 +222,10 @@ final class Lookups {
         return new Piece(found, offset, to);
       }
       boolean knowsEpoch = offset >= log.tier().epochsBegin() || segments.count() == 0;
-      if (!isFresh || !services.relisting.isAbsent(segments, offset) || !knowsEpoch || !Services.isSole(log)) {
+      if (!isFresh
+          || !services.relisting.isAbsent(segments, offset)
+          || !knowsEpoch
+          || !Services.isSole(log)) {
         throw new Unknown(log, offset);
       }
       // As with a missing local segment, a partition's only replica continues after the gap.

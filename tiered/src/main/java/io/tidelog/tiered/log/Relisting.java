@@ -1,28 +1,28 @@
 package io.tidelog.tiered.log;
 
+import io.tidelog.log.LogView;
+import io.tidelog.log.PartitionLog;
+import io.tidelog.tiered.layout.SegmentKey;
+import io.tidelog.tiered.layout.TidelogRemoteStorageManager;
+import io.tidelog.tiered.metadata.MetadataRecords;
+import io.tidelog.tiered.metadata.RemoteSegment;
+import io.tidelog.tiered.metadata.RemoteSegments;
+import io.tidelog.tiered.store.DamagedObjectException;
+import io.tidelog.tiered.store.StoredObject;
+import java.io.IOException;
 import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import io.tidelog.tiered.store.DamagedObjectException;
-import java.io.IOException;
-import java.util.List;
-import io.tidelog.log.LogView;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import java.util.Map;
-import io.tidelog.tiered.metadata.MetadataRecords;
-import java.util.Optional;
-import io.tidelog.log.PartitionLog;
+import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentMetadata;
 import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentMetadataUpdate;
 import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentState;
-import io.tidelog.tiered.metadata.RemoteSegment;
-import io.tidelog.tiered.metadata.RemoteSegments;
-import io.tidelog.tiered.layout.SegmentKey;
-import io.tidelog.tiered.store.StoredObject;
-import io.tidelog.tiered.layout.TidelogRemoteStorageManager;
-import org.apache.kafka.common.TopicIdPartition;
-import java.util.TreeMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Rebuilds the list of a partition's remote segments from the manifests in a built-in store. It
@@ -60,7 +60,8 @@ final class Relisting {
 
   boolean isNeeded(LogView view, RemoteSegments segments, Lineage lineage) {
     long from = Math.max(view.start(), segments.listedBelow());
-    return isPossible() && (!segments.isComplete() || lineage.coveredFrom(from) < view.localStart());
+    return isPossible()
+        && (!segments.isComplete() || lineage.coveredFrom(from) < view.localStart());
   }
 
   /** Adds what the list lacks, and returns how many segments that were. */
@@ -79,7 +80,8 @@ final class Relisting {
             });
   }
 
-  private static int finish(PartitionLog log, RemoteSegments segments, Found found, long localStart) {
+  private static int finish(
+      PartitionLog log, RemoteSegments segments, Found found, long localStart) {
     if (!found.segments.isEmpty()) {
       LOG.warn(
           "{}: {} remote segment(s) were missing in {}, and are listed again",
@@ -121,10 +123,13 @@ final class Relisting {
             objects ->
                 services
                     .catchUp(log)
-                    .thenCompose(listed -> Services.on(services.deleters, () -> unlisted(objects, listed, view))));
+                    .thenCompose(
+                        listed ->
+                            Services.on(services.deleters, () -> unlisted(objects, listed, view))));
   }
 
-  private Found unlisted(List<StoredObject> objects, RemoteSegments listed, LogView view) throws IOException {
+  private Found unlisted(List<StoredObject> objects, RemoteSegments listed, LogView view)
+      throws IOException {
     List<RemoteLogSegmentMetadata> found = new ArrayList<>();
     Map<Long, String> unreadable = new TreeMap<>();
     for (StoredObject object : objects) {
@@ -134,12 +139,15 @@ final class Relisting {
       }
       boolean isNeeded = key.startOffset() < view.localStart();
       RemoteSegment known = listed.find(key.id().id()).orElse(null);
-      if (known != null && (known.state() != RemoteLogSegmentState.COPY_SEGMENT_STARTED || !isNeeded)) {
+      if (known != null
+          && (known.state() != RemoteLogSegmentState.COPY_SEGMENT_STARTED || !isNeeded)) {
         continue;
       }
       try {
-        RemoteLogSegmentMetadata segment = manager.manifest(SegmentKey.ofLog(object.key())).segment();
-        if (!segment.remoteLogSegmentId().equals(key.id()) || segment.startOffset() != key.startOffset()) {
+        RemoteLogSegmentMetadata segment =
+            manager.manifest(SegmentKey.ofLog(object.key())).segment();
+        if (!segment.remoteLogSegmentId().equals(key.id())
+            || segment.startOffset() != key.startOffset()) {
           throw new DamagedObjectException("its manifest describes another segment", null);
         }
         found.add(segment);
@@ -157,10 +165,13 @@ final class Relisting {
         .keySet()
         .removeIf(
             offset ->
-                found.stream().anyMatch(one -> one.startOffset() <= offset && offset <= one.endOffset())
+                found.stream()
+                        .anyMatch(one -> one.startOffset() <= offset && offset <= one.endOffset())
                     || listed.firstFrom(offset, one -> one.startOffset() <= offset).isPresent());
     return new Found(
         found,
-        objects.isEmpty() ? services.owner.whyNotClaimed() : unreadable.values().stream().findFirst().orElse(null));
+        objects.isEmpty()
+            ? services.owner.whyNotClaimed()
+            : unreadable.values().stream().findFirst().orElse(null));
   }
 }

@@ -1,8 +1,8 @@
 package io.tidelog.tiered.log;
 
 import java.util.ArrayDeque;
-import java.util.concurrent.Executor;
 import java.util.Queue;
+import java.util.concurrent.Executor;
 
 /** Runs tasks in order and one at a time, on the threads of another executor. Thread-safe. */
 final class Serial implements Executor {

@@ -1,15 +1,5 @@
 package io.tidelog.tiered.log;
 
-import io.tidelog.tiered.owner.Claim;
-import io.tidelog.tiered.owner.NodeClaims;
-import io.tidelog.metadata.NodeIdentity;
-import io.tidelog.tiered.store.ObjectStore;
-import java.util.Optional;
-import io.tidelog.tiered.owner.Ownership;
-import java.security.SecureRandom;
-import io.tidelog.tiered.layout.StorageManagers;
-import io.tidelog.tiered.store.StoreWatch;
-
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.log.FencedLogException;
@@ -18,19 +8,28 @@ import io.tidelog.log.LogClosedException;
 import io.tidelog.log.OffsetOutOfRangeException;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.metadata.Ids;
+import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.metrics.RemoteProbe.Counters;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.store.Platform;
 import io.tidelog.store.Surroundings;
+import io.tidelog.tiered.layout.StorageManagers;
 import io.tidelog.tiered.layout.StoreOwner;
 import io.tidelog.tiered.metadata.RemoteMetadata;
 import io.tidelog.tiered.metadata.RemoteSegments;
+import io.tidelog.tiered.owner.Claim;
+import io.tidelog.tiered.owner.NodeClaims;
+import io.tidelog.tiered.owner.Ownership;
 import io.tidelog.tiered.read.RemoteReader;
+import io.tidelog.tiered.store.ObjectStore;
+import io.tidelog.tiered.store.StoreWatch;
 import java.io.Closeable;
 import java.io.IOException;
+import java.security.SecureRandom;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -99,7 +98,11 @@ final class Services implements Closeable {
     Platform platform = around.platform();
     Optional<ObjectStore> store = StorageManagers.storeOf(manager);
     this.ownership =
-        new Ownership(Ownership.Use.TIER, StorageManagers.locationOf(manager), around.disk(), cache.node().directoryIds().keySet());
+        new Ownership(
+            Ownership.Use.TIER,
+            StorageManagers.locationOf(manager),
+            around.disk(),
+            cache.node().directoryIds().keySet());
     ownership.begin();
     this.claims = store.isPresent() ? new NodeClaims(store.get(), ownership) : null;
     this.watch = new StoreWatch(this::elapsedMs, settings.number(Tier.INTERVAL));
@@ -205,7 +208,15 @@ final class Services implements Closeable {
       owner.check(this::newestSegments);
     }
     NodeIdentity self = cache.node();
-    Claim own = new Claim(0, nowMs(), self.clusterId(), self.nodeId(), process, false, Claim.directoriesOf(self, cache.image()));
+    Claim own =
+        new Claim(
+            0,
+            nowMs(),
+            self.clusterId(),
+            self.nodeId(),
+            process,
+            false,
+            Claim.directoriesOf(self, cache.image()));
     if (claims == null) {
       ownership.require(null, own, false);
     } else {
@@ -214,7 +225,8 @@ final class Services implements Closeable {
   }
 
   /** Uploads or deletes a segment, if this node may. A plugin may throw anything. */
-  <T> T changeStore(StoreWatch.Call kind, RemoteLogSegmentMetadata segment, StoreCall<T> call) throws IOException {
+  <T> T changeStore(StoreWatch.Call kind, RemoteLogSegmentMetadata segment, StoreCall<T> call)
+      throws IOException {
     return watch.run(
         kind,
         segment.remoteLogSegmentId(),

@@ -1,21 +1,11 @@
 package io.tidelog.tiered.log;
 
-import org.apache.kafka.common.protocol.Errors;
-import io.tidelog.feature.LineCall;
-import io.tidelog.feature.NodeCall;
-import io.tidelog.security.acl.Permission;
-import io.tidelog.tiered.read.RemoteDamage;
-import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentMetadata;
-import io.tidelog.tiered.metadata.RemoteSegment;
-import io.tidelog.tiered.store.StoreWatch;
-import java.util.stream.Stream;
-
-import io.tidelog.health.FeatureReport;
-import io.tidelog.feature.NodeFeature;
-import io.tidelog.segment.Segment;
-
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.ConfigValue;
+import io.tidelog.feature.LineCall;
+import io.tidelog.feature.NodeCall;
+import io.tidelog.feature.NodeFeature;
+import io.tidelog.health.FeatureReport;
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.LogTier.RemoteEnd;
 import io.tidelog.log.OffsetAtTime;
@@ -27,10 +17,14 @@ import io.tidelog.replica.Partition;
 import io.tidelog.replica.RemoteTier;
 import io.tidelog.replica.Topic;
 import io.tidelog.replica.TopicsListener;
+import io.tidelog.security.acl.Permission;
+import io.tidelog.segment.Segment;
 import io.tidelog.store.Surroundings;
 import io.tidelog.tiered.layout.StorageManagers;
+import io.tidelog.tiered.metadata.RemoteSegment;
+import io.tidelog.tiered.read.RemoteDamage;
 import io.tidelog.tiered.store.ObjectStore;
-import java.io.Closeable;
+import io.tidelog.tiered.store.StoreWatch;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -41,8 +35,11 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentMetadata;
 import org.apache.kafka.server.log.remote.storage.RemoteStorageManager;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,7 +53,8 @@ public final class Tier implements RemoteTier, RemoteProbe, NodeFeature {
    * results are "ok" or "plugin", and then a line for each partition: topic, index, the number of
    * unlisted segments, and any error.
    */
-  public static final LineCall RELIST = new LineCall("tidelog.remote.relist", "relist", Permission.ALTER_CLUSTER);
+  public static final LineCall RELIST =
+      new LineCall("tidelog.remote.relist", "relist", Permission.ALTER_CLUSTER);
 
   static final String INTERVAL = "remote.log.manager.task.interval.ms";
 
@@ -113,7 +111,7 @@ public final class Tier implements RemoteTier, RemoteProbe, NodeFeature {
       tickSoon();
     }
 
-@Override
+    @Override
     public void deleted(Topic topic) {
       deletedTopics.deleted(topic.id());
       services.counters.remove(topic.name());
@@ -277,7 +275,8 @@ public final class Tier implements RemoteTier, RemoteProbe, NodeFeature {
   }
 
   private CompletableFuture<List<String>> relist(boolean executes) {
-    List<String> lines = new ArrayList<>(List.of(services.relisting.isPossible() ? "ok" : "plugin"));
+    List<String> lines =
+        new ArrayList<>(List.of(services.relisting.isPossible() ? "ok" : "plugin"));
     CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
     for (Topic topic : services.relisting.isPossible() ? services.cache.all() : List.<Topic>of()) {
       for (Partition partition : topic.ledPartitions()) {
@@ -291,8 +290,15 @@ public final class Tier implements RemoteTier, RemoteProbe, NodeFeature {
 
   private CompletableFuture<String> relist(PartitionLog log, boolean executes) {
     String name = log.topicPartition().topic() + " " + log.topicPartition().partition() + " ";
-    return (executes ? services.relisting.run(log) : services.relisting.search(log).thenApply(found -> found.segments().size()))
-        .handle((count, failure) -> name + (failure == null ? count + " " : "0 " + StoreWatch.describe(Errors.maybeUnwrapException(failure))));
+    return (executes
+            ? services.relisting.run(log)
+            : services.relisting.search(log).thenApply(found -> found.segments().size()))
+        .handle(
+            (count, failure) ->
+                name
+                    + (failure == null
+                        ? count + " "
+                        : "0 " + StoreWatch.describe(Errors.maybeUnwrapException(failure))));
   }
 
   @Override
@@ -355,7 +361,9 @@ public final class Tier implements RemoteTier, RemoteProbe, NodeFeature {
   public CompletableFuture<Void> runNow() {
     checkStore();
     reportMetadata();
-    return Services.on(services.planner, () -> tick(true).stream().map(TieredLog::runNow).toArray(CompletableFuture<?>[]::new))
+    return Services.on(
+            services.planner,
+            () -> tick(true).stream().map(TieredLog::runNow).toArray(CompletableFuture<?>[]::new))
         .thenCompose(CompletableFuture::allOf)
         .thenCompose(none -> deletedTopics.round(true))
         .thenCompose(none -> storeCheck.idle());

@@ -1,19 +1,17 @@
 package io.tidelog.tiered.log;
 
-import java.util.List;
-import io.tidelog.tiered.read.RemoteDamage;
-import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentMetadata;
-import org.apache.kafka.common.TopicIdPartition;
-
-import java.util.Comparator;
 import io.tidelog.health.FeatureReport;
-import io.tidelog.metrics.RemoteProbe;
-import java.util.stream.Stream;
-import java.util.concurrent.TimeUnit;
-
 import io.tidelog.health.FeatureReport.Problem;
 import io.tidelog.health.Finding.Check;
 import io.tidelog.health.Finding.Kind;
+import io.tidelog.metrics.RemoteProbe;
+import io.tidelog.tiered.read.RemoteDamage;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.apache.kafka.common.TopicIdPartition;
+import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentMetadata;
 
 /** What health reports about a broker's tiered storage. */
 public final class TierFindings {
@@ -22,18 +20,24 @@ public final class TierFindings {
 
   private static final long SLOW_UPLOAD_MS = TimeUnit.MINUTES.toMillis(15);
 
-
   private TierFindings() {}
 
   public static FeatureReport of(RemoteProbe remote, List<RemoteDamage.Entry> damage) {
     return FeatureReport.of(
         Check.TIERING,
         Stream.concat(
-            Stream.concat(Stream.ofNullable(remote.storeError())
-                .map(error -> new Problem(Kind.REMOTE_STORE_FAILING, "", "the remote store fails: " + error)),
- damage.stream().map(TierFindings::damaged)),
+            Stream.concat(
+                Stream.ofNullable(remote.storeError())
+                    .map(
+                        error ->
+                            new Problem(
+                                Kind.REMOTE_STORE_FAILING, "", "the remote store fails: " + error)),
+                damage.stream().map(TierFindings::damaged)),
             remote.uploads().stream()
-                .filter(one -> one.waitingMs() >= (one.error() == null ? SLOW_UPLOAD_MS : FAILING_UPLOAD_MS))
+                .filter(
+                    one ->
+                        one.waitingMs()
+                            >= (one.error() == null ? SLOW_UPLOAD_MS : FAILING_UPLOAD_MS))
                 .sorted(Comparator.comparingLong(RemoteProbe.Uploads::copyLagBytes).reversed())
                 .map(TierFindings::stuck)));
   }
@@ -43,7 +47,11 @@ public final class TierFindings {
     TopicIdPartition partition = segment.topicIdPartition();
     String detail =
         "the remote segment of %s with offsets %d to %d is damaged: %s"
-            .formatted(partition.topicPartition(), segment.startOffset(), segment.endOffset(), entry.message());
+            .formatted(
+                partition.topicPartition(),
+                segment.startOffset(),
+                segment.endOffset(),
+                entry.message());
     return entry.stopsConsumers()
         ? new Problem(
             Kind.OFFSETS_UNAVAILABLE,
@@ -69,5 +77,4 @@ public final class TierFindings {
                 uploads.copyLagBytes() >> 20,
                 uploads.error() == null ? "" : ": " + uploads.error()));
   }
-
 }

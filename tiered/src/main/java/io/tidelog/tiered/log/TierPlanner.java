@@ -1,25 +1,24 @@
 package io.tidelog.tiered.log;
 
+import io.tidelog.config.TierPolicy;
+import io.tidelog.log.LogSettings;
+import io.tidelog.log.LogView;
+import io.tidelog.log.LogView.Offsets;
+import io.tidelog.producer.OffsetRange;
+import io.tidelog.retention.Retention;
+import io.tidelog.retention.Verdict;
+import io.tidelog.segment.TimedSegment;
+import io.tidelog.tiered.metadata.RemoteSegment;
+import io.tidelog.tiered.metadata.RemoteSegments;
+import java.io.IOException;
 import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.io.IOException;
 import java.util.List;
-import io.tidelog.log.LogSettings;
-import io.tidelog.log.LogView;
-import java.util.function.LongPredicate;
 import java.util.Map;
-import io.tidelog.producer.OffsetRange;
 import java.util.Optional;
-import io.tidelog.tiered.metadata.RemoteSegment;
-import io.tidelog.tiered.metadata.RemoteSegments;
-import io.tidelog.config.TierPolicy;
-import io.tidelog.segment.TimedSegment;
+import java.util.function.LongPredicate;
 import org.apache.kafka.common.Uuid;
-
-import io.tidelog.log.LogView.Offsets;
-import io.tidelog.retention.Retention;
-import io.tidelog.retention.Verdict;
 
 /**
  * Decides what a replica of a tiered partition does next. It changes nothing and has no clock or
@@ -104,7 +103,6 @@ final class TierPlanner {
     }
   }
 
-
   /** A segment whose timestamps lie in the future has the age of its file, so that it can leave. */
   private record Aging(TimedSegment segment, long nowMs) implements TimedSegment {
     @Override
@@ -140,9 +138,14 @@ final class TierPlanner {
   /** The log start offset after what a leader has deleted, for a replica that missed that. */
   static long startAfterDeletions(LogView view, RemoteSegments remote) {
     long first =
-        remote.firstFrom(view.start(), any -> true).map(RemoteSegment::startOffset).orElse(Long.MAX_VALUE);
+        remote
+            .firstFrom(view.start(), any -> true)
+            .map(RemoteSegment::startOffset)
+            .orElse(Long.MAX_VALUE);
     return remote.isComplete()
-        ? Math.min(Math.min(first, view.localStart()), Math.min(remote.deletedBelow(), view.highWatermark()))
+        ? Math.min(
+            Math.min(first, view.localStart()),
+            Math.min(remote.deletedBelow(), view.highWatermark()))
         : view.start();
   }
 
@@ -169,7 +172,9 @@ final class TierPlanner {
     long offset = lineage.coveredFrom(localStart());
     for (int i = 0; i + 1 < segments.size() && facts.isSole; i++) {
       long end = segments.get(i + 1).baseOffset();
-      if (segments.get(i).sizeBytes() == 0 && segments.get(i).baseOffset() <= offset && offset < end) {
+      if (segments.get(i).sizeBytes() == 0
+          && segments.get(i).baseOffset() <= offset
+          && offset < end) {
         offset = lineage.coveredFrom(end); // Its records are lost for good.
       }
     }
@@ -226,7 +231,9 @@ final class TierPlanner {
     int first = -1;
     int count = 0;
     long bytes = 0;
-    for (int i = 0; i + 1 < segments.size() && policy.isEnabled() && !policy.isCopyDisabled(); i++) {
+    for (int i = 0;
+        i + 1 < segments.size() && policy.isEnabled() && !policy.isCopyDisabled();
+        i++) {
       TimedSegment segment = segments.get(i);
       long end = segments.get(i + 1).baseOffset();
       laterBytes -= segment.sizeBytes();
@@ -273,7 +280,8 @@ final class TierPlanner {
           > Math.min(segment.endOffset(), offsets.end() - 1);
     }
     return policy.retentionMs() >= 0
-        && facts.nowMs - Math.max(segment.maxTimestampMs(), segment.eventTimestampMs()) > policy.retentionMs()
+        && facts.nowMs - Math.max(segment.maxTimestampMs(), segment.eventTimestampMs())
+            > policy.retentionMs()
         && lineage.isReplaced(segment);
   }
 }

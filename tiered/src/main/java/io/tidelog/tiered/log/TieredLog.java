@@ -1,24 +1,23 @@
 package io.tidelog.tiered.log;
 
-import java.util.concurrent.CompletableFuture;
-import java.io.IOException;
-import java.util.List;
+import io.tidelog.config.TierPolicy;
 import io.tidelog.log.LogTier;
 import io.tidelog.log.LogView;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import java.util.Objects;
-import io.tidelog.replica.Partition;
 import io.tidelog.log.PartitionLog;
-import java.util.random.RandomGenerator;
+import io.tidelog.log.SegmentInfo;
+import io.tidelog.metrics.RemoteProbe.Uploads;
+import io.tidelog.replica.Partition;
+import io.tidelog.retention.Verdict;
 import io.tidelog.tiered.metadata.RemoteSegment;
 import io.tidelog.tiered.metadata.RemoteSegments;
-import io.tidelog.log.SegmentInfo;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
 import java.util.Set;
-import io.tidelog.config.TierPolicy;
-
-import io.tidelog.metrics.RemoteProbe.Uploads;
-import io.tidelog.retention.Verdict;
+import java.util.concurrent.CompletableFuture;
+import java.util.random.RandomGenerator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Carries out the plans for one local replica of a tiered partition. Uploads, deletions and checks
@@ -36,8 +35,15 @@ final class TieredLog {
    * @param dueSinceMs since when an upload is due and none has finished
    */
   private record Measured(
-      long segments, long bytes, long tookMs, TierPlanner.Backlog backlog, long doomed, long doomedBytes, long dueSinceMs) {
-    static final Measured NOTHING = new Measured(0, 0, 0, new TierPlanner.Backlog(-1, 0, 0), 0, 0, NEVER);
+      long segments,
+      long bytes,
+      long tookMs,
+      TierPlanner.Backlog backlog,
+      long doomed,
+      long doomedBytes,
+      long dueSinceMs) {
+    static final Measured NOTHING =
+        new Measured(0, 0, 0, new TierPlanner.Backlog(-1, 0, 0), 0, 0, NEVER);
 
     Measured dueSince(long ms) {
       return new Measured(segments, bytes, tookMs, backlog, doomed, doomedBytes, ms);
@@ -70,7 +76,12 @@ final class TieredLog {
   /** Null unless this broker leads. */
   private volatile Measured measured;
 
-  TieredLog(Services services, Continuation continuation, Deleter deleter, Partition partition, RandomGenerator random) {
+  TieredLog(
+      Services services,
+      Continuation continuation,
+      Deleter deleter,
+      Partition partition,
+      RandomGenerator random) {
     this.services = services;
     this.continuation = continuation;
     this.deleter = deleter;
@@ -81,7 +92,9 @@ final class TieredLog {
     this.uploads = new Job(services, log.topicPartition(), "an upload");
     this.deletions = new Job(services, log.topicPartition(), "the deletion of remote segments");
     this.relisting = new Job(services, log.topicPartition(), "listing its remote segments again");
-    this.copies = new CopyCheck(services, log.topicPartition(), () -> services.planner.execute(this::retrySoon));
+    this.copies =
+        new CopyCheck(
+            services, log.topicPartition(), () -> services.planner.execute(this::retrySoon));
   }
 
   /** Starts the work in a round, and between rounds after a roll or a change of roles. */
@@ -134,7 +147,7 @@ final class TieredLog {
       done =
           done.thenComposeAsync(none -> upkeep.start(this::keep), services.planner)
               .thenCompose(none -> relisting.idle())
-.thenCompose(none -> uploads.idle())
+              .thenCompose(none -> uploads.idle())
               .thenCompose(none -> copies.job.idle());
     }
     return done.thenCompose(none -> deletions.idle());
@@ -168,7 +181,9 @@ final class TieredLog {
 
   /** Continues on the planner's thread. */
   private <T> CompletableFuture<Void> then(CompletableFuture<T> before, Step<T> step) {
-    return before.thenCompose(input -> Services.on(services.planner, () -> step.apply(input))).thenCompose(next -> next);
+    return before
+        .thenCompose(input -> Services.on(services.planner, () -> step.apply(input)))
+        .thenCompose(next -> next);
   }
 
   private CompletableFuture<?> keep() {
@@ -179,7 +194,9 @@ final class TieredLog {
         log.isHeld() && role.isLeader()
             ? continuation.settle(log, role.leaderEpoch()).thenRun(() -> log.tier().release())
             : DONE;
-    return then(settled.thenCompose(none -> services.catchUp(log)), remote -> log.isHeld() ? DONE : keep(role, remote))
+    return then(
+            settled.thenCompose(none -> services.catchUp(log)),
+            remote -> log.isHeld() ? DONE : keep(role, remote))
         .whenCompleteAsync(
             (none, failure) -> {
               if (failure != null) {
@@ -222,11 +239,16 @@ final class TieredLog {
     return new Lineage(
         log,
         remote.finished(),
-        one -> copies.isDamaged(one) && Math.max(one.startOffset(), view.start()) >= view.localStart());
+        one ->
+            copies.isDamaged(one)
+                && Math.max(one.startOffset(), view.start()) >= view.localStart());
   }
 
   private TierPolicy policy() {
-    return services.cache.configs().tierPolicy(services.cache.image().configs(), log.topicPartition().topic());
+    return services
+        .cache
+        .configs()
+        .tierPolicy(services.cache.image().configs(), log.topicPartition().topic());
   }
 
   private CompletableFuture<Void> apply(Partition role, RemoteSegments remote) throws IOException {
@@ -241,7 +263,8 @@ final class TieredLog {
     boolean isUnlisted = isTiered && services.relisting.isNeeded(before, remote, lineage);
     if (isUnlisted) {
       CompletableFuture<?> unused =
-          relisting.start(() -> services.relisting.run(log).thenRunAsync(this::retrySoon, services.planner));
+          relisting.start(
+              () -> services.relisting.run(log).thenRunAsync(this::retrySoon, services.planner));
     } else {
       relisting.clearError();
     }
@@ -298,7 +321,11 @@ final class TieredLog {
     long found = copies.foundTo(lineage, view.localStart(), offload.removableTo());
     int deleted = log.tier().deleteLocalBelow(found, view);
     if (deleted > 0) {
-      LOG.info("{}: deleted {} local segment(s) below offset {}", log.topicPartition(), deleted, log.view().localStart());
+      LOG.info(
+          "{}: deleted {} local segment(s) below offset {}",
+          log.topicPartition(),
+          deleted,
+          log.view().localStart());
     }
     if (plan.rolls(offload, deleted) && services.elapsedMs() >= nextRollMs) {
       log.rollIfNotEmpty();
@@ -308,9 +335,12 @@ final class TieredLog {
     return log.view().localStart() < offload.expiredTo();
   }
 
-  private void lead(Partition role, RemoteSegments remote, TierPlanner plan, boolean isTiered, long beganMs) throws IOException {
+  private void lead(
+      Partition role, RemoteSegments remote, TierPlanner plan, boolean isTiered, long beganMs)
+      throws IOException {
     TierPlanner.Backlog backlog = plan.backlog();
-    List<RemoteSegment> doomed = remote.all().stream().filter(one -> Deleter.isMarked(one) || plan.isDoomed(one)).toList();
+    List<RemoteSegment> doomed =
+        remote.all().stream().filter(one -> Deleter.isMarked(one) || plan.isDoomed(one)).toList();
     if (measured != null) {
       measured =
           new Measured(
@@ -340,7 +370,8 @@ final class TieredLog {
     return done;
   }
 
-  private void uploadNext(Partition role, RemoteSegments remote, CompletableFuture<Void> done) throws IOException {
+  private void uploadNext(Partition role, RemoteSegments remote, CompletableFuture<Void> done)
+      throws IOException {
     LogView view = log.view();
     TierPlanner.Backlog backlog = plan(view, lineageOf(remote), policy()).backlog();
     if (backlog.segments() == 0 || !role.isStillLeader() || !uploader.mayBegin()) {

@@ -1,9 +1,6 @@
 package io.tidelog.tiered.log;
 
-import io.tidelog.tiered.store.StoreWatch;
-
 import io.tidelog.checkpoint.EpochEntry;
-import io.tidelog.config.TierPolicy;
 import io.tidelog.log.LogChangedException;
 import io.tidelog.log.LogTier;
 import io.tidelog.log.LogView;
@@ -13,13 +10,11 @@ import io.tidelog.metadata.Ids;
 import io.tidelog.metrics.RemoteProbe.Counters;
 import io.tidelog.replica.Partition;
 import io.tidelog.segment.SegmentFiles;
-import io.tidelog.tiered.metadata.RemoteSegment;
+import io.tidelog.tiered.store.StoreWatch;
 import java.io.IOException;
-import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.server.log.remote.storage.LogSegmentData;
@@ -39,11 +34,13 @@ final class Uploader {
   private final Services services;
   private final PartitionLog log;
   private final RandomGenerator random;
-  
+
   /** The upload in progress, or null. */
   private volatile Uuid current;
 
-  /** The last upload, if the store has failed it. Retries reuse it, so an outage adds no metadata. */
+  /**
+   * The last upload, if the store has failed it. Retries reuse it, so an outage adds no metadata.
+   */
   private volatile Attempt failed;
 
   private record Attempt(RemoteLogSegmentMetadata segment, LogTier.Sealed checked) {}
@@ -78,14 +75,17 @@ final class Uploader {
 
   /** Uploads the segment with this index in a view. Completes on the planner's thread. */
   CompletableFuture<Void> upload(Partition leader, LogView view, int index) {
-    long pauseMs = Math.min(MAX_PAUSE_MS, LogTier.segmentsOf(view).get(index).sizeBytes() / RETRY_BYTES_PER_MS);
+    long pauseMs =
+        Math.min(
+            MAX_PAUSE_MS, LogTier.segmentsOf(view).get(index).sizeBytes() / RETRY_BYTES_PER_MS);
     return Services.on(
             services.copiers,
             () -> {
               LogTier.Sealed checked = log.tier().check(view, index);
               // So the epochs are those of these records.
               if (!leader.isStillLeader()) {
-                throw new LogChangedException(log.topicPartition() + " has changed before an upload");
+                throw new LogChangedException(
+                    log.topicPartition() + " has changed before an upload");
               }
               return checked;
             })
@@ -196,7 +196,11 @@ final class Uploader {
     services.copyRate.record(segment.segmentSizeInBytes(), services.elapsedMs());
     Optional<CustomMetadata> custom;
     try {
-      custom = services.changeStore(StoreWatch.Call.WRITE, segment, () -> services.manager.copyLogSegmentData(segment, data));
+      custom =
+          services.changeStore(
+              StoreWatch.Call.WRITE,
+              segment,
+              () -> services.manager.copyLogSegmentData(segment, data));
     } catch (IOException e) {
       requireCurrent(checked);
       counters.copyErrors.increment();
@@ -247,7 +251,9 @@ final class Uploader {
   }
 
   private Object delete(RemoteLogSegmentMetadata segment) throws IOException {
-    return services.changeStore(StoreWatch.Call.DELETE, segment,
+    return services.changeStore(
+        StoreWatch.Call.DELETE,
+        segment,
         () -> {
           services.manager.deleteLogSegmentData(segment);
           return null;

@@ -1,9 +1,8 @@
 package io.tidelog.tiered.metadata;
 
-import io.tidelog.replica.PartitionLeader;
-
 import static io.tidelog.tiered.metadata.MetadataRecords.TOPIC;
 
+import io.tidelog.replica.PartitionLeader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

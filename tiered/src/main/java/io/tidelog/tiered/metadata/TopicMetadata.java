@@ -1,7 +1,5 @@
 package io.tidelog.tiered.metadata;
 
-import io.tidelog.replica.Leaders;
-
 import static io.tidelog.tiered.metadata.MetadataRecords.TOPIC;
 
 import io.tidelog.config.ConfigLookup;
@@ -11,7 +9,7 @@ import io.tidelog.config.TierSettings;
 import io.tidelog.controller.Controller;
 import io.tidelog.controller.NewTopic;
 import io.tidelog.replica.CombinedNode;
-import io.tidelog.replica.Partition;
+import io.tidelog.replica.Leaders;
 import io.tidelog.replica.Topic;
 import io.tidelog.store.Surroundings;
 import io.tidelog.tiered.metadata.MetadataPartition.Source;
@@ -24,7 +22,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.compress.Compression;
-import org.apache.kafka.common.errors.LeaderNotAvailableException;
 import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -127,7 +124,10 @@ final class TopicMetadata implements RemoteMetadata {
     if (source.isPresent()) {
       SimpleRecord record = new SimpleRecord(clock.millis(), null, value);
       // It is flushed, because it may permit the deletion of the only local copy of a segment.
-      return source.get().leader().appendState(MemoryRecords.withRecords(Compression.NONE, record), COMMIT_TIMEOUT_MS);
+      return source
+          .get()
+          .leader()
+          .appendState(MemoryRecords.withRecords(Compression.NONE, record), COMMIT_TIMEOUT_MS);
     }
     if (creation.isDone()) {
       creation = createTopic();
@@ -195,7 +195,8 @@ final class TopicMetadata implements RemoteMetadata {
   @Override
   public List<String> problems(boolean withGaps) {
     return Stream.concat(
-            configProblem().stream(), partitions.stream().flatMap(each -> each.problem(withGaps).stream()))
+            configProblem().stream(),
+            partitions.stream().flatMap(each -> each.problem(withGaps).stream()))
         .toList();
   }
 

@@ -1,15 +1,15 @@
 package io.tidelog.tiered.owner;
 
-import java.util.Collections;
-import java.util.stream.Collectors;
-import org.apache.kafka.common.DirectoryId;
-import java.time.Instant;
-import org.apache.kafka.image.MetadataImage;
 import io.tidelog.metadata.NodeIdentity;
+import java.time.Instant;
+import java.util.Collections;
 import java.util.Set;
-import java.util.stream.Stream;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.common.DirectoryId;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.image.MetadataImage;
 
 /**
  * What a location shows of a node that has written to it: a restore point, or a tier's claim.
@@ -21,13 +21,20 @@ import org.apache.kafka.common.Uuid;
  *     restored or an emptied node can have the same cluster id.
  */
 public record Claim(
-    long number, long timeMs, String clusterId, int nodeId, String process, boolean isStopped, Set<String> directories) {
+    long number,
+    long timeMs,
+    String clusterId,
+    int nodeId,
+    String process,
+    boolean isStopped,
+    Set<String> directories) {
 
   /** The directory ids of a node and of the other brokers of its cluster. */
   public static Set<String> directoriesOf(NodeIdentity node, MetadataImage image) {
     return Stream.concat(
             node.directoryIds().values().stream(),
-            image.cluster().brokers().values().stream().flatMap(broker -> broker.directories().stream()))
+            image.cluster().brokers().values().stream()
+                .flatMap(broker -> broker.directories().stream()))
         .filter(id -> !DirectoryId.reserved(id))
         .map(Uuid::toString)
         .collect(Collectors.toCollection(TreeSet::new));
@@ -39,6 +46,7 @@ public record Claim(
   }
 
   public String describe() {
-    return "node %d of cluster %s last wrote there at %s".formatted(nodeId, clusterId, Instant.ofEpochMilli(timeMs));
+    return "node %d of cluster %s last wrote there at %s"
+        .formatted(nodeId, clusterId, Instant.ofEpochMilli(timeMs));
   }
 }

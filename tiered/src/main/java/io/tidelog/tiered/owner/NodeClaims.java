@@ -1,19 +1,20 @@
 package io.tidelog.tiered.owner;
 
-import java.util.ArrayList;
-import java.util.Comparator;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.tidelog.tiered.store.Content;
-import java.io.IOException;
-import java.io.InputStream;
-import java.util.List;
 import io.tidelog.tiered.store.MissingObjectException;
 import io.tidelog.tiered.store.ObjectStore;
-import java.util.Optional;
-import java.util.Set;
 import io.tidelog.tiered.store.StoredObject;
+import java.io.IOException;
+import java.io.InputStream;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
-import static java.nio.charset.StandardCharsets.UTF_8;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 
 /**
  * The claims to a tier. Every broker uploads, so each has its own: the object {@code
@@ -43,7 +44,9 @@ public final class NodeClaims {
 
   private static Optional<Claim> lastOf(List<Claim> claims, int nodeId) {
     return claims.stream()
-        .max(Comparator.comparing((Claim one) -> one.nodeId() == nodeId).thenComparingLong(Claim::timeMs));
+        .max(
+            Comparator.comparing((Claim one) -> one.nodeId() == nodeId)
+                .thenComparingLong(Claim::timeMs));
   }
 
   /**

@@ -1,15 +1,16 @@
 package io.tidelog.tiered.owner;
 
-import java.nio.ByteBuffer;
-import java.util.Collection;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidelog.checkpoint.StateFile;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import java.nio.file.Path;
-import io.tidelog.checkpoint.StateFile;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 /**
  * The rule of ownership for one location, and its files in a node's data directories. A node may

@@ -1,7 +1,5 @@
 package io.tidelog.tiered.owner;
 
-import java.util.Optional;
-
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidelog.checkpoint.StateFile;
@@ -13,13 +11,14 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * How far a node's claims to a location have come, in its data directories. It shows after a restart that the
- * store is not mounted, or that the directories are an old copy. The file is one line: both
- * numbers, and the location.
+ * How far a node's claims to a location have come, in its data directories. It shows after a
+ * restart that the store is not mounted, or that the directories are an old copy. The file is one
+ * line: both numbers, and the location.
  *
  * @param stored the store has had this claim
  * @param begun these directories have written no later claim
@@ -28,7 +27,8 @@ record Progress(long stored, long begun) {
   static final Progress UNKNOWN = new Progress(0, 999_999_999_999_999_999L);
   private static final int MAX_BYTES = 8192;
 
-  static Optional<Progress> read(Disk disk, Collection<Path> directories, String name, String location) {
+  static Optional<Progress> read(
+      Disk disk, Collection<Path> directories, String name, String location) {
     Pattern format =
         Pattern.compile("([0-9]{1,18}) ([0-9]{1,18}) " + Pattern.quote(location) + "\\n");
     List<Progress> found = new ArrayList<>();
@@ -36,8 +36,7 @@ record Progress(long stored, long begun) {
       try {
         Matcher line = format.matcher(UTF_8.decode(fileIn(disk, directory, name).read()));
         if (line.matches()) {
-          found.add(
-              new Progress(Long.parseLong(line.group(1)), Long.parseLong(line.group(2))));
+          found.add(new Progress(Long.parseLong(line.group(1)), Long.parseLong(line.group(2))));
         }
       } catch (IOException missingOrFailed) {
         // Another directory may have it.

@@ -5,7 +5,7 @@
  *
  * <p>Start reading at: {@link io.tidelog.tiered.owner.Ownership}.
  *
- * <p>Uses: checkpoint.
+ * <p>Uses: checkpoint, disk, metadata, tiered.store.
  *
  * <p>Threads: those that call the store.
  */

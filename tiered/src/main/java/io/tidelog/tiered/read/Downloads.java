@@ -1,15 +1,14 @@
 package io.tidelog.tiered.read;
 
+import io.tidelog.tiered.layout.TidelogRemoteStorageManager;
 import io.tidelog.tiered.store.DamagedObjectException;
-import java.util.List;
 import io.tidelog.tiered.store.MissingObjectException;
 import io.tidelog.tiered.store.StoreWatch;
-import io.tidelog.tiered.layout.TidelogRemoteStorageManager;
-
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Locale;
 import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentMetadata;
 import org.apache.kafka.server.log.remote.storage.RemoteResourceNotFoundException;
@@ -62,7 +61,8 @@ record Downloads(RemoteStorageManager manager, StoreWatch watch, RemoteDamage da
         });
   }
 
-  private InputStream open(RemoteLogSegmentMetadata segment, int start, int sizeBytes) throws IOException {
+  private InputStream open(RemoteLogSegmentMetadata segment, int start, int sizeBytes)
+      throws IOException {
     try {
       return manager.fetchLogSegment(segment, start, start + sizeBytes - 1);
     } catch (RemoteStorageException | RuntimeException e) {
@@ -71,7 +71,8 @@ record Downloads(RemoteStorageManager manager, StoreWatch watch, RemoteDamage da
   }
 
   /** A built-in store has the segment as it is, so its batches can be read without the manifest. */
-  private InputStream openAnyway(RemoteLogSegmentMetadata segment, int start, int sizeBytes) throws IOException {
+  private InputStream openAnyway(RemoteLogSegmentMetadata segment, int start, int sizeBytes)
+      throws IOException {
     try {
       return open(segment, start, sizeBytes);
     } catch (DamagedObjectException e) {
@@ -116,7 +117,8 @@ record Downloads(RemoteStorageManager manager, StoreWatch watch, RemoteDamage da
     try {
       return watch.run(StoreWatch.Call.READ, List.of(segment.remoteLogSegmentId(), type), read);
     } catch (DamagedObjectException e) {
-      damage.add(new RemoteDamage.Entry(segment, e.getMessage(), type == IndexType.TRANSACTION, read));
+      damage.add(
+          new RemoteDamage.Entry(segment, e.getMessage(), type == IndexType.TRANSACTION, read));
       if (type == IndexType.OFFSET || type == IndexType.TIMESTAMP) {
         return ByteBuffer.allocate(0);
       }

@@ -1,5 +1,6 @@
 package io.tidelog.tiered.read;
 
+import io.tidelog.tiered.store.StoreWatch;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -7,9 +8,10 @@ import java.util.Map;
 import java.util.function.Predicate;
 import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentId;
 import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentMetadata;
-import io.tidelog.tiered.store.StoreWatch;
 
-/** The missing and corrupt objects that reads have met, until they can be read again. Thread-safe. */
+/**
+ * The missing and corrupt objects that reads have met, until they can be read again. Thread-safe.
+ */
 public final class RemoteDamage {
   private static final int MAX_ENTRIES = 1_000;
   private static final int MAX_RECHECKS = 10;
@@ -20,7 +22,11 @@ public final class RemoteDamage {
    * @param stopsConsumers false if the records are still served
    * @param read repeats the read that has failed
    */
-  public record Entry(RemoteLogSegmentMetadata segment, String message, boolean stopsConsumers, StoreWatch.Work<?> read) {}
+  public record Entry(
+      RemoteLogSegmentMetadata segment,
+      String message,
+      boolean stopsConsumers,
+      StoreWatch.Work<?> read) {}
 
   private record Key(RemoteLogSegmentId segment, boolean stopsConsumers) {}
 

@@ -1,8 +1,5 @@
 package io.tidelog.tiered.read;
 
-import io.tidelog.tiered.store.StoreWatch;
-import java.util.function.Supplier;
-
 import io.tidelog.disk.Disk;
 import io.tidelog.record.Codecs;
 import io.tidelog.record.InvalidBatchException;
@@ -13,6 +10,7 @@ import io.tidelog.record.compress.KafkaCodecs;
 import io.tidelog.segment.AbortedTransaction;
 import io.tidelog.segment.CorruptLogException;
 import io.tidelog.store.Platform;
+import io.tidelog.tiered.store.StoreWatch;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -24,6 +22,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentId;
@@ -83,8 +82,9 @@ public final class RemoteReader implements Closeable {
   }
 
   /**
-   * Runs work on a reader thread, unless its future is cancelled first. Work that would wait for another download starts again after it. The future fails with a
-   * {@link RejectedExecutionException} if too much is waiting, or after {@link #close}.
+   * Runs work on a reader thread, unless its future is cancelled first. Work that would wait for
+   * another download starts again after it. The future fails with a {@link
+   * RejectedExecutionException} if too much is waiting, or after {@link #close}.
    */
   public <T> CompletableFuture<T> submit(Callable<T> work) {
     CompletableFuture<T> result = new CompletableFuture<>();
@@ -162,12 +162,19 @@ public final class RemoteReader implements Closeable {
     try {
       batches = scan.read(offset, endOffset, limit, atLeastOne);
     } catch (CorruptLogException maybeOnlyInTheCache) {
-      Supplier<BatchScan> direct = () -> new BatchScan(segment, downloads::read, indexes::lastOffset, position, firstOffset);
+      Supplier<BatchScan> direct =
+          () -> new BatchScan(segment, downloads::read, indexes::lastOffset, position, firstOffset);
       scan = direct.get();
       try {
         batches = scan.read(offset, endOffset, limit, atLeastOne);
       } catch (CorruptLogException e) {
-        damage().add(new RemoteDamage.Entry(segment, e.getMessage(), true, () -> direct.get().read(offset, endOffset, 1, true)));
+        damage()
+            .add(
+                new RemoteDamage.Entry(
+                    segment,
+                    e.getMessage(),
+                    true,
+                    () -> direct.get().read(offset, endOffset, 1, true)));
         throw e;
       }
       chunks.forget(id);

@@ -1,7 +1,5 @@
 package io.tidelog.tiered.store;
 
-import java.io.IOException;
-
 /** The store responded that an object does not exist. */
 public final class MissingObjectException extends DamagedObjectException {
   private static final long serialVersionUID = 1L;

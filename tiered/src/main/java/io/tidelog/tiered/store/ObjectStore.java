@@ -1,10 +1,9 @@
 package io.tidelog.tiered.store;
 
-import java.util.ArrayList;
-
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.ArrayList;
 import java.util.List;
 
 /**

@@ -1,10 +1,6 @@
 package io.tidelog.tiered.store;
 
 import io.tidelog.store.Platform;
-
-import software.amazon.awssdk.services.s3.model.ServerSideEncryption;
-import software.amazon.awssdk.http.SdkHttpClient;
-
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -25,6 +21,7 @@ import software.amazon.awssdk.core.SdkSystemSetting;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
@@ -34,6 +31,7 @@ import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 import software.amazon.awssdk.services.s3.model.PutObjectRequest;
 import software.amazon.awssdk.services.s3.model.S3Exception;
+import software.amazon.awssdk.services.s3.model.ServerSideEncryption;
 
 /**
  * Objects in an S3 bucket. Only this class and its HTTP client use the AWS SDK.
@@ -62,7 +60,10 @@ final class S3Store implements ObjectStore {
     Duration timeout = Duration.ofMillis(settings.timeoutMs());
     this.http =
         new StallTimeouts(
-            UrlConnectionHttpClient.builder().connectionTimeout(timeout).socketTimeout(timeout).build(),
+            UrlConnectionHttpClient.builder()
+                .connectionTimeout(timeout)
+                .socketTimeout(timeout)
+                .build(),
             settings.timeoutMs(),
             Platform.SYSTEM);
     try {
@@ -80,7 +81,6 @@ final class S3Store implements ObjectStore {
   private static S3ClientBuilder builder(StoreSettings settings) {
     S3ClientBuilder builder =
         S3Client.builder()
-            
             .overrideConfiguration(c -> c.retryStrategy(AwsRetryStrategy.standardRetryStrategy()))
             .forcePathStyle(settings.isPathStyle())
             // Many other servers reject the SDK's own checksums. All know Content-MD5.
@@ -131,11 +131,7 @@ final class S3Store implements ObjectStore {
     if (!settings.kmsKeyId().isEmpty()) {
       request.serverSideEncryption(ServerSideEncryption.AWS_KMS).ssekmsKeyId(settings.kmsKeyId());
     }
-    request
-        .bucket(bucket)
-        .key(root + Keys.checked(key))
-        .contentMD5(md5(content))
-        ;
+    request.bucket(bucket).key(root + Keys.checked(key)).contentMD5(md5(content));
     List<InputStream> opened = new ArrayList<>();
     try {
       client.putObject(

@@ -1,17 +1,16 @@
 package io.tidelog.tiered.store;
 
-import java.util.concurrent.Future;
+import io.tidelog.store.Platform;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import io.tidelog.store.Platform;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-
 import software.amazon.awssdk.http.ExecutableHttpRequest;
 import software.amazon.awssdk.http.HttpExecuteRequest;
 import software.amazon.awssdk.http.HttpExecuteResponse;
 import software.amazon.awssdk.http.SdkHttpClient;
-import java.io.FilterInputStream;
 
 /**
  * Aborts an upload whose connection has taken no bytes for a time. A socket has no write timeout,
@@ -32,7 +31,9 @@ final class StallTimeouts implements SdkHttpClient {
 
   @Override
   public ExecutableHttpRequest prepareRequest(HttpExecuteRequest request) {
-    return request.contentStreamProvider().isEmpty() ? client.prepareRequest(request) : new Upload(request);
+    return request.contentStreamProvider().isEmpty()
+        ? client.prepareRequest(request)
+        : new Upload(request);
   }
 
   private final class Upload implements ExecutableHttpRequest {
@@ -45,7 +46,8 @@ final class StallTimeouts implements SdkHttpClient {
           client.prepareRequest(
               HttpExecuteRequest.builder()
                   .request(plain.httpRequest())
-                  .contentStreamProvider(() -> watched(plain.contentStreamProvider().orElseThrow().newStream()))
+                  .contentStreamProvider(
+                      () -> watched(plain.contentStreamProvider().orElseThrow().newStream()))
                   .build());
     }
 
@@ -63,7 +65,8 @@ final class StallTimeouts implements SdkHttpClient {
     public HttpExecuteResponse call() throws IOException {
       advancedNs = platform.nanoTime();
       long periodMs = Math.max(1, timeoutMs / 10);
-      Future<?> checks = timer.scheduleWithFixedDelay(this::check, periodMs, periodMs, TimeUnit.MILLISECONDS);
+      Future<?> checks =
+          timer.scheduleWithFixedDelay(this::check, periodMs, periodMs, TimeUnit.MILLISECONDS);
       try {
         return request.call();
       } catch (IOException | RuntimeException e) {
@@ -77,7 +80,8 @@ final class StallTimeouts implements SdkHttpClient {
     }
 
     private void check() {
-      if (!hasStalled && platform.nanoTime() - advancedNs >= TimeUnit.MILLISECONDS.toNanos(timeoutMs)) {
+      if (!hasStalled
+          && platform.nanoTime() - advancedNs >= TimeUnit.MILLISECONDS.toNanos(timeoutMs)) {
         hasStalled = true;
         abort();
       }

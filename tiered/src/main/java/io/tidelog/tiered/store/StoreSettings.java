@@ -1,7 +1,5 @@
 package io.tidelog.tiered.store;
 
-import java.util.stream.Stream;
-
 import io.tidelog.disk.Disk;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -10,6 +8,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.apache.kafka.common.config.types.Password;
 
 /**
@@ -59,7 +58,8 @@ public record StoreSettings(
         keyId.isEmpty() == secret.isEmpty(),
         "Set both %ss3.access.key.id and %<ss3.secret.access.key, or neither".formatted(prefix));
     String conditional = text(settings, prefix + "s3.conditional.writes").toLowerCase(Locale.ROOT);
-    require(conditional.matches("|true|false"), prefix + "s3.conditional.writes must be true or false");
+    require(
+        conditional.matches("|true|false"), prefix + "s3.conditional.writes must be true or false");
     String timeout = text(settings, prefix + "timeout.ms");
     require(timeout.matches("|[1-9][0-9]{0,8}"), prefix + "timeout.ms must be from 1 to 999999999");
     return new StoreSettings(

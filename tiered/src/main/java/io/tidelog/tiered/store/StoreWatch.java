@@ -1,13 +1,13 @@
 package io.tidelog.tiered.store;
 
-import java.util.ArrayList;
-import java.nio.file.FileSystemException;
 import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.function.LongSupplier;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 
 /**
  * Finds the lasting failures of a store's calls. It follows each object by itself, because a store
@@ -108,6 +108,9 @@ public final class StoreWatch {
     return running.stream()
         .filter(one -> one.call != Call.WRITE && nowMs - one.beganMs >= HANGING_MS)
         .findFirst()
-        .map(one -> "%s have not finished for %d s".formatted(one.call.plural, (nowMs - one.beganMs) / 1000));
+        .map(
+            one ->
+                "%s have not finished for %d s"
+                    .formatted(one.call.plural, (nowMs - one.beganMs) / 1000));
   }
 }

@@ -1,30 +1,27 @@
 package io.tidelog.backup.write;
 
-import java.nio.ByteBuffer;
-import io.tidelog.log.Filler;
-import io.tidelog.backup.restore.Gaps;
-import io.tidelog.backup.format.LogCopy;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.backup.restore.PointReader;
-import io.tidelog.log.ReadUpTo;
-
-import io.tidelog.record.RecordBatch;
-
 import static io.tidelog.backup.write.SimulatedLogs.DATA;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.backup.format.Archive;
+import io.tidelog.backup.format.LogCopy;
 import io.tidelog.backup.format.LogId;
 import io.tidelog.backup.format.Point;
 import io.tidelog.backup.format.Run;
+import io.tidelog.backup.restore.Gaps;
 import io.tidelog.backup.restore.PointCheck;
+import io.tidelog.backup.restore.PointReader;
 import io.tidelog.backup.restore.Restore;
 import io.tidelog.backup.restore.RestoredMetadata;
 import io.tidelog.backup.write.FailingStore.Fault;
 import io.tidelog.config.BackupSettings;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.disk.Disk;
+import io.tidelog.log.Filler;
+import io.tidelog.log.PartitionLog;
+import io.tidelog.log.ReadUpTo;
+import io.tidelog.record.RecordBatch;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.StoreEvents;
 import io.tidelog.store.Surroundings;
@@ -35,6 +32,7 @@ import io.tidelog.verify.Severity;
 import io.tidelog.verify.Verifier;
 import io.tidelog.verify.VerifyOptions;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -163,7 +161,8 @@ class BackupSimulationTest {
     }
 
     void restore(PointReader reader, Disk disk) throws IOException {
-      new Restore(reader, new RestoredMetadata(reader, Optional.empty()), disk, DATA).run(1, true, on(disk), QUIET);
+      new Restore(reader, new RestoredMetadata(reader, Optional.empty()), disk, DATA)
+          .run(1, true, on(disk), QUIET);
     }
 
     void assertRestored(Point point, Disk disk) throws IOException {
@@ -329,13 +328,15 @@ class BackupSimulationTest {
   }
 
   /** The checksum of each batch that a point has, by topic and offset. */
-  private static Map<String, Long> batchesOf(World world, Point point, Disk disk) throws IOException {
+  private static Map<String, Long> batchesOf(World world, Point point, Disk disk)
+      throws IOException {
     Map<String, Long> all = new TreeMap<>();
     try (LogStore logs = LogStore.open(List.of(DATA), SimulatedLogs.settings(), world.on(disk))) {
       for (LogCopy copy : point.logs()) {
         PartitionLog log = logs.find(copy.id().partition()).orElseThrow();
         for (long next = copy.start(); next < copy.end(); ) {
-          ByteBuffer bytes = new LocalReader().take(log.read(next, 1 << 16, ReadUpTo.HIGH_WATERMARK));
+          ByteBuffer bytes =
+              new LocalReader().take(log.read(next, 1 << 16, ReadUpTo.HIGH_WATERMARK));
           for (RecordBatch batch : Run.batchesOf(bytes)) {
             if (!Filler.is(batch) && batch.baseOffset() < copy.end()) {
               all.put(copy.id().topic() + "@" + batch.baseOffset(), batch.crc());
@@ -350,7 +351,8 @@ class BackupSimulationTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2})
-  void a_restore_around_any_damage_has_all_other_batches_and_names_the_rest(long seed) throws IOException {
+  void a_restore_around_any_damage_has_all_other_batches_and_names_the_rest(long seed)
+      throws IOException {
     try (World world = new World(seed)) {
       world.run(12);
       Point point = world.settle();
@@ -363,7 +365,15 @@ class BackupSimulationTest {
         String key = "_tidelog/backup/packs/" + run.pack();
         byte[] original = world.store.objects.get(key);
         // The first positions are in the fields that a batch's CRC does not cover.
-        int[] positions = {7, 11, 15, 16, run.sizeBytes() - 1, world.random.nextInt(run.sizeBytes()), world.random.nextInt(run.sizeBytes())};
+        int[] positions = {
+          7,
+          11,
+          15,
+          16,
+          run.sizeBytes() - 1,
+          world.random.nextInt(run.sizeBytes()),
+          world.random.nextInt(run.sizeBytes())
+        };
         int kind = (index + index / 8) % 8;
         if (kind == positions.length) {
           world.store.objects.remove(key);
@@ -382,7 +392,9 @@ class BackupSimulationTest {
         left.keySet().removeAll(gaps.offsets);
         assertThat(restored).as("damage %d of %s", kind, run).isEqualTo(left);
         if (kind < positions.length) {
-          assertThat(expected.size() - left.size()).as("damage %d of %s", kind, run).isLessThanOrEqualTo(2);
+          assertThat(expected.size() - left.size())
+              .as("damage %d of %s", kind, run)
+              .isLessThanOrEqualTo(2);
         }
         assertThat(gaps.offsets.isEmpty() || !gaps.notes.isEmpty()).isTrue();
         assertThat(Verifier.verify(disk, DATA, VerifyOptions.batches().withThreads(1)).findings())
@@ -412,7 +424,9 @@ class BackupSimulationTest {
       writer.checkNextPack();
       assertThat(writer.damage().orElseThrow().getValue()).contains(records.pack(), "is corrupt");
       writer.writePoint(false, Backup.Look.NOT_IF_IDLE);
-      assertThat(world.reliable.head().orElseThrow().listed()).extracting(Point.Entry::number).containsExactly(point.number() + 1);
+      assertThat(world.reliable.head().orElseThrow().listed())
+          .extracting(Point.Entry::number)
+          .containsExactly(point.number() + 1);
       world.checkListed();
       assertThat(writer.damage()).isEmpty();
     }
@@ -446,7 +460,8 @@ class BackupSimulationTest {
   }
 
   @Test
-  void a_partition_that_cannot_be_read_lags_and_the_last_point_before_that_stays() throws IOException {
+  void a_partition_that_cannot_be_read_lags_and_the_last_point_before_that_stays()
+      throws IOException {
     try (World world = new World(1)) {
       Point before = world.settle();
       Backup writer = world.writers[0];
@@ -462,8 +477,10 @@ class BackupSimulationTest {
       }
       Point lagging = world.reliable.head().orElseThrow().point();
       assertThat(lagging.number()).isEqualTo(before.number() + 5);
-      assertThat(lagging.lags()).containsExactly(Map.entry(table, new Point.Lag(before.timeMs(), "injected")));
-      assertThat(lagging.find(table).orElseThrow().runs()).isEqualTo(before.find(table).orElseThrow().runs());
+      assertThat(lagging.lags())
+          .containsExactly(Map.entry(table, new Point.Lag(before.timeMs(), "injected")));
+      assertThat(lagging.find(table).orElseThrow().runs())
+          .isEqualTo(before.find(table).orElseThrow().runs());
       assertThat(world.reliable.point(before.number())).isEqualTo(before);
 
       world.logs.unreadable = null;
@@ -475,7 +492,8 @@ class BackupSimulationTest {
   }
 
   @Test
-  void a_table_that_is_compacted_faster_than_it_is_copied_is_not_copied_in_each_round() throws IOException {
+  void a_table_that_is_compacted_faster_than_it_is_copied_is_not_copied_in_each_round()
+      throws IOException {
     try (World world = new World(1)) {
       world.logs.append("compacted", "cold", "x".repeat(3000));
       world.settle();
@@ -495,7 +513,8 @@ class BackupSimulationTest {
         world.writers[0].writePoint(true, Backup.Look.ALWAYS);
       }
       assertThat(fullCopies[0]).isEqualTo(1);
-      assertThat(world.writers[0].lags().get(world.logs.idOf("compacted")).reason()).contains("Raise its delete.retention.ms");
+      assertThat(world.writers[0].lags().get(world.logs.idOf("compacted")).reason())
+          .contains("Raise its delete.retention.ms");
     }
   }
 
@@ -515,7 +534,9 @@ class BackupSimulationTest {
         .startsWith(1L, 2L)
         .contains(5555L)
         .doesNotContain(2000L, 5556L);
-    assertThat(Thinning.keep(kept, 3, 100 * day, 7 * day, false)).as("after a step of the clock").hasSizeGreaterThan(100);
+    assertThat(Thinning.keep(kept, 3, 100 * day, 7 * day, false))
+        .as("after a step of the clock")
+        .hasSizeGreaterThan(100);
 
     kept.add(2, new Point.Entry(3, 0, false, true));
     assertThat(Thinning.keep(kept, 3, now, day, true)).contains(kept.get(2));

@@ -65,8 +65,8 @@ final class SimulatedLogs implements AutoCloseable {
   ReadHook beforeRead = (topic, offset) -> {};
 
   interface ReadHook {
- void accept(String topic, long offset) throws IOException;
- }
+    void accept(String topic, long offset) throws IOException;
+  }
 
   private final SplittableRandom random;
   private final Steps background = new Steps();
@@ -301,7 +301,7 @@ final class SimulatedLogs implements AutoCloseable {
         String topic = log.id().topic();
         beforeRead.accept(topic, offset);
         if (topic.equals(unreadable)
- || log.leaderEpoch() != epoch
+            || log.leaderEpoch() != epoch
             || !log.id().equals(idOf(topic))
             || offset < log(topic).view().start()) {
           throw new IOException("injected");

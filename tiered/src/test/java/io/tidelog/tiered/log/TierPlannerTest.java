@@ -1,30 +1,30 @@
 package io.tidelog.tiered.log;
 
-import java.util.HashSet;
-import java.io.IOException;
-import java.util.List;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidelog.config.TierPolicy;
 import io.tidelog.log.LogSettings;
-import java.util.stream.LongStream;
-import java.util.Map;
+import io.tidelog.log.LogView.Offsets;
 import io.tidelog.producer.OffsetRange;
+import io.tidelog.segment.TimedSegment;
+import io.tidelog.tiered.log.TierPlanner.Backlog;
+import io.tidelog.tiered.log.TierPlanner.Offload;
+import io.tidelog.tiered.metadata.RemoteSegment;
+import io.tidelog.tiered.metadata.RemoteSegments;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.LongStream;
+import org.apache.kafka.common.TopicIdPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentId;
 import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentMetadata;
 import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentMetadataUpdate;
 import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentState;
-import io.tidelog.tiered.metadata.RemoteSegment;
-import io.tidelog.tiered.metadata.RemoteSegments;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
-import io.tidelog.config.TierPolicy;
-import io.tidelog.segment.TimedSegment;
-import org.apache.kafka.common.TopicIdPartition;
-import org.apache.kafka.common.Uuid;
-import static org.assertj.core.api.Assertions.assertThat;
-
-import io.tidelog.log.LogView.Offsets;
-import io.tidelog.tiered.log.TierPlanner.Backlog;
-import io.tidelog.tiered.log.TierPlanner.Offload;
 
 /** The log has ten offsets in each segment, and its active one begins at 30. */
 class TierPlannerTest {
@@ -39,10 +39,15 @@ class TierPlannerTest {
   private List<OffsetRange> lost = List.of();
   private Uuid uploading;
 
-  private record Local(long baseOffset, int sizeBytes, long firstTimestamp, long maxTimestamp, long modifiedMs) implements TimedSegment {}
+  private record Local(
+      long baseOffset, int sizeBytes, long firstTimestamp, long maxTimestamp, long modifiedMs)
+      implements TimedSegment {}
 
   private TierPlanner plan() {
-    List<Local> segments = LongStream.of(0, 10, 20, 30).mapToObj(base -> new Local(base, 100, timestampMs, timestampMs, 1)).toList();
+    List<Local> segments =
+        LongStream.of(0, 10, 20, 30)
+            .mapToObj(base -> new Local(base, 100, timestampMs, timestampMs, 1))
+            .toList();
     return new TierPlanner(
         new TierPlanner.Facts(
             new Offsets(start, stable, 35, 35),
@@ -50,7 +55,8 @@ class TierPlannerTest {
             400,
             LogSettings.of(Map.of("retention.ms", "-1")),
             new TierPolicy(true, false, false, -1, -1, 1000, -1, 0, -1),
-            new Lineage(start, remote.finished(), one -> one.endOffset() + 1, true, damaged::contains),
+            new Lineage(
+                start, remote.finished(), one -> one.endOffset() + 1, true, damaged::contains),
             false,
             lost,
             offset -> false,
@@ -62,7 +68,9 @@ class TierPlannerTest {
     RemoteLogSegmentId id = new RemoteLogSegmentId(ORDERS, new Uuid(2, remote.count()));
     remote.apply(new RemoteLogSegmentMetadata(id, from, to - 1, 1, 1, 1, 100, Map.of(0, from)));
     if (isFinished) {
-      remote.apply(new RemoteLogSegmentMetadataUpdate(id, 1, Optional.empty(), RemoteLogSegmentState.COPY_SEGMENT_FINISHED, 1));
+      remote.apply(
+          new RemoteLogSegmentMetadataUpdate(
+              id, 1, Optional.empty(), RemoteLogSegmentState.COPY_SEGMENT_FINISHED, 1));
     }
     return remote.find(id.id()).orElseThrow();
   }

@@ -106,7 +106,10 @@ class RemoteMetadataTest {
     RemoteSegments segments = metadata.catchUp(ORDERS).get();
     assertThat(segments.finished()).hasSize(1);
     assertThat(segments.isComplete()).isFalse();
-    assertThat(metadata.problems(true)).singleElement().asString().contains("the record at offset 1");
+    assertThat(metadata.problems(true))
+        .singleElement()
+        .asString()
+        .contains("the record at offset 1");
   }
 
   @Test

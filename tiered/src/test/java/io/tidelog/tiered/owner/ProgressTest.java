@@ -22,7 +22,8 @@ class ProgressTest {
 
       new Progress(6, 7).write(disk, DATA, "backup-checkpoint", LOCATION);
 
-      assertThat(Progress.read(disk, DATA, "backup-checkpoint", LOCATION)).contains(new Progress(6, 7));
+      assertThat(Progress.read(disk, DATA, "backup-checkpoint", LOCATION))
+          .contains(new Progress(6, 7));
     }
   }
 }

@@ -1,9 +1,5 @@
 package io.tidelog.tiered.read;
 
-import java.util.concurrent.FutureTask;
-
-import io.tidelog.tiered.store.StoreWatch;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -17,6 +13,7 @@ import io.tidelog.testkit.Sample;
 import io.tidelog.testkit.SimDisk;
 import io.tidelog.tiered.layout.SegmentKey;
 import io.tidelog.tiered.layout.StoredSegments;
+import io.tidelog.tiered.store.StoreWatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -24,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentMetadata;
@@ -44,7 +42,14 @@ class RemoteReaderTest {
   private RemoteReader reader = newReader(64 * MIB);
 
   private RemoteReader newReader(long cacheBytes) {
-    return new RemoteReader(store.newManager(), local, CACHE, cacheBytes, 1, Platform.SYSTEM, new StoreWatch(() -> 0, 0));
+    return new RemoteReader(
+        store.newManager(),
+        local,
+        CACHE,
+        cacheBytes,
+        1,
+        Platform.SYSTEM,
+        new StoreWatch(() -> 0, 0));
   }
 
   @AfterEach

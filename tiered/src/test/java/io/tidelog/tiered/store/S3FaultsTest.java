@@ -1,15 +1,8 @@
 package io.tidelog.tiered.store;
 
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.HashMap;
-import java.util.List;
-import java.io.OutputStream;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
-import static org.assertj.core.api.Assertions.assertThat;
-
 import static io.tidelog.tiered.store.ObjectStoreContract.read;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpExchange;
@@ -17,11 +10,17 @@ import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import io.tidelog.disk.NioDisk;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.InetSocketAddress;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Responses that the real test server does not give. */
 class S3FaultsTest {
@@ -108,7 +107,8 @@ class S3FaultsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void a_server_without_conditional_writes_needs_a_setting(boolean isConditional) throws IOException {
+  void a_server_without_conditional_writes_needs_a_setting(boolean isConditional)
+      throws IOException {
     serve(
         30_000,
         exchange -> {
@@ -122,7 +122,8 @@ class S3FaultsTest {
         "s3.conditional.writes",
         "" + isConditional);
     if (isConditional) {
-      assertThatThrownBy(() -> store.putIfAbsent("a", Content.of(new byte[1]))).hasMessageContaining("set s3.conditional.writes=false");
+      assertThatThrownBy(() -> store.putIfAbsent("a", Content.of(new byte[1])))
+          .hasMessageContaining("set s3.conditional.writes=false");
     } else {
       assertThat(store.putIfAbsent("a", Content.of(new byte[1]))).isTrue();
     }
@@ -134,7 +135,8 @@ class S3FaultsTest {
     serve(
         1_000,
         exchange -> {
-          keys.add(exchange.getRequestHeaders().getFirst("x-amz-server-side-encryption-aws-kms-key-id"));
+          keys.add(
+              exchange.getRequestHeaders().getFirst("x-amz-server-side-encryption-aws-kms-key-id"));
           if (keys.size() > 1) {
             exchange.getRequestBody().transferTo(OutputStream.nullOutputStream());
             respond(exchange, 200, "done");

@@ -1,12 +1,13 @@
 package io.tidelog.tiered.store;
 
-import org.junit.jupiter.params.provider.EnumSource;
-import java.io.IOException;
-import java.util.Optional;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class StoreWatchTest {
   private long nowMs;
@@ -58,7 +59,8 @@ class StoreWatchTest {
           nowMs += 25_000;
           return watch.failure();
         };
-    assertThat(watch.run(StoreWatch.Call.READ, "one", slow)).contains("reads have not finished for 25 s");
+    assertThat(watch.run(StoreWatch.Call.READ, "one", slow))
+        .contains("reads have not finished for 25 s");
     assertThat(watch.run(StoreWatch.Call.WRITE, "one", slow)).isEmpty();
   }
 }
