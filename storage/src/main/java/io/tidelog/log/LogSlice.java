@@ -85,7 +85,7 @@ public final class LogSlice {
 
   /** Takes ownership of a buffer if it holds the whole slice; returns whether it does. */
   boolean adopt(PrefetchBuffer buffer) {
-    prefetched = buffer.holds(segment, position, sizeBytes) ? buffer : null;
+    prefetched = sizeBytes > 0 && buffer.holds(segment, position, sizeBytes) ? buffer : null;
     return prefetched != null;
   }
 

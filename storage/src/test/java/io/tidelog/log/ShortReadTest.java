@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.disk.DiskFile;
+import io.tidelog.segment.PrefetchBuffer;
+import io.tidelog.segment.Segment;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.segment.TruncatedFileException;
 import io.tidelog.store.Lab;
@@ -91,6 +93,21 @@ class ShortReadTest {
 
     assertThat(disk.calls() - callsBefore).isEqualTo(1);
     assertThat(slice.prefetched()).isEqualTo(Lab.bytesAt(log, BATCHES + 2, 25_000));
+    slice.release();
+  }
+
+  /** Compaction can leave a read no batch below its bound. */
+  @Test
+  void one_that_finds_no_batch_has_no_prefetched_bytes() throws IOException {
+    Segment segment = log.view().segment(0);
+    assertThat(segment.pin()).isTrue();
+    LogSlice slice = LogSlice.pinned(segment, 1153, 0, List.of());
+    PrefetchBuffer buffer = PrefetchBuffer.tryAcquire(100);
+
+    assertThat(slice.adopt(buffer)).isFalse();
+    assertThat(slice.prefetched()).isNull();
+
+    buffer.release();
     slice.release();
   }
 
