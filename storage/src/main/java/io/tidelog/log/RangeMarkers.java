@@ -128,13 +128,17 @@ public final class RangeMarkers {
         Comparator.comparingLong(
                 (ProducerState one) -> firstAborts.getOrDefault(one.producerId(), range.end()))
             .thenComparing(one -> committing.contains(one.producerId())));
+    // The index lacks the aborts at offsets that this log never had.
+    boolean missesLater = log.healing().hasMissingIn(new OffsetRange(range.end(), Long.MAX_VALUE));
     long free = range.start();
     for (ProducerState open : byUrgency) {
       while (markers.containsKey(free)) {
         free++;
       }
       long id = open.producerId();
-      boolean knowsAll = recorded.contains(id) || !aborting.contains(id);
+      boolean knowsAll =
+          (recorded.contains(id) || !aborting.contains(id))
+              && !(missesLater && committing.contains(id));
       if (free < range.end() && (committed.contains(id) || (knowsAll && isCommitted(open)))) {
         add(free, id, Outcome.COMMIT);
       }

@@ -359,22 +359,63 @@ class RangeRestoreTest {
     giveUpInTurn("ddCddAdC", List.of(0L, 6L), new OffsetRange(1, 6));
   }
 
+  @Test
+  void no_commit_is_inferred_across_a_later_range_that_the_replica_never_had() throws IOException {
+    SimDisk disk = new SimDisk(1);
+    SimDisk second = new SimDisk(2);
+    try (Replica follower = Replica.open(second, DATA, Map.of());
+        Replica leader = Replica.open(disk, DATA, Map.of())) {
+      lead(leader, "dddAdC");
+      follower.log.replica().becomeFollower(1);
+      for (long offset = 0; offset < 3; offset++) {
+        follower.log.replica().appendAsFollower(1, Lab.bytesAt(leader.log, offset, 1));
+      }
+      follower.log.replica().skipLostAsFollower(1, 1, 4);
+      follower.copy(leader, 1);
+    }
+    List<FullScan.Batch> all = FullScan.of(disk, FOLDER).batches();
+    Loss.flip(second, all.get(1).file(), all.get(1).end() - 1);
+    Loss.flip(disk, all.get(1).file(), all.get(1).end() - 1);
+    Loss.flip(disk, all.get(3).file(), all.get(3).end() - 1);
+    try (Replica other = Replica.open(disk, DATA, Map.of());
+        Replica follower = Replica.open(second, DATA, Map.of());
+        Replica copy = Replica.open(new SimDisk(3), DATA, Map.of())) {
+      Lab.values(other.log);
+      Lab.values(follower.log);
+      List<List<RecordBatch>> sent =
+          List.of(
+              RangeMarkers.decode(RangeMarkers.encode(other.log, 1)),
+              RangeMarkers.decode(RangeMarkers.encode(other.log, 3)));
+
+      RangeRestore.giveUp(follower.log, new OffsetRange(1, 2), sent);
+      RangeRestore.giveUp(follower.log, new OffsetRange(3, 4), sent);
+
+      copy.log.replica().becomeFollower(1);
+      copy.copy(follower, 1);
+      assertThat(CommittedReader.all(copy.log)).containsOnlyKeys(4L);
+    }
+  }
+
   /** The plan has one producer's batches: d for a record, C for a commit and A for an abort. */
+  private static void lead(Replica replica, String plan) throws IOException {
+    replica.log.replica().becomeLeader(1);
+    Writers writers = new Writers();
+    for (int i = 0; i < plan.length(); i++) {
+      if (plan.charAt(i) == 'd') {
+        writers.transactional(0, 1, START_MS).to(replica.log, 1);
+      } else {
+        Outcome outcome = plan.charAt(i) == 'C' ? Outcome.COMMIT : Outcome.ABORT;
+        replica.log.appendMarker(writers.end(0, outcome, TransactionProtocol.V1), 1);
+      }
+    }
+    replica.commitAll(1);
+  }
+
   private static void giveUpInTurn(String plan, List<Long> visible, OffsetRange... ranges)
       throws IOException {
     SimDisk disk = new SimDisk(1);
     try (Replica replica = Replica.open(disk, DATA, Map.of())) {
-      replica.log.replica().becomeLeader(1);
-      Writers writers = new Writers();
-      for (int i = 0; i < plan.length(); i++) {
-        if (plan.charAt(i) == 'd') {
-          writers.transactional(0, 1, START_MS).to(replica.log, 1);
-        } else {
-          Outcome outcome = plan.charAt(i) == 'C' ? Outcome.COMMIT : Outcome.ABORT;
-          replica.log.appendMarker(writers.end(0, outcome, TransactionProtocol.V1), 1);
-        }
-      }
-      replica.commitAll(1);
+      lead(replica, plan);
     }
     List<FullScan.Batch> all = FullScan.of(disk, FOLDER).batches();
     for (OffsetRange range : ranges) {
