@@ -58,7 +58,11 @@ final class EmptyStart {
     try (Archive archive = Archive.of(settings.explicit(), around.disk())) {
       archive.requireOutside(directories);
       Archive.Head head = archive.head().orElse(null);
-      if (head != null) {
+      if (head == null) {
+        LOG.warn(
+            "{} has no restore point, so the node starts empty. If it should have one, check that it is mounted.",
+            archive.location());
+      } else {
         restore(archive, head, settings, directories.get(0), choice.equals("take-over"), around);
       }
     }

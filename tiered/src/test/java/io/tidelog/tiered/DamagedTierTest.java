@@ -1,23 +1,36 @@
 package io.tidelog.tiered;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.tidelog.disk.NioDisk;
 import io.tidelog.health.FeatureReport.Problem;
 import io.tidelog.health.Finding.Kind;
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.ReadUpTo;
+import io.tidelog.metadata.IdentityFiles;
+import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.testkit.Sample;
+import io.tidelog.tiered.owner.Claim;
+import io.tidelog.tiered.owner.NodeClaims;
+import io.tidelog.tiered.owner.Ownership;
+import io.tidelog.tiered.store.DirectoryStore;
+import io.tidelog.tiered.store.ObjectStore;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
+import java.util.OptionalInt;
+import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterEach;
@@ -109,6 +122,73 @@ class DamagedTierTest {
     node.start();
     assertThat(node.write("orders", 9, 10)).isEqualTo(9);
     assertThat(node.read("orders", 0)).hasSize(10);
+  }
+
+  @Test
+  void a_restored_copy_never_lists_the_later_records_of_its_original() throws Exception {
+    node.stop();
+    Path copy = directory.resolve("copy");
+    TieredNode.copy(node.data, copy);
+    node.start();
+    node.write("orders", 100, 112);
+    node.tierAll("orders");
+    node.stop();
+    Utils.delete(node.data.toFile());
+    Files.move(copy, node.data);
+    ObjectStore store = new DirectoryStore(new NioDisk(), node.bucket);
+    new Ownership(Ownership.Use.TIER, store.location(), new NioDisk(), List.of(node.data))
+        .takeOver(NodeClaims.lastFor(store, 1).orElseThrow());
+
+    for (int end : List.of(13, 17, 24)) {
+      loseList();
+      node.start();
+      node.until(() -> fetch(0) == 0);
+      node.write("orders", (int) node.offsets("orders").end(), end);
+      node.tierAll("orders");
+      assertThat(node.read("orders", 0)).isEqualTo(IntStream.range(0, end).boxed().toList());
+    }
+  }
+
+  @Test
+  void a_store_that_takes_no_claim_is_still_freed() throws Exception {
+    ObjectStore real = new DirectoryStore(new NioDisk(), node.bucket);
+    node.stop();
+    ObjectStore full =
+        (ObjectStore)
+            Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {ObjectStore.class},
+                (proxy, method, arguments) -> {
+                  if (method.getName().startsWith("put")) {
+                    throw new IOException("No space left");
+                  }
+                  return method.invoke(real, arguments);
+                });
+    NodeIdentity self =
+        IdentityFiles.read(new NioDisk(), List.of(node.data), OptionalInt.empty()).orElseThrow();
+    NodeClaims claims =
+        new NodeClaims(
+            full,
+            new Ownership(Ownership.Use.TIER, real.location(), new NioDisk(), List.of(node.data)),
+            self);
+    Claim last = NodeClaims.lastFor(real, 1).orElseThrow();
+    Claim own = new Claim(0, 0, last.clusterId(), 1, "next", false, last.directories());
+    Claim other = new Claim(0, 0, last.clusterId(), 1, "next", false, Set.of("other"));
+
+    claims.requireAndTryToClaim(own);
+
+    assertThatThrownBy(() -> claims.require(own, true)).hasMessage("No space left");
+    assertThatThrownBy(() -> claims.requireAndTryToClaim(other)).hasMessageContaining("take-over");
+  }
+
+  @Test
+  void a_claim_follows_the_directories_without_an_upload() throws Exception {
+    ObjectStore store = new DirectoryStore(new NioDisk(), node.bucket);
+    node.settings = node.settings.with("log.dirs", node.data + "," + directory.resolve("second"));
+
+    node.restart();
+
+    node.until(() -> NodeClaims.lastFor(store, 1).orElseThrow().directories().size() == 2);
   }
 
   @Test

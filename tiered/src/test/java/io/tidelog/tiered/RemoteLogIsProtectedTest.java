@@ -175,16 +175,35 @@ class RemoteLogIsProtectedTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void from_a_copy_that_does_not_know_the_location(boolean isRenamed) throws Exception {
+    try (TieredNode node = withSixRemoteRecords()) {
+      node.stop();
+      TieredNode.copy(Files.move(node.data, directory.resolve("original")), node.data);
+      if (isRenamed) {
+        Path link = Files.createSymbolicLink(directory.resolve("mount"), node.bucket);
+        node.settings = node.settings.with("tidelog.remote.location", link.toUri().toString());
+      } else { // As an earlier release leaves it.
+        Files.delete(node.data.resolve("remote-checkpoint"));
+        Files.delete(node.data.resolve("remote-identity"));
+      }
+      node.start();
+      node.admin.deleteTopics(List.of("kept")).all().get();
+      node.until(() -> node.probe().counters().isEmpty());
+      node.probe().runNow().get();
+
+      assertThat(node.objects("kept", "")).hasSize(6);
+      assertThat(node.probe().storeError()).contains("take-over");
+    }
+  }
+
   @Test
   void from_a_copy_of_the_node_until_it_takes_over() throws Exception {
     try (TieredNode node = withSixRemoteRecords()) {
       node.stop();
       Path original = Files.move(node.data, directory.resolve("original"));
-      assertThat(
-              new ProcessBuilder("cp", "-R", original.toString(), node.data.toString())
-                  .start()
-                  .waitFor())
-          .isZero();
+      TieredNode.copy(original, node.data);
       node.start();
       node.admin.deleteTopics(List.of("kept")).all().get();
       node.until(() -> node.probe().counters().isEmpty() && node.probe().storeError() != null);

@@ -1,5 +1,6 @@
 package io.tidelog.tiered;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tidelog.broker.Broker;
@@ -92,6 +93,11 @@ final class TieredNode implements AutoCloseable {
                 ThreadScheduler.start(3, LoggerFactory.getLogger(TieredNode.class)::error),
                 BrokerHooks.loggedEvents()));
     admin = Admin.create(client(Map.of()));
+  }
+
+  static void copy(Path from, Path to) throws Exception {
+    assertThat(new ProcessBuilder("cp", "-R", from.toString(), to.toString()).start().waitFor())
+        .isZero();
   }
 
   void restart() throws Exception {

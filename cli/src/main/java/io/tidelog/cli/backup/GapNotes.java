@@ -4,6 +4,7 @@ import io.tidelog.backup.format.LogId;
 import io.tidelog.backup.restore.Gaps;
 import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Progress;
+import io.tidelog.cli.terminal.Row;
 import java.util.HashSet;
 import java.util.Set;
 
@@ -20,12 +21,15 @@ final class GapNotes implements Gaps {
 
   @Override
   public void lost(LogId log, long from, long to) {
-    lacks("%s lacks the offsets %d to %d.".formatted(log, from, to - 1));
+    print(
+        rowOf(log).with("firstOffset", from).with("lastOffset", to - 1),
+        "%s lacks the offsets %d to %d.".formatted(log, from, to - 1));
   }
 
   @Override
   public void undecided(LogId log, long producerId, long firstOffset, boolean isAborted) {
-    lacks(
+    print(
+        rowOf(log).with("producerId", producerId),
         "The transaction of producer %d at offset %d of %s may have lost its marker there. %s"
             .formatted(
                 producerId,
@@ -38,9 +42,21 @@ final class GapNotes implements Gaps {
 
   @Override
   public void lacks(String what) {
+    print(Row.of("gap"), what);
+  }
+
+  private static Row rowOf(LogId log) {
+    return Row.of("gap").with("topic", log.topic()).with("partition", log.index());
+  }
+
+  private void print(Row row, String what) {
     if (printed.add(what)) {
       progress.erase();
-      output.note(what);
+      if (output.isJson()) {
+        output.result(row.with("message", what), what);
+      } else {
+        output.note(what);
+      }
     }
   }
 }

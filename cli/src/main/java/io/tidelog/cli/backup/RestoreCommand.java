@@ -327,6 +327,7 @@ public final class RestoreCommand implements Callable<Integer> {
       output.note(
           "These topics get all their records on the local disk, and are no longer tiered: "
               + String.join(", ", tiered));
+      output.note("To use the original's remote store again, run `tidelog take-over` first.");
     }
     if (!point.origin().settings().isEmpty()) {
       output.note(

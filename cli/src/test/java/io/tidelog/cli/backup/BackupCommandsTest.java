@@ -378,6 +378,8 @@ class BackupCommandsTest {
     assertThat(read("orders")).isEqualTo("first\nlast\n");
     assertThat(ok("restore ~/store --topic orders --as back --execute --skip-damage @"))
         .contains("records=2", "offsets 1 to 1");
+    assertThat(ok("restore ~/store --data ~/json --execute --skip-damage --json"))
+        .contains("\"topic\":\"orders\",\"partition\":0,\"firstOffset\":1,\"lastOffset\":1");
   }
 
   @Test

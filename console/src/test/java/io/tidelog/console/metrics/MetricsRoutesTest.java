@@ -65,7 +65,7 @@ class MetricsRoutesTest {
 
   @TempDir static Path data;
   private static TestConsole console;
-  private FakeProbes probes;
+  private static FakeProbes probes;
 
   @BeforeAll
   static void start() throws Exception {
@@ -83,6 +83,7 @@ class MetricsRoutesTest {
     Files.write(segment, bytes);
 
     console = TestConsole.start(data, SETTINGS);
+    probes = FakeProbes.in(console);
     var log =
         console
             .broker()
@@ -103,7 +104,9 @@ class MetricsRoutesTest {
 
   @BeforeEach
   void reportFeatures() {
-    probes = FakeProbes.in(console);
+    probes.windows.clear();
+    probes.uploads.clear();
+    probes.storeError = null;
     probes.windows.add(FakeProbes.window("workers", ACQUIRED, 1_500, null));
     probes.uploads.add(FakeProbes.uploads(0, 2_000, null));
   }

@@ -141,6 +141,8 @@ public final class Restore {
     Point newest;
     Scheduler scheduler = around.scheduler();
     try (scheduler) {
+      // A point that is written during the restore shows that the original lives.
+      newest = archive.head().map(Archive.Head::point).orElse(point);
       StoredRecords records = new StoredRecords(reader);
       requireUnused();
       disk.createDirectories(directory);
@@ -181,7 +183,6 @@ public final class Restore {
           }
         }
       }
-      newest = archive.head().map(Archive.Head::point).orElse(point);
     }
     Uuid directoryId = Ids.next(around.random());
     NodeIdentity node =

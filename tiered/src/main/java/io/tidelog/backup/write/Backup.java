@@ -229,7 +229,8 @@ final class Backup {
               .formatted(archive.location(), expected));
     }
     Claim own = origin().claim(nextNumber(), clock.millis());
-    ownership.require(found == null ? null : found.point().claim(), own, head != null);
+    ownership.require(
+        found == null ? null : found.point().claim(), own, source.node(), head != null);
     if (found == null) {
       return;
     }
@@ -248,6 +249,10 @@ final class Backup {
     }
     firstOwn = isSameOwner ? point.firstOwn() : found.lastNumber() + 1;
     head = found;
+  }
+
+  boolean runsOnCopy() {
+    return ownership.isCopy();
   }
 
   /** Another broker has written a point, so an empty store would be the wrong one. */

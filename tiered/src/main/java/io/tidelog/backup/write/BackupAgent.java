@@ -70,6 +70,7 @@ public final class BackupAgent implements BackupProbe, NodeFeature {
 
   private long cleanedPoint = -1;
   private boolean isCleaning;
+  private boolean mayBeCopy = true;
   private Lasting cleanupFailure;
   private Lasting checkFailure;
 
@@ -136,7 +137,16 @@ public final class BackupAgent implements BackupProbe, NodeFeature {
   private void standBy() {
     point = 0;
     error = "";
-    problems = List.of();
+    mayBeCopy = mayBeCopy && backup.runsOnCopy();
+    problems =
+        mayBeCopy && !isWriter()
+            ? List.of(
+                new Problem(
+                    Kind.BACKUP_FAILING,
+                    "",
+                    "this broker runs on a copy of its files, so it cannot continue the backup",
+                    "If it replaces the original, run `tidelog take-over` on it."))
+            : List.of();
     failingSinceMs = null;
     lastGoodMs = elapsedMs();
   }

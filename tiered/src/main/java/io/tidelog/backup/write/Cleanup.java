@@ -92,11 +92,11 @@ final class Cleanup {
   }
 
   private void plan(Point newest, NavigableSet<Long> listed) throws IOException {
-    Map<String, Long> packs = inspect(newest);
     NavigableSet<Long> stored = archive.pointsFrom(newest.firstOwn());
     if (stored.isEmpty() || stored.last() != newest.number()) {
       return; // A late write can take the number of a deleted point. Nothing continues from it.
     }
+    Map<String, Long> packs = inspect(newest);
     stored.stream().filter(number -> !listed.contains(number)).forEach(unlistedPoints::add);
     unusedBytes = 0;
     for (String pack : packs.keySet()) {

@@ -83,7 +83,10 @@ final class Continuation {
             segments ->
                 segments.isComplete() || !services.relisting.isPossible() || log.sizeBytes() > 0
                     ? CompletableFuture.completedFuture(segments)
-                    : services.relisting.run(log).handle((count, failure) -> segments))
+                    : services
+                        .relisting
+                        .run(log, Long.MAX_VALUE)
+                        .handle((count, failure) -> segments))
         .thenComposeAsync(segments -> settle(log, leaderEpoch, segments), services.local);
   }
 

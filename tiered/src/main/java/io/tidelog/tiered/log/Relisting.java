@@ -1,7 +1,9 @@
 package io.tidelog.tiered.log;
 
 import io.tidelog.log.LogView;
+import io.tidelog.log.LostRanges;
 import io.tidelog.log.PartitionLog;
+import io.tidelog.producer.OffsetRange;
 import io.tidelog.tiered.layout.SegmentKey;
 import io.tidelog.tiered.layout.TidelogRemoteStorageManager;
 import io.tidelog.tiered.metadata.MetadataRecords;
@@ -11,13 +13,17 @@ import io.tidelog.tiered.store.DamagedObjectException;
 import io.tidelog.tiered.store.StoredObject;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.apache.kafka.common.TopicIdPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentMetadata;
 import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentMetadataUpdate;
 import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentState;
@@ -26,8 +32,14 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Rebuilds the list of a partition's remote segments from the manifests in a built-in store. It
- * changes only {@code __remote_log_metadata}. Its invariant: offsets count as neither local nor
- * remote only after this cluster's store was listed and had no object for them. Thread-safe.
+ * changes only {@code __remote_log_metadata}. Thread-safe. Its invariants:
+ *
+ * <ol>
+ *   <li>Offsets count as neither local nor remote only after this cluster's store was listed and
+ *       had no object for them.
+ *   <li>A segment is added only for offsets that nothing newer has. After a file copy was restored,
+ *       the store has the original's later records too, in the same leader epoch.
+ * </ol>
  */
 final class Relisting {
   private static final Logger LOG = LoggerFactory.getLogger(Relisting.class);
@@ -66,8 +78,15 @@ final class Relisting {
 
   /** Adds what the list lacks, and returns how many segments that were. */
   CompletableFuture<Integer> run(PartitionLog log) {
-    long localStart = log.view().localStart();
-    return search(log)
+    return run(log, log.view().localStart());
+  }
+
+  /**
+   * @param neededBelow the local log has the offsets from this one on
+   */
+  CompletableFuture<Integer> run(PartitionLog log, long neededBelow) {
+    long localStart = Math.min(neededBelow, log.view().localStart());
+    return search(log, neededBelow)
         .thenCompose(
             found -> {
               CompletableFuture<Void> written = CompletableFuture.completedFuture(null);
@@ -115,7 +134,7 @@ final class Relisting {
    * The order matters. An upload is announced before its objects exist, and a manifest is deleted
    * before its segment leaves the list.
    */
-  CompletableFuture<Found> search(PartitionLog log) {
+  CompletableFuture<Found> search(PartitionLog log, long neededBelow) {
     LogView view = log.view();
     TopicIdPartition id = Services.idOf(log);
     return Services.on(services.deleters, () -> manager.store().listAll(SegmentKey.prefixOf(id)))
@@ -125,10 +144,13 @@ final class Relisting {
                     .catchUp(log)
                     .thenCompose(
                         listed ->
-                            Services.on(services.deleters, () -> unlisted(objects, listed, view))));
+                            Services.on(
+                                services.deleters,
+                                () -> unlisted(objects, listed, view, neededBelow))));
   }
 
-  private Found unlisted(List<StoredObject> objects, RemoteSegments listed, LogView view)
+  private Found unlisted(
+      List<StoredObject> objects, RemoteSegments listed, LogView view, long neededBelow)
       throws IOException {
     List<RemoteLogSegmentMetadata> found = new ArrayList<>();
     Map<Long, String> unreadable = new TreeMap<>();
@@ -169,9 +191,63 @@ final class Relisting {
                         .anyMatch(one -> one.startOffset() <= offset && offset <= one.endOffset())
                     || listed.firstFrom(offset, one -> one.startOffset() <= offset).isPresent());
     return new Found(
-        found,
+        needed(found, listed, view.start(), neededBelow),
         objects.isEmpty()
             ? services.owner.whyNotClaimed()
             : unreadable.values().stream().findFirst().orElse(null));
+  }
+
+  /** Leaves out redundant segments, the oldest upload first. Expired ones stay, to be deleted. */
+  private static List<RemoteLogSegmentMetadata> needed(
+      List<RemoteLogSegmentMetadata> found, RemoteSegments listed, long from, long to) {
+    Map<Uuid, RemoteSegment> all = new LinkedHashMap<>();
+    listed.finished().forEach(one -> all.put(one.id(), one));
+    found.forEach(one -> all.put(one.remoteLogSegmentId().id(), RemoteSegment.of(one)));
+    NavigableMap<Long, List<RemoteSegment>> byStart = new TreeMap<>();
+    long longest = 0;
+    for (RemoteSegment one : all.values()) {
+      byStart.computeIfAbsent(one.startOffset(), start -> new ArrayList<>()).add(one);
+      longest = Math.max(longest, one.endOffset() - one.startOffset());
+    }
+    List<RemoteLogSegmentMetadata> byAge = new ArrayList<>(found);
+    byAge.sort(Comparator.comparingLong(RemoteLogSegmentMetadata::eventTimestampMs));
+    List<RemoteLogSegmentMetadata> needed = new ArrayList<>();
+    for (RemoteLogSegmentMetadata candidate : byAge) {
+      RemoteSegment one = all.get(candidate.remoteLogSegmentId().id());
+      byStart.get(one.startOffset()).remove(one);
+      List<RemoteSegment> others =
+          byStart.subMap(one.startOffset() - longest, true, one.endOffset(), true).values().stream()
+              .flatMap(List::stream)
+              .toList();
+      if (one.endOffset() < from || hasOwnOffsets(one, others, from, to)) {
+        byStart.get(one.startOffset()).add(one);
+        needed.add(candidate);
+      }
+    }
+    return needed;
+  }
+
+  private static boolean hasOwnOffsets(
+      RemoteSegment segment, List<RemoteSegment> others, long from, long to) {
+    for (int epoch : segment.epochs().keySet()) {
+      List<OffsetRange> own =
+          LostRanges.without(
+              LostRanges.without(offsetsIn(segment, epoch), 0, from), to, Long.MAX_VALUE);
+      for (RemoteSegment other : others) {
+        own = LostRanges.without(own, offsetsIn(other, epoch));
+      }
+      if (!own.isEmpty()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static List<OffsetRange> offsetsIn(RemoteSegment segment, int epoch) {
+    NavigableMap<Integer, Long> starts = segment.epochs();
+    Map.Entry<Integer, Long> next = starts.higherEntry(epoch);
+    long end = next == null ? segment.endOffset() + 1 : next.getValue();
+    long start = starts.getOrDefault(epoch, end);
+    return start < end ? List.of(new OffsetRange(start, end)) : List.of();
   }
 }

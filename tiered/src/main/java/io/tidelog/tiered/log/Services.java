@@ -30,6 +30,7 @@ import java.security.SecureRandom;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -80,6 +81,7 @@ final class Services implements Closeable {
   volatile boolean isClosed;
 
   private final Ownership ownership;
+  private volatile Set<String> checkedDirectories = Set.of();
 
   /** Null for a plugin. */
   private final NodeClaims claims;
@@ -104,7 +106,7 @@ final class Services implements Closeable {
             around.disk(),
             cache.node().directoryIds().keySet());
     ownership.begin();
-    this.claims = store.isPresent() ? new NodeClaims(store.get(), ownership) : null;
+    this.claims = store.isPresent() ? new NodeClaims(store.get(), ownership, cache.node()) : null;
     this.watch = new StoreWatch(this::elapsedMs, settings.number(Tier.INTERVAL));
     this.relisting = new Relisting(this);
     this.metadata = RemoteMetadata.open(node, around);
@@ -200,27 +202,46 @@ final class Services implements Closeable {
     }
   }
 
-  /** Throws unless the store is this cluster's, and this node is no copy. Blocks. */
-  void requireOwnership(boolean writes) throws IOException {
-    if (writes && !ownership.isCopy()) {
-      owner.confirm(this::newestSegments);
-    } else {
-      owner.check(this::newestSegments);
-    }
+  private Claim ownClaim() {
     NodeIdentity self = cache.node();
-    Claim own =
-        new Claim(
-            0,
-            nowMs(),
-            self.clusterId(),
-            self.nodeId(),
-            process,
-            false,
-            Claim.directoriesOf(self, cache.image()));
+    Set<String> directories = Claim.directoriesOf(self, cache.image());
+    return new Claim(0, nowMs(), self.clusterId(), self.nodeId(), process, false, directories);
+  }
+
+  /** Whether the cluster's directories have changed since {@link #checkOwnership}. */
+  boolean hasOtherDirectories() {
+    return claims != null && !ownClaim().directories().equals(checkedDirectories);
+  }
+
+  /**
+   * Throws unless the store is this cluster's, and this node is no copy. Blocks. It keeps the claim
+   * up to date, because a cluster can replace all its disks between two uploads.
+   */
+  void checkOwnership() throws IOException {
+    owner.check(this::newestSegments);
+    Claim own = ownClaim();
     if (claims == null) {
-      ownership.require(null, own, false);
+      ownership.require(null, own, cache.node(), false);
+    } else if (claims.isOutdated(own) && !newestSegments().isEmpty()) {
+      claims.requireAndTryToClaim(own);
     } else {
-      claims.require(own, writes);
+      claims.require(own, false);
+    }
+    checkedDirectories = own.directories();
+  }
+
+  private void requireOwnership(StoreWatch.Call kind) throws IOException {
+    if (ownership.isCopy()) {
+      owner.check(this::newestSegments);
+    } else {
+      owner.confirm(this::newestSegments);
+    }
+    if (claims == null) {
+      ownership.require(null, ownClaim(), cache.node(), false);
+    } else if (kind == StoreWatch.Call.DELETE) {
+      claims.requireAndTryToClaim(ownClaim());
+    } else {
+      claims.require(ownClaim(), true);
     }
   }
 
@@ -232,7 +253,7 @@ final class Services implements Closeable {
         segment.remoteLogSegmentId(),
         () -> {
           try {
-            requireOwnership(true);
+            requireOwnership(kind);
             return call.run();
           } catch (IOException | RemoteStorageException | RuntimeException e) {
             isStoreSuspect = true;

@@ -164,7 +164,10 @@ public final class Tier implements RemoteTier, RemoteProbe, NodeFeature {
     ObjectStore store = StorageManagers.storeOf(services.manager).orElse(null);
     RemoteDamage damage = services.reader.damage();
     damage.removeIf(entry -> !isListed(entry.segment()));
-    if (services.isStoreSuspect || storeCheck.error() != null || !damage.all().isEmpty()) {
+    if (services.isStoreSuspect
+        || services.hasOtherDirectories()
+        || storeCheck.error() != null
+        || !damage.all().isEmpty()) {
       services.isStoreSuspect = false;
       CompletableFuture<?> unused =
           storeCheck.start(
@@ -176,7 +179,7 @@ public final class Tier implements RemoteTier, RemoteProbe, NodeFeature {
                           store.check();
                         }
                         damage.recheck();
-                        services.requireOwnership(false);
+                        services.checkOwnership();
                         return null;
                       }));
     }
@@ -292,7 +295,10 @@ public final class Tier implements RemoteTier, RemoteProbe, NodeFeature {
     String name = log.topicPartition().topic() + " " + log.topicPartition().partition() + " ";
     return (executes
             ? services.relisting.run(log)
-            : services.relisting.search(log).thenApply(found -> found.segments().size()))
+            : services
+                .relisting
+                .search(log, log.view().localStart())
+                .thenApply(found -> found.segments().size()))
         .handle(
             (count, failure) ->
                 name

@@ -5,6 +5,7 @@ import io.tidelog.health.FeatureReport.Problem;
 import io.tidelog.health.Finding.Check;
 import io.tidelog.health.Finding.Kind;
 import io.tidelog.metrics.RemoteProbe;
+import io.tidelog.tiered.owner.Ownership;
 import io.tidelog.tiered.read.RemoteDamage;
 import java.util.Comparator;
 import java.util.List;
@@ -27,11 +28,7 @@ public final class TierFindings {
         Check.TIERING,
         Stream.concat(
             Stream.concat(
-                Stream.ofNullable(remote.storeError())
-                    .map(
-                        error ->
-                            new Problem(
-                                Kind.REMOTE_STORE_FAILING, "", "the remote store fails: " + error)),
+                Stream.ofNullable(remote.storeError()).map(TierFindings::failing),
                 damage.stream().map(TierFindings::damaged)),
             remote.uploads().stream()
                 .filter(
@@ -40,6 +37,17 @@ public final class TierFindings {
                             >= (one.error() == null ? SLOW_UPLOAD_MS : FAILING_UPLOAD_MS))
                 .sorted(Comparator.comparingLong(RemoteProbe.Uploads::copyLagBytes).reversed())
                 .map(TierFindings::stuck)));
+  }
+
+  private static Problem failing(String error) {
+    String detail = "the remote store fails: " + error;
+    return error.contains(Ownership.REJECTED)
+        ? new Problem(
+            Kind.REMOTE_STORE_FAILING,
+            "",
+            detail,
+            "Remote reads work. This node uploads and deletes nothing, so its local segments stay.")
+        : new Problem(Kind.REMOTE_STORE_FAILING, "", detail);
   }
 
   private static Problem damaged(RemoteDamage.Entry entry) {

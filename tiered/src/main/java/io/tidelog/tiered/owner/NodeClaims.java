@@ -2,6 +2,7 @@ package io.tidelog.tiered.owner;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.tiered.store.Content;
 import io.tidelog.tiered.store.MissingObjectException;
 import io.tidelog.tiered.store.ObjectStore;
@@ -30,9 +31,11 @@ public final class NodeClaims {
 
   private final ObjectStore store;
   private final Ownership ownership;
+  private final NodeIdentity node;
   private boolean hasClaimed;
 
-  public NodeClaims(ObjectStore store, Ownership ownership) {
+  public NodeClaims(ObjectStore store, Ownership ownership, NodeIdentity node) {
+    this.node = node;
     this.store = store;
     this.ownership = ownership;
   }
@@ -61,10 +64,27 @@ public final class NodeClaims {
     }
   }
 
+  /** Like {@link #require} for a write, but goes on if the store takes no claim, as a full one. */
+  public void requireAndTryToClaim(Claim own) throws IOException {
+    try {
+      require(own, true);
+    } catch (IOException rejectedOrFailed) {
+      require(own, false);
+    }
+  }
+
+  /** Whether the node has no claim, or one with other directories. */
+  public boolean isOutdated(Claim own) throws IOException {
+    Claim stored = read(store, PREFIX + own.nodeId());
+    return stored == null || !stored.directories().equals(own.directories());
+  }
+
   private static boolean isCurrent(Claim stored, Claim own, boolean writes) {
     return stored != null
         && stored.process().equals(own.process())
-        && (!writes || Math.abs(own.timeMs() - stored.timeMs()) < RENEW_MS);
+        && (!writes
+            || (Math.abs(own.timeMs() - stored.timeMs()) < RENEW_MS
+                && stored.directories().equals(own.directories())));
   }
 
   private synchronized void renew(Claim own, boolean writes) throws IOException {
@@ -76,7 +96,7 @@ public final class NodeClaims {
     List<Claim> claims = isOwn ? List.of(stored) : all(store);
     List<Claim> ofCluster = claims.stream().filter(own::hasOwnerOf).toList();
     Claim last = lastOf(ofCluster.isEmpty() ? claims : ofCluster, own.nodeId()).orElse(null);
-    ownership.require(last, own, hasClaimed);
+    ownership.require(last, own, node, hasClaimed);
     if (!writes) {
       return;
     }

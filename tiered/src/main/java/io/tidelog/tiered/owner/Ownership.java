@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tidelog.checkpoint.StateFile;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
+import io.tidelog.metadata.NodeIdentity;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -26,6 +27,9 @@ import java.util.Optional;
  * An operator's {@link #takeOver} overrides them, unless the location gets another claim first.
  */
 public final class Ownership {
+  /** Is in the message of each rejection. */
+  public static final String REJECTED = "belongs to another node or cluster";
+
   private static final int MAX_BYTES = 256;
 
   /** What a location is for. */
@@ -56,9 +60,14 @@ public final class Ownership {
     this.directories = List.copyOf(directories);
   }
 
-  /** At startup. Directories that are new to the location count as originals from now on. */
+  /**
+   * At startup. Directories that are new to the location count as originals from now on. But it may
+   * be the original's under another name, so they know none of its claims. Only the original of a
+   * backup may find its own points without a checkpoint.
+   */
   public void begin() {
     boolean isNew = progress().isEmpty();
+    boolean knowsNoClaim = isNew && (use == Use.TIER || hasOtherInodes());
     if (!isCopy()) {
       for (Path directory : directories) {
         try {
@@ -71,7 +80,7 @@ public final class Ownership {
       }
     }
     if (isNew) {
-      save(Progress.UNKNOWN);
+      save(knowsNoClaim ? new Progress(0, 0) : Progress.UNKNOWN);
     }
   }
 
@@ -103,10 +112,14 @@ public final class Ownership {
     }
   }
 
-  /** The original cannot run without a directory that is still here, so one is enough. */
   public boolean isCopy() {
+    return hasOtherInodes() && progress().isPresent();
+  }
+
+  /** The original cannot run without a directory that is still here, so one is enough. */
+  private boolean hasOtherInodes() {
     List<Boolean> known = directories.stream().flatMap(one -> isOriginal(one).stream()).toList();
-    return !known.isEmpty() && !known.contains(true) && progress().isPresent();
+    return !known.isEmpty() && !known.contains(true);
   }
 
   /**
@@ -114,9 +127,11 @@ public final class Ownership {
    *
    * @param last the location's; null if it has none
    * @param own what this node would write
+   * @param node this one; with a replaced disk, it cannot know the claims of its id
    * @param hasFollowed whether this process has already continued from an earlier claim
    */
-  public void require(Claim last, Claim own, boolean hasFollowed) throws IOException {
+  public void require(Claim last, Claim own, NodeIdentity node, boolean hasFollowed)
+      throws IOException {
     if (isCopy()) {
       throw rejected("this node runs on a copy of the owner's files", last);
     }
@@ -126,17 +141,22 @@ public final class Ownership {
     if (!last.hasOwnerOf(own)) {
       throw rejected("this node is restored, empty or of another cluster", last);
     }
+    boolean isUnknown =
+        !last.isStopped()
+            && last.number() > known().begun()
+            && node.directoryIds().values().stream()
+                .anyMatch(id -> last.directories().contains(id.toString()));
     if (last.nodeId() == own.nodeId()
         && !last.process().equals(own.process())
-        && (hasFollowed || (!last.isStopped() && last.number() > known().begun()))) {
+        && (hasFollowed || isUnknown)) {
       throw rejected("a second node with these data directories has written to it", last);
     }
   }
 
   private IOException rejected(String reason, Claim last) {
     return new IOException(
-        "%s belongs to another node or cluster: %s%s. Use another location. If this node replaces the owner, run `tidelog take-over` on it."
-            .formatted(location, reason, last == null ? "" : "; " + last.describe()));
+        "%s %s: %s%s. Use another location. If this node replaces the owner, run `tidelog take-over` on it."
+            .formatted(location, REJECTED, reason, last == null ? "" : "; " + last.describe()));
   }
 
   /** Whether an operator has let this node continue after a claim. */

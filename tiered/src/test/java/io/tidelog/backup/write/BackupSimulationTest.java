@@ -433,6 +433,22 @@ class BackupSimulationTest {
   }
 
   @Test
+  void a_store_that_is_not_mounted_has_no_damage() throws IOException {
+    try (World world = new World(1)) {
+      world.run(5);
+      world.settle();
+      world.cleanUp(0, 10_000);
+      Map<String, byte[]> objects = Map.copyOf(world.store.objects);
+      world.store.objects.clear();
+
+      assertThat(world.writers[0].cleanUp()).isFalse();
+
+      world.store.objects.putAll(objects);
+      assertThat(world.writers[0].damage()).isEmpty();
+    }
+  }
+
+  @Test
   void points_expire_after_a_restart_although_the_store_takes_no_new_one() throws IOException {
     try (World world = new World(1)) {
       world.run(5);
