@@ -231,6 +231,28 @@ class PartitionLeaderTest {
   }
 
   @Test
+  void a_batch_behind_one_that_came_too_early_gets_the_same_error_once() throws Exception {
+    cluster.configure(TOPIC, "orders", "min.insync.replicas", "2");
+    cluster.configure(TOPIC, "orders", "message.timestamp.after.max.ms", "" + Long.MAX_VALUE);
+    assertThat(sendSequence(0)).isEqualTo(Errors.NONE);
+    cluster.advanceMs(MAX_LAG_MS + 1);
+    cluster.accept(cluster.nextProposal());
+    client.acks(-1);
+    assertThat(sendSequence(1)).isEqualTo(Errors.NOT_ENOUGH_REPLICAS);
+    fetch(second, 1);
+    cluster.accept(cluster.nextProposal());
+
+    assertThat(List.of(sendSequence(2), sendSequence(3))).containsOnly(Errors.NOT_ENOUGH_REPLICAS);
+    assertThat(sendSequence(2)).isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+    client.acks(1);
+    assertThat(List.of(sendSequence(1), sendSequence(2))).containsOnly(Errors.NONE);
+  }
+
+  private Errors sendSequence(int sequence) throws IOException {
+    return error(client.produce(topic, 0, Batches.idempotent(5, 0, sequence, "a")).errorCode());
+  }
+
+  @Test
   void an_idle_session_keeps_its_follower_in_the_isr() throws Exception {
     fetch(second, 0);
     for (int i = 0; i < 3; i++) {

@@ -59,6 +59,7 @@ final class AppendQueue {
   private final Workers workers;
   private final Map<Peer, AppendJob> jobs = new IdentityHashMap<>();
   private final WriteStalls stalls = new WriteStalls();
+  final PostponedBatches postponed = new PostponedBatches();
   private long recordBytes;
   private long fieldBytes;
   private boolean isInRound;

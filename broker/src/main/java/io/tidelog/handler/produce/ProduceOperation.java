@@ -250,6 +250,9 @@ final class ProduceOperation implements AppendQueue.Entry {
     boolean mustWait = false;
     for (PartitionAppend append : appends) {
       PartitionProduceResponse result = append.response();
+      if (result.errorCode() != Errors.NONE.code() && append.batch().isIdempotent()) {
+        queue.postponed.rejected(append.batch().header(), result);
+      }
       if (result.errorMessage() != null) {
         faults.log(
             request.peer(),

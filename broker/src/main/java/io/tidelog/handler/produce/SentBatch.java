@@ -63,7 +63,11 @@ final class SentBatch {
     return header != null && header.compressionCode() == compression.code();
   }
 
-  /** Not null if the batch is transactional. */
+  boolean isIdempotent() {
+    return header != null && header.producerId() >= 0;
+  }
+
+  /** Not null if the batch is transactional or idempotent. */
   RecordBatch header() {
     return header;
   }
