@@ -96,6 +96,10 @@ public final class RangeMarkers {
     }
     for (ProducerState open : inTransaction()) {
       long start = open.transactionStart().orElseThrow();
+      OffsetRange first = log.healing().rangeAfter(start);
+      if (first != null && first.start() < range.start()) {
+        continue; // Only the remains in that range can be read as its marker.
+      }
       Optional<Outcome> remains =
           DoubtedTransaction.read(log, open.producerId(), start, false).corruptMarker();
       if (remains.isPresent()) {
@@ -174,10 +178,16 @@ public final class RangeMarkers {
     }
   }
 
+  /** An earlier lost range may have ended the transaction, so its last batch counts too. */
   private boolean isCommitted(ProducerState open) throws IOException {
+    long start = open.transactionStart().orElseThrow();
     return !log.hasMissed(open, range)
-        && log.transactionOutcome(open.producerId(), open.transactionStart().orElseThrow())
-            .equals(Optional.of(Outcome.COMMIT));
+        && isCommitted(open, start)
+        && isCommitted(open, Math.max(start, open.lastOffset()));
+  }
+
+  private boolean isCommitted(ProducerState open, long offset) throws IOException {
+    return log.transactionOutcome(open.producerId(), offset).equals(Optional.of(Outcome.COMMIT));
   }
 
   private List<ProducerState> inTransaction() {

@@ -38,6 +38,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -359,13 +360,16 @@ class RangeRestoreTest {
     giveUpInTurn("ddCddAdC", List.of(0L, 6L), new OffsetRange(1, 6));
   }
 
-  @Test
-  void no_commit_is_inferred_across_a_later_range_that_the_replica_never_had() throws IOException {
+  /** The offsets 1 and 3 are corrupt on the other replica. This one never had offset 3. */
+  @ParameterizedTest
+  @CsvSource({"dddAdC, 4", "dCddA, 0"})
+  void no_commit_is_inferred_across_another_lost_range(String plan, long visible)
+      throws IOException {
     SimDisk disk = new SimDisk(1);
     SimDisk second = new SimDisk(2);
     try (Replica follower = Replica.open(second, DATA, Map.of());
         Replica leader = Replica.open(disk, DATA, Map.of())) {
-      lead(leader, "dddAdC");
+      lead(leader, plan);
       follower.log.replica().becomeFollower(1);
       for (long offset = 0; offset < 3; offset++) {
         follower.log.replica().appendAsFollower(1, Lab.bytesAt(leader.log, offset, 1));
@@ -392,7 +396,7 @@ class RangeRestoreTest {
 
       copy.log.replica().becomeFollower(1);
       copy.copy(follower, 1);
-      assertThat(CommittedReader.all(copy.log)).containsOnlyKeys(4L);
+      assertThat(CommittedReader.all(copy.log)).containsOnlyKeys(visible);
     }
   }
 
