@@ -67,6 +67,8 @@ class TieredReplicationTest {
       moveTo(2); // So that the remote log has two leader epochs.
       produce(5, 14);
       until(() -> partitionOn(2).offsets().localStart() == 12);
+      // It has uploaded nothing. Without a claim, a copy of it could pass for the original.
+      until(() -> Files.exists(bucket.resolve("_tidelog/owner/node-3")));
 
       moveTo(3);
       assertThat(partitionOn(3).offsets().start()).isZero();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.tidelog.broker.BrokerSettings;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.health.FeatureReport.Problem;
 import io.tidelog.health.Finding.Kind;
@@ -13,6 +14,7 @@ import io.tidelog.metadata.IdentityFiles;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.testkit.Sample;
+import io.tidelog.tiered.log.Tier;
 import io.tidelog.tiered.owner.Claim;
 import io.tidelog.tiered.owner.NodeClaims;
 import io.tidelog.tiered.owner.Ownership;
@@ -179,6 +181,38 @@ class DamagedTierTest {
 
     assertThatThrownBy(() -> claims.require(own, true)).hasMessage("No space left");
     assertThatThrownBy(() -> claims.requireAndTryToClaim(other)).hasMessageContaining("take-over");
+  }
+
+  @Test
+  void one_startup_with_a_mistyped_location_does_not_lock_the_owner_out() throws Exception {
+    BrokerSettings right = node.settings;
+    node.settings =
+        right.with("tidelog.remote.location", directory.resolve("typo").toUri().toString());
+    node.restart();
+    node.settings = right;
+    node.restart();
+
+    node.write("orders", 9, 12);
+    node.tierAll("orders");
+
+    assertThat(node.objects("orders", ".log")).hasSize(4);
+  }
+
+  @Test
+  void a_log_that_is_held_needs_all_remote_segments() throws Exception {
+    loseList();
+    Utils.delete(node.data.resolve("orders-0").toFile());
+    for (String name : List.of("recovery-point", "replication", "log-start")) {
+      Files.writeString(node.data.resolve(name + "-offset-checkpoint"), "0\n0\n");
+    }
+    Path share = Files.move(node.bucket, directory.resolve("unmounted"));
+    node.start();
+    node.until(() -> node.probe().storeError() != null);
+    Files.move(share, node.bucket, StandardCopyOption.ATOMIC_MOVE);
+
+    ((Tier) node.probe()).relist(true).get();
+
+    assertThat(node.write("orders", 9, 10)).isEqualTo(9);
   }
 
   @Test

@@ -81,7 +81,9 @@ final class Continuation {
         .catchUp(log)
         .thenCompose(
             segments ->
-                segments.isComplete() || !services.relisting.isPossible() || log.sizeBytes() > 0
+                (segments.isComplete() && segments.listedBelow() < 0)
+                        || !services.relisting.isPossible()
+                        || log.sizeBytes() > 0
                     ? CompletableFuture.completedFuture(segments)
                     : services
                         .relisting

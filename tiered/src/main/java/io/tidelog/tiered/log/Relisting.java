@@ -78,7 +78,12 @@ final class Relisting {
 
   /** Adds what the list lacks, and returns how many segments that were. */
   CompletableFuture<Integer> run(PartitionLog log) {
-    return run(log, log.view().localStart());
+    return run(log, neededBelow(log));
+  }
+
+  /** A held log may end before the remote one. */
+  static long neededBelow(PartitionLog log) {
+    return log.isHeld() ? Long.MAX_VALUE : log.view().localStart();
   }
 
   /**

@@ -2,6 +2,7 @@ package io.tidelog.tiered.log;
 
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ServerSettings;
+import io.tidelog.config.TierSettings;
 import io.tidelog.log.FencedLogException;
 import io.tidelog.log.LogChangedException;
 import io.tidelog.log.LogClosedException;
@@ -210,7 +211,9 @@ final class Services implements Closeable {
 
   /** Whether the cluster's directories have changed since {@link #checkOwnership}. */
   boolean hasOtherDirectories() {
-    return claims != null && !ownClaim().directories().equals(checkedDirectories);
+    return claims != null
+        && cache.find(TierSettings.METADATA_TOPIC).isPresent()
+        && !ownClaim().directories().equals(checkedDirectories);
   }
 
   /**
@@ -222,10 +225,13 @@ final class Services implements Closeable {
     Claim own = ownClaim();
     if (claims == null) {
       ownership.require(null, own, cache.node(), false);
-    } else if (claims.isOutdated(own) && !newestSegments().isEmpty()) {
-      claims.requireAndTryToClaim(own);
-    } else {
+    } else if (!claims.isOutdated(own)) {
       claims.require(own, false);
+    } else if (newestSegments().isEmpty()) {
+      claims.require(own, false);
+      return; // It claims after the first upload of any broker, or its copy could delete.
+    } else {
+      claims.requireAndTryToClaim(own);
     }
     checkedDirectories = own.directories();
   }
@@ -241,7 +247,9 @@ final class Services implements Closeable {
     } else if (kind == StoreWatch.Call.DELETE) {
       claims.requireAndTryToClaim(ownClaim());
     } else {
-      claims.require(ownClaim(), true);
+      Claim own = ownClaim();
+      claims.require(own, true);
+      checkedDirectories = own.directories();
     }
   }
 

@@ -277,7 +277,8 @@ public final class Tier implements RemoteTier, RemoteProbe, NodeFeature {
     return List.of(RELIST.servedBy(arguments -> relist(arguments.contains("execute"))));
   }
 
-  private CompletableFuture<List<String>> relist(boolean executes) {
+  /** Returns the results of {@link #RELIST}. */
+  public CompletableFuture<List<String>> relist(boolean executes) {
     List<String> lines =
         new ArrayList<>(List.of(services.relisting.isPossible() ? "ok" : "plugin"));
     CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
@@ -297,7 +298,7 @@ public final class Tier implements RemoteTier, RemoteProbe, NodeFeature {
             ? services.relisting.run(log)
             : services
                 .relisting
-                .search(log, log.view().localStart())
+                .search(log, Relisting.neededBelow(log))
                 .thenApply(found -> found.segments().size()))
         .handle(
             (count, failure) ->

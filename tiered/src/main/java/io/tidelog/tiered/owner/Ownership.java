@@ -53,6 +53,9 @@ public final class Ownership {
   private final Disk disk;
   private final List<Path> directories;
 
+  /** Counts while the location has no checkpoint. */
+  private volatile Progress assumed = Progress.UNKNOWN;
+
   public Ownership(Use use, String location, Disk disk, Collection<Path> directories) {
     this.use = use;
     this.location = location;
@@ -68,6 +71,8 @@ public final class Ownership {
   public void begin() {
     boolean isNew = progress().isEmpty();
     boolean knowsNoClaim = isNew && (use == Use.TIER || hasOtherInodes());
+    // A mistyped location must not replace the checkpoint of the right one.
+    boolean keepsCheckpoint = knowsNoClaim && !hasOtherInodes() && hasCheckpoint();
     if (!isCopy()) {
       for (Path directory : directories) {
         try {
@@ -79,9 +84,15 @@ public final class Ownership {
         }
       }
     }
-    if (isNew) {
+    if (keepsCheckpoint) {
+      assumed = new Progress(0, 0);
+    } else if (isNew) {
       save(knowsNoClaim ? new Progress(0, 0) : Progress.UNKNOWN);
     }
+  }
+
+  private boolean hasCheckpoint() {
+    return directories.stream().anyMatch(one -> fileIn(one, use.checkpoint).exists());
   }
 
   private void writeIdentity(Path directory) throws IOException {
@@ -216,7 +227,7 @@ public final class Ownership {
   }
 
   private Progress known() {
-    return progress().orElse(Progress.UNKNOWN);
+    return progress().orElse(assumed);
   }
 
   private void save(Progress progress) {
