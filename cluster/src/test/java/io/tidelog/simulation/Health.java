@@ -135,15 +135,24 @@ final class Health {
             .filter(one -> one.check() == Finding.Check.DISK && one.nodes().contains(leader)));
   }
 
+  /** An outage of the remote store is a warning, because only consumers of old records wait. */
+  private boolean waitsForStore(Report report, Wait wait) {
+    int leader = sim.controller.state(wait.partition).leader;
+    return wait.client instanceof Reader
+        && report.problems.stream()
+            .anyMatch(one -> one.nodes().contains(leader) && one.detail().contains("reads fail"));
+  }
+
   /** A transaction depends on all its partitions, and so does whoever waits for its end. */
   private void checkWait(Report report, Wait wait, long sinceMs) {
     if (events.nowMs() - Math.max(sinceMs, sim.faultsEndMs) >= STALL_MS) {
       events.count("stall that health names");
       boolean needsAll = sim.scenario.hasTransactions() && !(wait.client instanceof PlainProducer);
-      if (sim.partitions.stream()
-          .filter(partition -> needsAll || partition == wait.partition)
-          .flatMap(partition -> causesFor(report, partition))
-          .anyMatch(one -> one.status() == Finding.Status.FAILED)) {
+      if (waitsForStore(report, wait)
+          || sim.partitions.stream()
+              .filter(partition -> needsAll || partition == wait.partition)
+              .flatMap(partition -> causesFor(report, partition))
+              .anyMatch(one -> one.status() == Finding.Status.FAILED)) {
         namedMs.put(wait, events.nowMs());
       }
       events.check(

@@ -3,6 +3,7 @@ package io.tidelog.tiered.store;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -99,11 +100,15 @@ public final class StoreWatch {
   /** What fails, in the store's own words. Only an upload may take long. */
   public synchronized Optional<String> failure() {
     long nowMs = elapsedMs.getAsLong();
-    for (Map.Entry<Key, Failure> each : failures.entrySet()) {
-      Failure one = each.getValue();
-      if (one.lastMs - one.firstMs >= LASTING_MS && nowMs - one.lastMs < forgetMs) {
-        return Optional.of(each.getKey().call.plural + " fail: " + one.message);
-      }
+    Map<Call, String> lasting = new EnumMap<>(Call.class);
+    failures.forEach(
+        (key, one) -> {
+          if (one.lastMs - one.firstMs >= LASTING_MS && nowMs - one.lastMs < forgetMs) {
+            lasting.putIfAbsent(key.call, key.call.plural + " fail: " + one.message);
+          }
+        });
+    if (!lasting.isEmpty()) {
+      return Optional.of(String.join("; ", lasting.values()));
     }
     return running.stream()
         .filter(one -> one.call != Call.WRITE && nowMs - one.beganMs >= HANGING_MS)
