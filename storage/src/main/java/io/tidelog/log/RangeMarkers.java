@@ -178,16 +178,11 @@ public final class RangeMarkers {
     }
   }
 
-  /** An earlier lost range may have ended the transaction, so its last batch counts too. */
+  /** An earlier lost range may have ended a transaction, so only the last batch counts. */
   private boolean isCommitted(ProducerState open) throws IOException {
-    long start = open.transactionStart().orElseThrow();
+    long last = Math.max(open.transactionStart().orElseThrow(), open.lastOffset());
     return !log.hasMissed(open, range)
-        && isCommitted(open, start)
-        && isCommitted(open, Math.max(start, open.lastOffset()));
-  }
-
-  private boolean isCommitted(ProducerState open, long offset) throws IOException {
-    return log.transactionOutcome(open.producerId(), offset).equals(Optional.of(Outcome.COMMIT));
+        && log.transactionOutcome(open.producerId(), last).equals(Optional.of(Outcome.COMMIT));
   }
 
   private List<ProducerState> inTransaction() {

@@ -362,7 +362,7 @@ class RangeRestoreTest {
 
   /** The offsets 1 and 3 are corrupt on the other replica. This one never had offset 3. */
   @ParameterizedTest
-  @CsvSource({"dddAdC, 4", "dCddA, 0"})
+  @CsvSource({"dddAdC, 4", "dCddA, 0", "dAdCdA, 2"})
   void no_commit_is_inferred_across_another_lost_range(String plan, long visible)
       throws IOException {
     SimDisk disk = new SimDisk(1);
