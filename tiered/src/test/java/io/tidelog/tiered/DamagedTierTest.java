@@ -83,6 +83,14 @@ class DamagedTierTest {
     }
   }
 
+  private void loseLogAndList() throws IOException {
+    loseList();
+    Utils.delete(node.data.resolve("orders-0").toFile());
+    for (String name : List.of("recovery-point", "replication", "log-start")) {
+      Files.writeString(node.data.resolve(name + "-offset-checkpoint"), "0\n0\n");
+    }
+  }
+
   /** The base offset of the batch that a fetch gets, or -1 for an error. */
   private long fetch(long offset) {
     try {
@@ -116,11 +124,7 @@ class DamagedTierTest {
 
   @Test
   void a_log_that_is_lost_with_its_list_continues_after_the_remote_segments() throws Exception {
-    loseList();
-    Utils.delete(node.data.resolve("orders-0").toFile());
-    for (String name : List.of("recovery-point", "replication", "log-start")) {
-      Files.writeString(node.data.resolve(name + "-offset-checkpoint"), "0\n0\n");
-    }
+    loseLogAndList();
     node.start();
     assertThat(node.write("orders", 9, 10)).isEqualTo(9);
     assertThat(node.read("orders", 0)).hasSize(10);
@@ -177,7 +181,7 @@ class DamagedTierTest {
     Claim own = new Claim(0, 0, last.clusterId(), 1, "next", false, last.directories());
     Claim other = new Claim(0, 0, last.clusterId(), 1, "next", false, Set.of("other"));
 
-    claims.requireAndTryToClaim(own);
+    assertThat(claims.requireAndTryToClaim(own)).isFalse();
 
     assertThatThrownBy(() -> claims.require(own, true)).hasMessage("No space left");
     assertThatThrownBy(() -> claims.requireAndTryToClaim(other)).hasMessageContaining("take-over");
@@ -199,12 +203,22 @@ class DamagedTierTest {
   }
 
   @Test
+  void a_lost_log_waits_while_its_last_remote_segment_has_no_manifest() throws Exception {
+    loseLogAndList();
+    Path manifest = node.objects("orders", ".rsm-manifest").get(2);
+    Path aside = Files.move(manifest, directory.resolve("manifest"));
+    node.start();
+    node.until(() -> node.probe().storeError() != null);
+    assertThat(node.probe().storeError()).contains("orders-0 serves no client");
+
+    Files.move(aside, manifest);
+
+    assertThat(node.write("orders", 9, 10)).isEqualTo(9);
+  }
+
+  @Test
   void a_log_that_is_held_needs_all_remote_segments() throws Exception {
-    loseList();
-    Utils.delete(node.data.resolve("orders-0").toFile());
-    for (String name : List.of("recovery-point", "replication", "log-start")) {
-      Files.writeString(node.data.resolve(name + "-offset-checkpoint"), "0\n0\n");
-    }
+    loseLogAndList();
     Path share = Files.move(node.bucket, directory.resolve("unmounted"));
     node.start();
     node.until(() -> node.probe().storeError() != null);

@@ -164,7 +164,7 @@ final class Relisting {
       if (key == null || !key.suffix().equals(".log")) {
         continue;
       }
-      boolean isNeeded = key.startOffset() < view.localStart();
+      boolean isNeeded = key.startOffset() < neededBelow;
       RemoteSegment known = listed.find(key.id().id()).orElse(null);
       if (known != null
           && (known.state() != RemoteLogSegmentState.COPY_SEGMENT_STARTED || !isNeeded)) {

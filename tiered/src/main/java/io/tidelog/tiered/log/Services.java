@@ -107,6 +107,9 @@ final class Services implements Closeable {
             around.disk(),
             cache.node().directoryIds().keySet());
     ownership.begin();
+    if (store.isEmpty()) {
+      ownership.claimed(0); // A plugin has no claims, and only a checkpoint makes a copy known.
+    }
     this.claims = store.isPresent() ? new NodeClaims(store.get(), ownership, cache.node()) : null;
     this.watch = new StoreWatch(this::elapsedMs, settings.number(Tier.INTERVAL));
     this.relisting = new Relisting(this);
@@ -230,8 +233,8 @@ final class Services implements Closeable {
     } else if (newestSegments().isEmpty()) {
       claims.require(own, false);
       return; // It claims after the first upload of any broker, or its copy could delete.
-    } else {
-      claims.requireAndTryToClaim(own);
+    } else if (!claims.requireAndTryToClaim(own)) {
+      return;
     }
     checkedDirectories = own.directories();
   }

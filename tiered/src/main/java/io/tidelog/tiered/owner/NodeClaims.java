@@ -64,12 +64,17 @@ public final class NodeClaims {
     }
   }
 
-  /** Like {@link #require} for a write, but goes on if the store takes no claim, as a full one. */
-  public void requireAndTryToClaim(Claim own) throws IOException {
+  /**
+   * Like {@link #require} for a write, but returns false if the store takes no claim, as a full
+   * one.
+   */
+  public boolean requireAndTryToClaim(Claim own) throws IOException {
     try {
       require(own, true);
+      return true;
     } catch (IOException rejectedOrFailed) {
       require(own, false);
+      return false;
     }
   }
 
