@@ -85,6 +85,8 @@ abstract class Producer extends Client {
 
     int nextSequence;
     int sentBatches;
+    long requests;
+    long acknowledgedRequest;
     boolean isBackingOff;
     boolean needsEpochBump;
 
@@ -115,6 +117,9 @@ abstract class Producer extends Client {
      * overtake the first.
      */
     boolean mayBeOvertaken;
+
+    /** The number of its last request in its lane. */
+    long request;
 
     List<String> values() {
       return records.stream()
@@ -272,6 +277,7 @@ abstract class Producer extends Client {
                             .setIndex(partition.index)
                             .setRecords(builder.build()))));
     batch.isInFlight = true;
+    batch.request = ++lane.requests;
     if (!knownTo.contains(partition)
         && (transactionalId == null || library == Library.LIBRDKAFKA)) {
       batch.mayBeOvertaken = true;
@@ -311,6 +317,7 @@ abstract class Producer extends Client {
     }
     if (error == Errors.NONE || isForgotten) {
       lane.batches.remove(batch);
+      lane.acknowledgedRequest = Math.max(lane.acknowledgedRequest, batch.request);
       knownTo.add(partition);
       for (int i = 0; acks == -1 && !isForgotten && i < batch.records.size(); i++) {
         SimpleRecord record = batch.records.get(i);
@@ -341,7 +348,9 @@ abstract class Producer extends Client {
     boolean isOldest = lane.batches.get(0) == batch;
     if (isOldest && !lane.needsEpochBump) {
       events.check(
-          batch.mayBeOvertaken || lane.partition.mayRejectSequence(producerId, batch.values()),
+          batch.mayBeOvertaken
+              || batch.request < lane.acknowledgedRequest
+              || lane.partition.mayRejectSequence(producerId, batch.values()),
           "Producer %d (%s) of %s got OUT_OF_ORDER_SEQUENCE_NUMBER for its oldest batch, with epoch %d and sequence %d, after %s",
           producerId,
           library,
