@@ -96,8 +96,7 @@ public final class RangeMarkers {
     }
     for (ProducerState open : inTransaction()) {
       long start = open.transactionStart().orElseThrow();
-      OffsetRange first = log.healing().rangeAfter(start);
-      if (first != null && first.start() < range.start()) {
+      if (spansEarlierRange(open)) {
         continue; // Only the remains in that range can be read as its marker.
       }
       Optional<Outcome> remains =
@@ -172,10 +171,16 @@ public final class RangeMarkers {
           && !knownAborts.contains(marker.producerId())
           && open != null
           && open.transactionStart().orElse(Long.MAX_VALUE) < marker.baseOffset()
+          && (open.lastOffset() < marker.baseOffset() || !spansEarlierRange(open))
           && marker.baseOffset() < range.end()) {
         committed.add(marker.producerId());
       }
     }
+  }
+
+  private boolean spansEarlierRange(ProducerState open) {
+    OffsetRange first = log.healing().rangeAfter(open.transactionStart().orElseThrow());
+    return first != null && first.start() < range.start();
   }
 
   /** An earlier lost range may have ended a transaction, so only the last batch counts. */

@@ -362,8 +362,8 @@ class RangeRestoreTest {
 
   /** The offsets 1 and 3 are corrupt on the other replica. This one never had offset 3. */
   @ParameterizedTest
-  @CsvSource({"dddAdC, 4", "dCddA, 0", "dAdCdA, 2"})
-  void no_commit_is_inferred_across_another_lost_range(String plan, long visible)
+  @CsvSource({"dddAdC, 4, 1", "dCddA, 0, 1", "dCddA, 0, 3", "dAdCdA, 2, 1"})
+  void no_commit_is_inferred_across_another_lost_range(String plan, long visible, int first)
       throws IOException {
     SimDisk disk = new SimDisk(1);
     SimDisk second = new SimDisk(2);
@@ -391,8 +391,9 @@ class RangeRestoreTest {
               RangeMarkers.decode(RangeMarkers.encode(other.log, 1)),
               RangeMarkers.decode(RangeMarkers.encode(other.log, 3)));
 
-      RangeRestore.giveUp(follower.log, new OffsetRange(1, 2), sent);
-      RangeRestore.giveUp(follower.log, new OffsetRange(3, 4), sent);
+      for (int offset : List.of(first, 4 - first)) {
+        RangeRestore.giveUp(follower.log, new OffsetRange(offset, offset + 1), sent);
+      }
 
       copy.log.replica().becomeFollower(1);
       copy.copy(follower, 1);
