@@ -67,7 +67,7 @@ final class History {
   /** When a replaced leader, which lacked committed records, last believed that it leads. */
   long staleLeaderMs = -1;
 
-  /** Whether a broker with a replica has stopped uncleanly without fsync. */
+  /** Whether a broker with a replica has stopped uncleanly. */
   boolean hasCrashed;
 
   /** Whether a transaction marker has lost its last copy. */
