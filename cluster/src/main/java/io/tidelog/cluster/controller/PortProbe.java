@@ -1,9 +1,11 @@
 package io.tidelog.cluster.controller;
 
 import io.tidelog.cluster.controller.FailureDetector.Port;
+import io.tidelog.cluster.net.HostNames;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NoRouteToHostException;
 import java.net.Proxy;
@@ -80,13 +82,18 @@ final class PortProbe implements Closeable {
     }
   }
 
-  /** A container's name disappears with it, and asking for such a name can take seconds. */
+  /** A container's name disappears with it, so its last address is probed. */
   private static SocketAddress addressOf(Endpoint endpoint, Socket kept, boolean wasClosed) {
     if (wasClosed && kept.getPort() == endpoint.port()) {
       return kept.getRemoteSocketAddress();
     }
-    InetSocketAddress address = new InetSocketAddress(endpoint.host(), endpoint.port());
-    return address.isUnresolved() && kept != null ? kept.getRemoteSocketAddress() : address;
+    InetAddress[] addresses = HostNames.SYSTEM.addressesOf(endpoint.host());
+    if (addresses.length > 0) {
+      return new InetSocketAddress(addresses[0], endpoint.port());
+    }
+    return kept != null
+        ? kept.getRemoteSocketAddress()
+        : InetSocketAddress.createUnresolved(endpoint.host(), endpoint.port());
   }
 
   /** The connection then fails within two seconds of the host's last packet. */

@@ -1,11 +1,11 @@
 package io.tidelog.cluster.fetch;
 
+import io.tidelog.cluster.net.HostNames;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
 import java.net.StandardSocketOptions;
-import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
@@ -46,11 +46,6 @@ final class LeaderConnection implements LeaderClient {
 
   private ChannelBuilder builder;
   private Node connectedTo;
-  private InetSocketAddress address;
-
-  /** Set if this side closed a working connection. A name server that hangs then delays nothing. */
-  private Node justLeft;
-
   private SocketChannel socket;
   private KafkaChannel channel;
   private int correlationId;
@@ -84,7 +79,7 @@ final class LeaderConnection implements LeaderClient {
       send(new RequestHeader(api, version, clientId, correlationId), request);
       ByteBuffer frame = receive(isObsolete);
       if (frame == null) {
-        justLeft = leader;
+
         return null;
       }
       ApiMessage response = parse(frame, api, version);
@@ -104,13 +99,8 @@ final class LeaderConnection implements LeaderClient {
     if (builder == null) {
       builder = builders.get();
     }
-    if (!leader.equals(justLeft)) {
-      address = new InetSocketAddress(leader.host(), leader.port());
-    }
-    justLeft = null;
-    if (address.isUnresolved()) {
-      throw new UnknownHostException("The host name is unknown");
-    }
+    InetSocketAddress address =
+        new InetSocketAddress(HostNames.SYSTEM.resolve(leader.host())[0], leader.port());
     socket = SocketChannel.open();
     socket.configureBlocking(false);
     socket.setOption(StandardSocketOptions.TCP_NODELAY, true);

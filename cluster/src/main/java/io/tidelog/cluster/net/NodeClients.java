@@ -133,8 +133,9 @@ public final class NodeClients {
             channels(route, log),
             log);
     return new NetworkClient(
-        selector,
         new ManualMetadataUpdater(),
+        null,
+        selector,
         name,
         1,
         RECONNECT_BACKOFF_MS,
@@ -147,7 +148,11 @@ public final class NodeClients {
         time,
         true,
         new ApiVersions(),
+        null,
         log,
+        HostNames.SYSTEM,
+        null,
+        Long.MAX_VALUE,
         MetadataRecoveryStrategy.NONE,
         BootstrapConfiguration.DISABLED,
         false);

@@ -1,7 +1,5 @@
 package io.tidelog.cluster.net;
 
-import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -13,9 +11,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import org.apache.kafka.clients.ClientResponse;
 import org.apache.kafka.clients.NetworkClient;
 import org.apache.kafka.common.Node;
@@ -38,8 +34,6 @@ import org.slf4j.LoggerFactory;
 public final class RequestSender implements Sender {
   private static final Logger LOG = LoggerFactory.getLogger(RequestSender.class);
   private static final long IDLE_POLL_MS = 60_000;
-  private static final long LOOKUP_INTERVAL_MS = 500;
-  private static final Pattern IP_ADDRESS = Pattern.compile("[0-9.]+|.*:.*");
 
   private final String name;
   private final Supplier<NetworkClient> clients;
@@ -55,14 +49,6 @@ public final class RequestSender implements Sender {
 
   /** By node id. Only the thread uses it. */
   private final Map<Integer, Deque<Call>> unsent = new HashMap<>();
-
-  /** By host. Only the thread uses it. */
-  private final Map<String, CompletableFuture<Lookup>> lookups = new HashMap<>();
-
-  /** A name server may take many seconds for a name that has gone. Tests replace it. */
-  volatile Predicate<String> resolves = RequestSender::isKnown;
-
-  private record Lookup(boolean isKnown, long endMs) {}
 
   private final Set<Call> unanswered = ConcurrentHashMap.newKeySet();
 
@@ -199,12 +185,7 @@ public final class RequestSender implements Sender {
       } else if (!call.mayReconnect() && network.connectionFailed(node)) {
         fail(call, closed(node));
       } else {
-        Boolean isKnown =
-            network.connectionDelay(node, nowMs) > 0 ? Boolean.TRUE : lookUp(node.host());
-        if (isKnown == null) {
-          waitMs = Math.min(waitMs, remainingMs);
-          continue;
-        }
+        boolean isKnown = HostNames.SYSTEM.addressesOf(node.host()).length > 0;
         if (isKnown) {
           network.ready(node, nowMs); // Connects, unless an attempt has just failed.
         }
@@ -220,42 +201,6 @@ public final class RequestSender implements Sender {
       all.remove();
     }
     return waitMs;
-  }
-
-  /**
-   * Whether a name resolves; null until that is known. Kafka's client then finds it in the JVM's
-   * cache, and does not keep the requests to other nodes waiting.
-   */
-  private Boolean lookUp(String host) {
-    if (IP_ADDRESS.matcher(host).matches()) {
-      return true;
-    }
-    CompletableFuture<Lookup> last = lookups.get(host);
-    if (last != null && !last.isDone()) {
-      return null;
-    }
-    if (last != null && time.hiResClockMs() - last.join().endMs() < LOOKUP_INTERVAL_MS) {
-      return last.join().isKnown();
-    }
-    CompletableFuture<Lookup> next = new CompletableFuture<>();
-    lookups.put(host, next);
-    Runnable ask =
-        () -> {
-          next.complete(new Lookup(resolves.test(host), time.hiResClockMs()));
-          post(network -> {});
-        };
-    Thread asker = new Thread(ask, name + "-lookup");
-    asker.setDaemon(true);
-    asker.start();
-    return null;
-  }
-
-  private static boolean isKnown(String host) {
-    try {
-      return InetAddress.getAllByName(host).length > 0;
-    } catch (UnknownHostException e) {
-      return false;
-    }
   }
 
   private static NetworkException unreachable(Node node, boolean isKnown) {
