@@ -13,7 +13,6 @@ import io.tidelog.console.ConsoleSettings;
 import io.tidelog.quota.ConnectionQuotas;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.security.Security;
 import java.time.InstantSource;
 import java.util.Map;
 import java.util.StringJoiner;
@@ -60,12 +59,13 @@ final class Serving {
     }
   }
 
-  /** A container returns with a new address, and Java would remember the old one for 30 s. */
+  /** Not {@code Security.setProperty}, whose flight recorder event adds a quarter to startup. */
   private static void limitNameCache() {
-    if (Security.getProperty("networkaddress.cache.ttl") == null
-        && System.getProperty("sun.net.inetaddr.ttl") == null) {
-      Security.setProperty("networkaddress.cache.ttl", "1");
-      Security.setProperty("networkaddress.cache.negative.ttl", "1");
+    if (System.getProperty("sun.net.inetaddr.ttl") == null) {
+      System.getProperties()
+          .putIfAbsent(
+              "java.security.properties",
+              Serving.class.getResource("name-cache.properties").toString());
     }
   }
 
