@@ -11,7 +11,7 @@
   <artifactId>tidelog-kafka-tools</artifactId>
   <packaging>pom</packaging>
   <properties>
-    <includeArtifactIds>argparse4j,jackson-dataformat-csv,kafka-tools,kafka-tools-api,kafka_2.13,log4j-api,log4j-core,scala-library,scala-logging_2.13</includeArtifactIds>
+    <includeArtifactIds>argparse4j,jackson-dataformat-csv,kafka-tools,kafka-tools-api,kafka_2.13,log4j-api,scala-library,scala-logging_2.13</includeArtifactIds>
   </properties>
   <dependencies>
     <dependency>

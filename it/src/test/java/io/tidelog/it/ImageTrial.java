@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.testcontainers.kafka.ConfluentKafkaContainer;
 import org.testcontainers.kafka.KafkaContainer;
 import org.testcontainers.utility.DockerImageName;
@@ -94,14 +95,72 @@ class ImageTrial {
         .containsExactly("tidelog:7.5.0 orders", "tidelog:8.0.0 orders");
   }
 
+  /**
+   * The module is in no registry that the tests use. These are its variables, calls and log lines.
+   */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void the_steps_of_testcontainers_for_python_start_it(boolean isKraft) throws Exception {
+    String kraft =
+        """
+        export CLUSTER_ID=MkU3OEVBNTcwNTJENDM2Qk KAFKA_NODE_ID=1 KAFKA_PROCESS_ROLES=broker,controller
+        export KAFKA_CONTROLLER_QUORUM_VOTERS=1@localhost:9094 KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER
+        KAFKA_LISTENERS=$KAFKA_LISTENERS,CONTROLLER://0.0.0.0:9094
+        KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=$KAFKA_LISTENER_SECURITY_PROTOCOL_MAP,CONTROLLER:PLAINTEXT
+        sed -i /ZOOKEEPER/d $scripts/configure
+        echo kafka-storage format --ignore-formatted -t $CLUSTER_ID -c /etc/kafka/kafka.properties >>$scripts/configure
+        """;
+    String zooKeeper =
+        """
+        echo clientPort=2181 >zookeeper.properties
+        zookeeper-server-start zookeeper.properties &
+        export KAFKA_ZOOKEEPER_CONNECT=localhost:2181
+        """;
+    String id =
+        containers.run(
+            "kafka",
+            List.of(),
+            "sh",
+            "-c",
+            """
+        scripts=/etc/confluent/docker
+        export KAFKA_LISTENERS=PLAINTEXT://0.0.0.0:9093,BROKER://0.0.0.0:9092 KAFKA_BROKER_ID=1
+        export KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:9093,BROKER://$(hostname -i):9092
+        export KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=BROKER:PLAINTEXT,PLAINTEXT:PLAINTEXT
+        export KAFKA_INTER_BROKER_LISTENER_NAME=BROKER KAFKA_LOG_FLUSH_INTERVAL_MESSAGES=10000000
+        export KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=1 KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS=1
+        %s
+        . $scripts/bash-config; $scripts/configure; $scripts/launch
+        """
+                .formatted(isKraft ? kraft : zooKeeper));
+
+    containers.awaitSuccess(id, READY);
+
+    assertThat(containers.logOf(id))
+        .contains(isKraft ? "Kafka Server started" : "[KafkaServer id=1] started");
+    assertThat(
+            containers.engine(
+                "exec",
+                id,
+                "kafka-topics",
+                "--bootstrap-server",
+                "localhost:9093",
+                "--create",
+                "--topic",
+                "orders"))
+        .containsExactly("Created topic orders.");
+  }
+
   @Test
   void a_config_directory_that_it_cannot_enter_stops_startup() throws Exception {
+    Path config = Files.createDirectory(directory.resolve("config"));
+    Files.setPosixFilePermissions(config, PosixFilePermissions.fromString("rwx------"));
     Shell.Run run =
         containers.start(
             "run",
             "--rm",
-            "--tmpfs",
-            "/mnt/shared/config:mode=0700",
+            "--volume",
+            config + ":/mnt/shared/config",
             "--user",
             "54321:0",
             "tidelog",
