@@ -95,13 +95,16 @@ public final class Diagnosis {
           "Start %s, or look for the cause in the log.".formatted(named("broker", down));
       // A removal needs a controller.
       if (facts.quorum().state() != Quorum.State.NO_CONTROLLER) {
-        advice +=
-            " Remove a node that is gone for good with `tidelog cluster remove-node %d`."
-                .formatted(down.get(0));
+        advice += " " + ifGone(down.get(0));
       }
       found.add(Kind.BROKER_DOWN.found(down.size(), detail, advice, down, List.of()));
     }
     ok(Check.BROKERS, detail);
+  }
+
+  private static String ifGone(int node) {
+    return "If it is gone for good, start an empty node with its id and address, or check with `tidelog cluster remove-node %d` whether the others can do without it."
+        .formatted(node);
   }
 
   private void checkQuorum() {
@@ -125,9 +128,7 @@ public final class Diagnosis {
                   voters,
                   survives == 0 ? "no further failure" : counted(survives, "more failure"));
       if (!down.isEmpty()) {
-        String advice =
-            "Start %s. Remove a node that is gone for good with `tidelog cluster remove-node %d`."
-                .formatted(named("node", down), down.get(0));
+        String advice = "Start %s. %s".formatted(named("node", down), ifGone(down.get(0)));
         String detail = "down or lagging: " + named("voter", down);
         found.add(Kind.VOTER_DOWN.found(down.size(), detail, advice, down, List.of()));
       }
