@@ -8,6 +8,8 @@ set_options() {
   local option collector='' heap_mib direct_mib heap
   case $app in *:*) give_up "$app contains a colon, which Java does not accept in a class path; move Tidelog elsewhere" ;; esac
   size_memory ''
+  # Without a locale, Java on Linux cannot name files with letters outside ASCII.
+  case $OSTYPE/${LC_ALL:-${LC_CTYPE:-${LANG:-C}}} in linux*/C | linux*/POSIX) export LC_ALL=C.UTF-8 ;; esac
   # Receive buffers have a limit of their own; what a long frame has outgrown counts until it is collected.
   options=("-XX:MaxDirectMemorySize=${direct_mib}m" -XX:+ExitOnOutOfMemoryError -Dfile.encoding=UTF-8
     -Xlog:disable -Xlog:all=error:stderr)

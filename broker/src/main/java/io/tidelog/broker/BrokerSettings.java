@@ -362,7 +362,8 @@ public final class BrokerSettings {
         }
       }
     } catch (InvalidPathException notAPath) {
-      throw InvalidSettingException.of(name, value, "expected a list of directories");
+      throw InvalidSettingException.of(
+          name, value, "expected a list of directories: " + notAPath.getReason());
     }
     if (directories.isEmpty() || new HashSet<>(directories).size() < directories.size()) {
       throw InvalidSettingException.of(name, value, "expected one or more different directories");

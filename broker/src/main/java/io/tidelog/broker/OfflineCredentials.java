@@ -145,7 +145,8 @@ public final class OfflineCredentials {
                 new SplittableRandom(),
                 new Unpublished(),
                 Limits.of(server, Platform.SYSTEM),
-                Platform.SYSTEM));
+                Platform.SYSTEM,
+                around.disk()));
     controller.activate(store.wasStoppedCleanly(), partition -> Optional.empty());
     return controller;
   }

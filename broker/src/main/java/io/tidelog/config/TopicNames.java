@@ -1,10 +1,12 @@
 package io.tidelog.config;
 
+import io.tidelog.checkpoint.DirectoryNames;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.internals.Topic;
 
@@ -42,6 +44,19 @@ public final class TopicNames {
         throw new InvalidTopicException(
             "Topic '" + name + "' collides with existing topic: " + other);
       }
+    }
+  }
+
+  /**
+   * @throws InvalidTopicException if the file system cannot hold the topic beside these others
+   */
+  public static void checkDirectory(
+      String name, DirectoryNames names, Set<String> before, Set<String> inRequest) {
+    Optional<String> problem =
+        names.whyNot(name, Stream.concat(before.stream(), inRequest.stream()));
+    if (problem.isPresent()) {
+      throw new InvalidTopicException(
+          "Topic '%s' cannot be created: %s.".formatted(name, problem.get()));
     }
   }
 

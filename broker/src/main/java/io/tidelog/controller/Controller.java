@@ -1,11 +1,13 @@
 package io.tidelog.controller;
 
+import io.tidelog.checkpoint.DirectoryNames;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ConfigEdit;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.ConfigRules;
 import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
+import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFullException;
 import io.tidelog.limit.Limit;
 import io.tidelog.metadata.MetadataLog;
@@ -89,7 +91,8 @@ public final class Controller implements ControlPlane {
       RandomGenerator random,
       ChangePublisher publisher,
       Limits limits,
-      Platform platform) {
+      Platform platform,
+      Disk disk) {
     this.partitionLimit = limits.partitions();
     this.log = log;
     this.nodeId = node.nodeId();
@@ -97,7 +100,9 @@ public final class Controller implements ControlPlane {
     this.queue = new ControllerEventQueue(log, image, publisher, limits, platform);
     ConfigLookup configs = new ConfigLookup(settings.explicit(), nodeId);
     Placement placement = new Placement(node, defaultPartitions);
-    this.topicCreation = new TopicCreation(placement, configs, random);
+    this.topicCreation =
+        new TopicCreation(
+            placement, configs, random, new DirectoryNames(disk, node.directoryIds().keySet()));
     this.createPartitions = new CreatePartitions(placement);
     this.configAlteration = new ConfigAlteration(new ConfigRules(configs));
     this.producerIds = ProducerIds.reservedIn(queue, nodeId);

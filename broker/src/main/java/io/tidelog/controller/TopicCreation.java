@@ -1,5 +1,6 @@
 package io.tidelog.controller;
 
+import io.tidelog.checkpoint.DirectoryNames;
 import io.tidelog.checkpoint.PendingTopics;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.TopicNames;
@@ -29,11 +30,14 @@ final class TopicCreation {
   private final Placement placement;
   private final ConfigLookup configs;
   private final RandomGenerator random;
+  private final DirectoryNames names;
 
   /**
    * @param random generates topic ids
    */
-  TopicCreation(Placement placement, ConfigLookup configs, RandomGenerator random) {
+  TopicCreation(
+      Placement placement, ConfigLookup configs, RandomGenerator random, DirectoryNames names) {
+    this.names = names;
     this.placement = placement;
     this.configs = configs;
     this.random = random;
@@ -98,6 +102,7 @@ final class TopicCreation {
       throw new TopicExistsException("Topic '" + request.name() + "' already exists.");
     }
     TopicNames.checkCollision(request.name(), image.topics().topicsByName().keySet());
+    TopicNames.checkDirectory(request.name(), names, image.topics().topicsByName().keySet(), taken);
     checkConfigs(image, request.configs());
     return new CreatedTopic(Ids.next(random), placement.partitionsOf(request), request.configs());
   }

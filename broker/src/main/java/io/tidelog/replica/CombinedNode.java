@@ -122,7 +122,16 @@ public final class CombinedNode implements Closeable {
     // The store uses the shared generator on other threads.
     RandomGenerator random = new SplittableRandom(around.random().nextLong());
     Controller controller =
-        new Controller(log, image, node, settings, random, publisher, limits, around.platform());
+        new Controller(
+            log,
+            image,
+            node,
+            settings,
+            random,
+            publisher,
+            limits,
+            around.platform(),
+            around.disk());
     LogDirAssignments logDirs = new LogDirAssignments(store, controller, node);
     boolean cleanShutdown = store.wasStoppedCleanly();
     try {

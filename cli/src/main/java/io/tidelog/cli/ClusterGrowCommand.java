@@ -1,5 +1,7 @@
 package io.tidelog.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.broker.BrokerStartException;
 import io.tidelog.broker.ClusterGrowth;
@@ -12,10 +14,10 @@ import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.config.SettingsFile;
 import io.tidelog.disk.NioDisk;
+import io.tidelog.disk.OperatingSystem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -171,11 +173,11 @@ final class ClusterGrowCommand implements Callable<Integer> {
     }
   }
 
-  /** Only the owner can read a temporary file, and the settings may hold passwords. */
+  /** The settings may hold passwords. */
   private static void write(Path path, String text) {
     try {
-      Path staged = Files.createTempFile(Files.createDirectories(path.getParent()), "server", null);
-      Files.move(Files.writeString(staged, text), path, StandardCopyOption.ATOMIC_MOVE);
+      Files.createDirectories(path.getParent());
+      OperatingSystem.writePrivate(path, text.getBytes(UTF_8));
     } catch (IOException e) {
       throw CommandException.failed(
           "%s could not be written (%s). Run this command again.".formatted(path, e));

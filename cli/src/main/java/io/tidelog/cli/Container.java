@@ -10,12 +10,13 @@ import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.config.BitnamiVariables;
 import io.tidelog.config.GivenSettings;
 import io.tidelog.config.IgnoredSettings;
+import io.tidelog.disk.OperatingSystem;
 import io.tidelog.metrics.snapshot.Health;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.InstantSource;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -193,12 +194,9 @@ final class Container {
     client.putAll(bitnami.client());
     Path file = root.resolve(STATE).resolve("tidelog-client.properties");
     try {
-      Files.deleteIfExists(file);
-      Files.createFile(
-          file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-      try (var out = Files.newOutputStream(file)) {
-        client.store(out, null);
-      }
+      ByteArrayOutputStream text = new ByteArrayOutputStream();
+      client.store(text, null);
+      OperatingSystem.writePrivate(file, text.toByteArray());
     } catch (IOException e) {
       LOG.warn("Could not write {}: {}", file, e.toString());
     }

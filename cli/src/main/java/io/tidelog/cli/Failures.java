@@ -4,6 +4,7 @@ import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.text.Escape;
 import java.io.PrintStream;
+import java.nio.file.InvalidPathException;
 
 /**
  * Turns a command's exception into a line on standard error and an exit code. Only an internal
@@ -25,6 +26,15 @@ final class Failures {
     if (thrown instanceof CommandException expected) {
       err.println(command + ": " + Escape.of(expected.getMessage()));
       return expected.exitCode();
+    }
+    if (thrown instanceof InvalidPathException path) {
+      err.println(
+          command
+              + ": "
+              + Escape.of(
+                  "this system cannot hold the path %s: %s"
+                      .formatted(path.getInput(), path.getReason())));
+      return ExitCode.USAGE;
     }
     err.println(command + ": internal error. Please report it with this stack trace:");
     thrown.printStackTrace(err);

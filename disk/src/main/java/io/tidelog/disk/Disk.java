@@ -35,6 +35,12 @@ public interface Disk {
   /** Sets when a file's contents last changed: for one that is made anew from what others held. */
   void setModifiedMs(Path file, long timeMs) throws IOException;
 
+  /** Whether the file system keeps this name for a device. */
+  @Internal
+  default boolean isReserved(String name) {
+    return false;
+  }
+
   /** Creates a directory and those above it that are missing; no error if it is there. */
   void createDirectories(Path directory) throws IOException;
 
@@ -76,12 +82,14 @@ public interface Disk {
 
   /**
    * Renames a file or directory in one step; a directory goes with all below it, and open files
-   * stay open. A file replaces a file of the new name, a directory an empty directory.
+   * stay open. A file replaces a file of the new name, a directory an empty directory. On Windows,
+   * calls on a file that was replaced fail.
    */
   void rename(Path from, Path to) throws IOException;
 
   /**
-   * Removes a file or an empty directory. An open file can still be read and written.
+   * Removes a file or an empty directory. An open file can still be read and written, except on
+   * Windows.
    *
    * @throws java.nio.file.DirectoryNotEmptyException if there is something in the directory
    */

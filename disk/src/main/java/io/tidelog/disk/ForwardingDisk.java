@@ -63,6 +63,12 @@ public abstract class ForwardingDisk implements Disk {
   }
 
   @Override
+  @Internal
+  public boolean isReserved(String name) {
+    return disk.isReserved(name);
+  }
+
+  @Override
   public DiskFile create(Path file) throws IOException {
     return disk.create(file);
   }

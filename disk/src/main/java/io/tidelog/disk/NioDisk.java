@@ -6,6 +6,7 @@ import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.AsynchronousFileChannel;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.FileStore;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -15,10 +16,10 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
@@ -26,17 +27,42 @@ import java.util.stream.Stream;
  *
  * <p>Interrupts: an interrupt must not harm a file that other threads use, see {@link NioFile}.
  *
- * <p>Windows cannot open a directory, so {@link #syncDirectory} does nothing there: the file
- * system's own journal keeps the order of names.
+ * <p>On Windows, all instances go through one {@link WindowsDisk}.
  */
 public final class NioDisk implements Disk {
-  private static final boolean WINDOWS = File.separatorChar == '\\';
+  private static final Disk WINDOWS =
+      OperatingSystem.IS_WINDOWS ? new WindowsDisk(new NioDisk(null)) : null;
+
+  /** Virus scanners and indexers open new files for a moment, which blocks a rename on Windows. */
+  private static final int ATTEMPTS = OperatingSystem.IS_WINDOWS ? 40 : 1;
+
+  private static final long ATTEMPT_INTERVAL_NANOS = 25_000_000;
 
   /** Fewer fsyncs take less time than linking the native calls. */
   private static final int MIN_SAVED_SYNCS = 1000;
 
+  /** Null on other systems, and in the instance that it calls. */
+  private final Disk windows;
+
+  public NioDisk() {
+    this(WINDOWS);
+  }
+
+  private NioDisk(Disk windows) {
+    this.windows = windows;
+  }
+
+  @Override
+  @Internal
+  public boolean isReserved(String name) {
+    return windows != null && windows.isReserved(name);
+  }
+
   @Override
   public List<String> list(Path directory) throws IOException {
+    if (windows != null) {
+      return windows.list(directory);
+    }
     String[] names = directory.toFile().list(); // half the system calls of a directory stream
     if (names == null) {
       return Explained.call(directory, () -> listOrSayWhy(directory));
@@ -93,7 +119,7 @@ public final class NioDisk implements Disk {
   @Internal
   public void makePrivate(Path directory) throws IOException {
     try {
-      Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
+      OperatingSystem.makePrivate(directory);
     } catch (UnsupportedOperationException | FileSystemException noModes) {
       // Some mounts, such as FAT and SMB, fix the modes of all files. A broker must run on them.
     }
@@ -101,17 +127,21 @@ public final class NioDisk implements Disk {
 
   @Override
   public DiskFile create(Path file) throws IOException {
-    return Explained.call(file, () -> NioFile.create(file));
+    return windows != null
+        ? windows.create(file)
+        : Explained.call(file, () -> NioFile.create(file));
   }
 
   @Override
   public DiskFile open(Path file) throws IOException {
-    return Explained.call(file, () -> NioFile.open(file));
+    return windows != null ? windows.open(file) : Explained.call(file, () -> NioFile.open(file));
   }
 
   @Override
   public DiskFile openReadOnly(Path file) throws IOException {
-    return Explained.call(file, () -> NioFile.openReadOnly(file));
+    return windows != null
+        ? windows.openReadOnly(file)
+        : Explained.call(file, () -> NioFile.openReadOnly(file));
   }
 
   /**
@@ -120,6 +150,9 @@ public final class NioDisk implements Disk {
   @Override
   @Internal
   public ByteBuffer readFirst(Path file, int maxBytes) throws IOException {
+    if (windows != null) {
+      return windows.readFirst(file, maxBytes);
+    }
     File named = file.toFile();
     long sizeBytes = named.length(); // 0 for a missing file, and for a pipe, which would block
     if (sizeBytes > 0) {
@@ -138,12 +171,20 @@ public final class NioDisk implements Disk {
 
   @Override
   public void rename(Path from, Path to) throws IOException {
-    Explained.call(to, () -> Files.move(from, to, StandardCopyOption.ATOMIC_MOVE));
+    if (windows != null) {
+      windows.rename(from, to);
+    } else {
+      changeName(to, () -> Files.move(from, to, StandardCopyOption.ATOMIC_MOVE));
+    }
   }
 
   @Override
   public void delete(Path path) throws IOException {
-    Explained.call(
+    if (windows != null) {
+      windows.delete(path);
+      return;
+    }
+    changeName(
         path,
         () -> {
           Files.delete(path);
@@ -151,9 +192,26 @@ public final class NioDisk implements Disk {
         });
   }
 
+  private static void changeName(Path path, Explained.Call<Path> change) throws IOException {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        Explained.call(path, change);
+        return;
+      } catch (FileSystemException e) {
+        boolean mayBeOpen =
+            e instanceof AccessDeniedException || e.getClass() == FileSystemException.class;
+        if (!mayBeOpen || attempt == ATTEMPTS) {
+          throw e;
+        }
+        LockSupport.parkNanos(ATTEMPT_INTERVAL_NANOS);
+      }
+    }
+  }
+
   @Override
   public void syncDirectory(Path directory) throws IOException {
-    if (WINDOWS) {
+    if (windows != null) {
+      windows.syncDirectory(directory);
       return;
     }
     if (!isDirectory(directory)) {

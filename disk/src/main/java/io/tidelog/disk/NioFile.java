@@ -205,6 +205,7 @@ final class NioFile implements DiskFile {
     }
   }
 
+  /** Windows has no file keys. There {@link WindowsDisk} closes a file before its name changes. */
   private boolean isAtPath() throws IOException {
     return Files.exists(path) && Objects.equals(fileKey, fileKey(path));
   }

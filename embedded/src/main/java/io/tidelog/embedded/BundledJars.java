@@ -11,7 +11,6 @@ import java.net.URLConnection;
 import java.net.URLStreamHandler;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -22,8 +21,8 @@ import java.util.zip.ZipFile;
 
 /**
  * The jars of the broker and its libraries, which this artifact carries. When a lookup first
- * reaches a jar, it is copied to a private directory, opened and deleted. Not even a killed JVM
- * leaves the open jars behind. Thread-safe.
+ * reaches a jar, it is copied to a private file, opened and deleted. Not even a killed JVM leaves
+ * the open jars behind. Thread-safe.
  */
 final class BundledJars {
   private static final String ROOT = "META-INF/tidelog/";
@@ -79,15 +78,12 @@ final class BundledJars {
   }
 
   private ZipFile open(String name) throws IOException {
-    File directory = new Scratch().directory().toFile();
-    File copy = new File(directory, name.substring(name.lastIndexOf('/') + 1));
+    File copy = Scratch.newFile().toFile();
     try {
       copy(ROOT + name, copy);
       return new ZipFile(copy, ZipFile.OPEN_READ | ZipFile.OPEN_DELETE);
     } finally {
-      // Windows keeps an open file's name, and the directory with it, until the JVM exits.
-      copy.delete();
-      directory.delete();
+      copy.delete(); // Windows keeps the name until the JVM ends.
     }
   }
 
@@ -127,7 +123,7 @@ final class BundledJars {
       ZipFile jar = jar(i);
       ZipEntry entry = jar.getEntry(name);
       if (entry != null) {
-        found.add(new EntryHandler(jar, entry).url());
+        found.add(new EntryHandler(jar, entry).url(names.get(i)));
       }
     }
     return found;
@@ -144,8 +140,8 @@ final class BundledJars {
     }
 
     @SuppressWarnings("deprecation") // Its replacement needs Java 20.
-    URL url() {
-      String path = "/" + Path.of(jar.getName()).getFileName() + "!/" + entry.getName();
+    URL url(String jarName) {
+      String path = "/" + jarName.substring(jarName.lastIndexOf('/') + 1) + "!/" + entry.getName();
       try {
         return new URL("tidelog-embedded", null, -1, path, this);
       } catch (MalformedURLException e) {

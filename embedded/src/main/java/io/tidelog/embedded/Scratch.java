@@ -19,13 +19,19 @@ final class Scratch {
 
   synchronized Path directory() throws IOException {
     if (directory == null) {
-      directory = create(Path.of(System.getProperty("java.io.tmpdir")).toAbsolutePath());
+      directory = create(true);
     }
     return directory;
   }
 
+  /** An empty file in the temporary directory, which only this user can read. */
+  static Path newFile() throws IOException {
+    return create(false);
+  }
+
   /** Unlike Files.createTempDirectory, this does not wait for SecureRandom to initialize. */
-  private static Path create(Path parent) throws IOException {
+  private static Path create(boolean isDirectory) throws IOException {
+    Path parent = Path.of(System.getProperty("java.io.tmpdir")).toAbsolutePath();
     FileAttribute<?>[] ownerOnly =
         parent.getFileSystem().supportedFileAttributeViews().contains("posix")
             ? new FileAttribute<?>[] {
@@ -36,7 +42,9 @@ final class Scratch {
       String name = "tidelog-" + Long.toUnsignedString(ThreadLocalRandom.current().nextLong(), 36);
       try {
         // This fails if the name exists, so nobody can prepare a directory or a link for us.
-        return Files.createDirectory(parent.resolve(name), ownerOnly);
+        return isDirectory
+            ? Files.createDirectory(parent.resolve(name), ownerOnly)
+            : Files.createFile(parent.resolve(name), ownerOnly);
       } catch (FileAlreadyExistsException taken) {
         if (tries == MAX_TRIES) {
           throw taken;

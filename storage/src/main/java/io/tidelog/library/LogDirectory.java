@@ -1,5 +1,6 @@
 package io.tidelog.library;
 
+import io.tidelog.checkpoint.DirectoryNames;
 import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.PendingTopics;
 import io.tidelog.checkpoint.TopicId;
@@ -52,6 +53,7 @@ public final class LogDirectory implements Closeable {
   private final InstantSource clock;
   private final RandomGenerator random;
   private final PendingTopics pendingFile;
+  private final DirectoryNames names;
   private final SortedMap<TopicPartition, TopicId> pending;
   private final Map<TopicPartition, Log> logs = new ConcurrentHashMap<>();
   private volatile boolean isClosed;
@@ -65,6 +67,7 @@ public final class LogDirectory implements Closeable {
     this.settings = settings(durability);
     this.clock = around.clock();
     this.random = new SplittableRandom(around.random().nextLong());
+    this.names = new DirectoryNames(around.disk(), List.of(path));
     this.pendingFile = new PendingTopics(around.disk(), path);
     SortedMap<TopicPartition, TopicId> listed = Handover.prepare(around.disk(), path);
     this.pending = new TreeMap<>(listed);
@@ -220,6 +223,11 @@ public final class LogDirectory implements Closeable {
       throw new IOException(
           "Cannot create log %s: the library creates at most %d logs in one directory."
               .formatted(name, PendingTopics.MAX_TOPICS));
+    }
+    Optional<String> problem =
+        names.whyNot(name, store.partitions().stream().map(log -> log.topicPartition().topic()));
+    if (problem.isPresent()) {
+      throw new IllegalArgumentException("Invalid log name %s: %s.".formatted(name, problem.get()));
     }
     String metricName = name.replace('.', '_');
     for (PartitionLog log : store.partitions()) {

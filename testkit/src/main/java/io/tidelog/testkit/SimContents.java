@@ -67,6 +67,10 @@ final class SimContents implements SimNode {
     handles--;
   }
 
+  boolean isOpen() {
+    return handles > 0;
+  }
+
   void unlinked() {
     linked = false;
   }

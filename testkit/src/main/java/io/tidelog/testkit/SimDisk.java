@@ -6,8 +6,11 @@ import io.tidelog.disk.DiskFullException;
 import io.tidelog.disk.DiskLock;
 import io.tidelog.disk.DiskLockedException;
 import io.tidelog.disk.FileSystemSync;
+import io.tidelog.disk.ForwardingDisk;
+import io.tidelog.disk.WindowsDisk;
 import io.tidelog.testkit.DiskCall.Kind;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.HashSet;
@@ -71,6 +74,19 @@ public final class SimDisk implements Disk, AutoCloseable {
   private final Set<SimContents> locked = new HashSet<>();
   private long freeBytes;
   private boolean syncsFileSystem;
+  private final Rules rules;
+
+  /** Takes the calls that concern names. */
+  private final Disk names;
+
+  /** The system property {@code sim.rules} sets the default. */
+  public enum Rules {
+    POSIX,
+    /** The {@link WindowsRules} below a {@link WindowsDisk}, as the real disk has them there. */
+    WINDOWS,
+    /** The {@link WindowsRules} alone. */
+    BARE_WINDOWS
+  }
 
   /** An empty disk whose clock stands still. */
   public SimDisk(long seed) {
@@ -79,11 +95,18 @@ public final class SimDisk implements Disk, AutoCloseable {
 
   /** An empty disk with 1 TiB of space. */
   public SimDisk(long seed, InstantSource clock) {
-    this(new SimTree(), clock, seed, 1L << 40);
+    this(seed, clock, Rules.valueOf(System.getProperty("sim.rules", "POSIX")));
   }
 
-  private SimDisk(SimTree tree, InstantSource clock, long seed, long freeBytes) {
+  public SimDisk(long seed, InstantSource clock, Rules rules) {
+    this(new SimTree(), clock, seed, 1L << 40, rules);
+  }
+
+  private SimDisk(SimTree tree, InstantSource clock, long seed, long freeBytes, Rules rules) {
     this.tree = tree;
+    this.rules = rules;
+    tree.isWindows = rules != Rules.POSIX;
+    this.names = rules == Rules.WINDOWS ? new WindowsDisk(new Names()) : new Names();
     this.clock = clock;
     this.random = new SplittableRandom(seed);
     this.freeBytes = freeBytes;
@@ -141,18 +164,18 @@ public final class SimDisk implements Disk, AutoCloseable {
   public synchronized SimDisk crashImage(long seed) {
     SimTree after = tree.afterCrash(new CrashLuck(seed));
     long spaceBytes = freeBytes + tree.totalBytes();
-    return new SimDisk(after, clock, seed, Math.max(0, spaceBytes - after.totalBytes()));
+    return new SimDisk(after, clock, seed, Math.max(0, spaceBytes - after.totalBytes()), rules);
   }
 
   /** Returns the disk after an orderly restart, with everything durable. This one stops working. */
   public synchronized SimDisk restart(long seed) {
     faults.cutNow();
-    return new SimDisk(tree.afterCrash(CrashLuck.losesNothing()), clock, seed, freeBytes);
+    return new SimDisk(tree.afterCrash(CrashLuck.losesNothing()), clock, seed, freeBytes, rules);
   }
 
   /** A copy of what programs see now, without this disk's faults. */
   public synchronized SimDisk snapshot() {
-    return new SimDisk(tree.afterCrash(CrashLuck.losesNothing()), clock, 0, freeBytes);
+    return new SimDisk(tree.afterCrash(CrashLuck.losesNothing()), clock, 0, freeBytes, rules);
   }
 
   /** From now on this many bytes may be written. */
@@ -174,7 +197,7 @@ public final class SimDisk implements Disk, AutoCloseable {
 
   @Override
   public List<String> list(Path directory) throws IOException {
-    return call(Kind.LIST, directory, () -> tree.list(directory));
+    return names.list(directory);
   }
 
   @Override
@@ -211,37 +234,108 @@ public final class SimDisk implements Disk, AutoCloseable {
 
   @Override
   public DiskFile create(Path file) throws IOException {
-    return call(
-        Kind.CREATE,
-        file,
-        () -> new SimFile(this, file, tree.create(file, clock.millis()), SimFile.Mode.READ_WRITE));
+    return names.create(file);
   }
 
   @Override
   public DiskFile open(Path file) throws IOException {
-    return call(
-        Kind.OPEN, file, () -> new SimFile(this, file, tree.file(file), SimFile.Mode.READ_WRITE));
+    return names.open(file);
   }
 
   @Override
   public DiskFile openReadOnly(Path file) throws IOException {
-    return call(
-        Kind.OPEN, file, () -> new SimFile(this, file, tree.file(file), SimFile.Mode.READ_ONLY));
+    return names.openReadOnly(file);
   }
 
   @Override
   public void rename(Path from, Path to) throws IOException {
-    change(Kind.RENAME, from, () -> unlinked(tree.rename(from, to)));
+    names.rename(from, to);
   }
 
   @Override
   public void delete(Path path) throws IOException {
-    change(Kind.DELETE, path, () -> unlinked(tree.delete(path)));
+    names.delete(path);
   }
 
   @Override
   public void syncDirectory(Path directory) throws IOException {
-    change(Kind.SYNC_DIRECTORY, directory, () -> tree.sync(directory));
+    names.syncDirectory(directory);
+  }
+
+  @Override
+  public ByteBuffer readFirst(Path file, int maxBytes) throws IOException {
+    return names.readFirst(file, maxBytes);
+  }
+
+  @Override
+  public boolean isReserved(String name) {
+    return names.isReserved(name);
+  }
+
+  private final class Names extends ForwardingDisk {
+    Names() {
+      super(SimDisk.this);
+    }
+
+    @Override
+    public boolean isReserved(String name) {
+      return false;
+    }
+
+    @Override
+    public ByteBuffer readFirst(Path file, int maxBytes) throws IOException {
+      try (DiskFile opened = openReadOnly(file)) {
+        ByteBuffer contents = ByteBuffer.allocate((int) Math.min(opened.sizeBytes(), maxBytes));
+        opened.read(contents, 0);
+        return contents.flip();
+      }
+    }
+
+    @Override
+    public List<String> list(Path directory) throws IOException {
+      return call(Kind.LIST, directory, () -> tree.list(directory));
+    }
+
+    @Override
+    public DiskFile create(Path file) throws IOException {
+      return call(
+          Kind.CREATE,
+          file,
+          () ->
+              new SimFile(
+                  SimDisk.this, file, tree.create(file, clock.millis()), SimFile.Mode.READ_WRITE));
+    }
+
+    @Override
+    public DiskFile open(Path file) throws IOException {
+      return call(
+          Kind.OPEN,
+          file,
+          () -> new SimFile(SimDisk.this, file, tree.file(file), SimFile.Mode.READ_WRITE));
+    }
+
+    @Override
+    public DiskFile openReadOnly(Path file) throws IOException {
+      return call(
+          Kind.OPEN,
+          file,
+          () -> new SimFile(SimDisk.this, file, tree.file(file), SimFile.Mode.READ_ONLY));
+    }
+
+    @Override
+    public void rename(Path from, Path to) throws IOException {
+      change(Kind.RENAME, from, () -> unlinked(tree.rename(from, to)));
+    }
+
+    @Override
+    public void delete(Path path) throws IOException {
+      change(Kind.DELETE, path, () -> unlinked(tree.delete(path)));
+    }
+
+    @Override
+    public void syncDirectory(Path directory) throws IOException {
+      change(Kind.SYNC_DIRECTORY, directory, () -> tree.sync(directory));
+    }
   }
 
   /** From now on {@link #openFileSystem} succeeds. A disk after a crash needs this call again. */
@@ -415,6 +509,10 @@ public final class SimDisk implements Disk, AutoCloseable {
 
   synchronized void giveBackSpace(long bytes) {
     freeBytes += bytes;
+  }
+
+  void synced(Path path, SimContents file) throws IOException {
+    tree.synced(path, file);
   }
 
   long nowMs() {

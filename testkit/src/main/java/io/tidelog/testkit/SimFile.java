@@ -135,7 +135,14 @@ final class SimFile implements DiskFile {
 
   @Override
   public void sync() throws IOException {
-    disk.changeOrElse(Kind.SYNC, path, () -> opened().sync(), () -> opened().forgetUnsynced());
+    disk.changeOrElse(
+        Kind.SYNC,
+        path,
+        () -> {
+          opened().sync();
+          disk.synced(path, contents);
+        },
+        () -> opened().forgetUnsynced());
   }
 
   @Override

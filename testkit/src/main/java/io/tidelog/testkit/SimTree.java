@@ -17,6 +17,9 @@ final class SimTree {
   private final SimDirectory root;
   private final NameChanges changes = new NameChanges();
 
+  /** Whether the {@link WindowsRules} apply. */
+  boolean isWindows;
+
   SimTree() {
     this(new SimDirectory());
   }
@@ -32,9 +35,18 @@ final class SimTree {
       if (!(node instanceof SimDirectory directory)) {
         return null;
       }
-      node = directory.entries.get(name.toString());
+      node = directory.entries.get(spelling(directory, name.toString()));
     }
     return node;
+  }
+
+  private String spelling(SimDirectory directory, String name) {
+    return !isWindows || directory.entries.containsKey(name)
+        ? name
+        : directory.entries.keySet().stream()
+            .filter(name::equalsIgnoreCase)
+            .findFirst()
+            .orElse(name);
   }
 
   private static Path absolute(Path path) {
@@ -79,11 +91,14 @@ final class SimTree {
       throw new FileSystemException(path.toString(), null, "the root cannot be changed");
     }
     requireNoFileAbove(path);
+    if (isWindows) {
+      WindowsRules.checkName(path);
+    }
     return directory(parent);
   }
 
-  private static String name(Path path) {
-    return absolute(path).getFileName().toString();
+  private String name(Path path) throws IOException {
+    return spelling(parent(path), absolute(path).getFileName().toString());
   }
 
   List<String> list(Path directory) throws IOException {
@@ -130,9 +145,14 @@ final class SimTree {
     if (node instanceof SimDirectory && absolute(to).startsWith(absolute(from))) {
       throw new FileSystemException(from.toString(), to.toString(), "a directory into itself");
     }
-    oldParent.entries.remove(name(from));
-    newParent.entries.put(name(to), node);
-    changes.renamed(oldParent, name(from), newParent, name(to));
+    if (isWindows) {
+      WindowsRules.checkRename(node, replaced, from);
+    }
+    String oldName = name(from);
+    String newName = name(to);
+    oldParent.entries.remove(oldName);
+    newParent.entries.put(newName, node);
+    changes.renamed(oldParent, oldName, newParent, newName);
     return replaced;
   }
 
@@ -155,13 +175,25 @@ final class SimTree {
       throw new DirectoryNotEmptyException(path.toString());
     }
     SimDirectory parent = parent(path);
-    parent.entries.remove(name(path));
-    changes.deleted(node, parent, name(path));
+    if (isWindows) {
+      WindowsRules.checkDelete(node, path);
+    }
+    String name = name(path);
+    parent.entries.remove(name);
+    changes.deleted(node, parent, name);
     return node;
   }
 
   void sync(Path directory) throws IOException {
+    WindowsRules.deny(isWindows, directory);
     changes.sync(directory(directory));
+  }
+
+  /** After the sync of a file. */
+  void synced(Path path, SimContents file) throws IOException {
+    if (isWindows && find(path) == file && !parent(path).durable.containsValue(file)) {
+      changes.sync(parent(path));
+    }
   }
 
   void syncAll() {

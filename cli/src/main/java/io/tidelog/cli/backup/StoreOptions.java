@@ -90,7 +90,7 @@ final class StoreOptions {
     if (location != null) {
       settings.put(
           BackupSettings.LOCATION,
-          location.contains(":/")
+          location.matches("(?s)\\w\\w+:/.*")
               ? location
               : Path.of(location).toAbsolutePath().toUri().toString());
     }

@@ -1,18 +1,21 @@
 package io.tidelog.cli.client;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.tidelog.cli.terminal.CommandException;
+import io.tidelog.disk.NioDisk;
+import io.tidelog.disk.OperatingSystem;
 import io.tidelog.text.Suggestion;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** A user's profiles: one client properties file each, which only that user can read. */
@@ -35,12 +38,12 @@ public final class Profiles {
     if (given != null) {
       return new Profiles(Path.of(given));
     }
-    String configs = environment.getOrDefault("XDG_CONFIG_HOME", "");
-    String home = environment.getOrDefault("HOME", "");
-    if (configs.isBlank() && home.isBlank()) {
-      throw CommandException.usage("profiles need the variable HOME or XDG_CONFIG_HOME");
-    }
-    Path parent = configs.isBlank() ? Path.of(home, ".config") : Path.of(configs);
+    Path parent =
+        OperatingSystem.configDirectory(environment)
+            .orElseThrow(
+                () ->
+                    CommandException.usage(
+                        "profiles need the variable HOME or XDG_CONFIG_HOME, or APPDATA on Windows"));
     return new Profiles(parent.resolve("tidelog").resolve("profiles"));
   }
 
@@ -50,6 +53,9 @@ public final class Profiles {
       throw CommandException.usage(
           "the profile name \"%s\" is invalid, expected up to 64 letters, digits, dots, dashes and underscores"
               .formatted(name));
+    }
+    if (new NioDisk().isReserved(name)) {
+      throw CommandException.usage("Windows reserves the name %s for a device".formatted(name));
     }
     return directory.resolve(name + SUFFIX);
   }
@@ -76,9 +82,10 @@ public final class Profiles {
   public Map<String, String> read(String name) {
     Path file = existing(name);
     try {
-      if (!PosixFilePermissions.toString(Files.getPosixFilePermissions(file)).endsWith("------")) {
+      Optional<String> repair = OperatingSystem.howToMakePrivate(file);
+      if (repair.isPresent()) {
         throw CommandException.usage(
-            "other users have access to the profile %s; run `chmod 600 %s`".formatted(name, file));
+            "other users have access to the profile %s; run `%s`".formatted(name, repair.get()));
       }
     } catch (IOException e) {
       throw failure(file, "read", e);
@@ -94,24 +101,16 @@ public final class Profiles {
       properties.putAll(configs);
       StringWriter text = new StringWriter();
       properties.store(text, null);
-      Files.createDirectories(
-          directory,
-          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-      Path staged =
-          Files.createTempFile(
-              directory,
-              ".new",
-              "",
-              PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-      try {
-        Files.write(
-            staged,
-            text.toString().lines().skip(1).sorted().toList(), // The first line is the date.
-            StandardOpenOption.SYNC);
-        Files.move(staged, file, StandardCopyOption.ATOMIC_MOVE);
-      } finally {
-        Files.deleteIfExists(staged);
-      }
+      OperatingSystem.createPrivateDirectory(directory);
+      // The first line is the date.
+      String sorted =
+          text.toString()
+              .lines()
+              .skip(1)
+              .sorted()
+              .map(line -> line + "\n")
+              .collect(Collectors.joining());
+      OperatingSystem.writePrivate(file, sorted.getBytes(UTF_8));
     } catch (IOException e) {
       throw failure(file, "written", e);
     }

@@ -12,6 +12,7 @@ import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.config.ClusterSettings;
 import io.tidelog.controller.CredentialAlteration;
 import io.tidelog.disk.NioDisk;
+import io.tidelog.disk.OperatingSystem;
 import io.tidelog.metadata.BootstrapFile;
 import io.tidelog.security.certificate.CertifiedKey;
 import java.io.IOException;
@@ -134,9 +135,8 @@ final class ClusterInit {
             writeNode(files, host, List.of(), quorumWith(hosts));
           }
           for (Map.Entry<String, String> file : edited.entrySet()) {
-            Files.setPosixFilePermissions(
-                files.add(file.getKey(), file.getValue()),
-                Files.getPosixFilePermissions(directory.resolve(file.getKey())));
+            OperatingSystem.copyPermissions(
+                directory.resolve(file.getKey()), files.add(file.getKey(), file.getValue()));
           }
         });
     return names;
@@ -249,8 +249,8 @@ final class ClusterInit {
     if (!firstUser.isEmpty()) {
       Path data = files.staged(fileOf(host, DATA));
       StoppedBroker.createPrivate(data);
-      Files.setPosixFilePermissions(
-          new BootstrapFile(new NioDisk(), data).addUsers(firstUser, clock), NewFiles.PRIVATE);
+      OperatingSystem.makePrivate(
+          new BootstrapFile(new NioDisk(), data).addUsers(firstUser, clock));
     }
   }
 

@@ -2,9 +2,9 @@ package io.tidelog.cli.security;
 
 import io.tidelog.controller.CredentialAlteration;
 import io.tidelog.disk.NioDisk;
+import io.tidelog.disk.OperatingSystem;
 import io.tidelog.metadata.BootstrapFile;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Map;
@@ -31,7 +31,7 @@ public final class FirstUsers {
                   .map(CredentialAlteration::recordOf)
                   .toList(),
               clock);
-      Files.setPosixFilePermissions(written, NewFiles.PRIVATE);
+      OperatingSystem.makePrivate(written);
     }
   }
 }

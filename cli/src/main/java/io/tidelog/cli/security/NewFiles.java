@@ -1,21 +1,19 @@
 package io.tidelog.cli.security;
 
 import io.tidelog.cli.terminal.CommandException;
+import io.tidelog.disk.Disk;
+import io.tidelog.disk.DiskFile;
+import io.tidelog.disk.NioDisk;
+import io.tidelog.disk.OperatingSystem;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermission;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -23,7 +21,7 @@ import java.util.stream.Stream;
  * then renamed, so no secret is ever readable and nobody sees half a file.
  */
 final class NewFiles {
-  static final Set<PosixFilePermission> PRIVATE = PosixFilePermissions.fromString("rw-------");
+  private static final Disk DISK = new NioDisk();
 
   /** Builds the files. */
   interface Contents {
@@ -57,6 +55,7 @@ final class NewFiles {
       Files.createDirectories(target);
       NewFiles files = new NewFiles(Files.createTempDirectory(target, ".tidelog-init"));
       try {
+        OperatingSystem.makePrivate(files.staging);
         contents.writeTo(files);
         files.moveTo(target, names);
       } finally {
@@ -84,11 +83,11 @@ final class NewFiles {
   }
 
   void addSecret(String name, String text) throws IOException {
-    Files.setPosixFilePermissions(add(name, text), PRIVATE);
+    OperatingSystem.makePrivate(add(name, text));
   }
 
   void addSecret(String name, byte[] bytes) throws IOException {
-    Files.setPosixFilePermissions(Files.write(staged(name), bytes), PRIVATE);
+    OperatingSystem.makePrivate(Files.write(staged(name), bytes));
   }
 
   private void moveTo(Path target, List<String> names) throws IOException {
@@ -97,7 +96,7 @@ final class NewFiles {
     }
     for (String name : names) {
       Path parent = Files.createDirectories(target.resolve(name).getParent());
-      Files.move(staged(name), target.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+      DISK.rename(staged(name), target.resolve(name));
       sync(parent);
     }
   }
@@ -109,8 +108,12 @@ final class NewFiles {
   }
 
   private static void sync(Path path) throws IOException {
-    try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
-      channel.force(true);
+    if (DISK.isDirectory(path)) {
+      DISK.syncDirectory(path);
+      return;
+    }
+    try (DiskFile file = Files.isWritable(path) ? DISK.open(path) : DISK.openReadOnly(path)) {
+      file.sync();
     }
   }
 }

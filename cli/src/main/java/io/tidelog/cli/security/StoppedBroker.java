@@ -8,11 +8,11 @@ import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.config.GivenSettings;
 import io.tidelog.config.SettingsFile;
 import io.tidelog.disk.NioDisk;
+import io.tidelog.disk.OperatingSystem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -56,7 +56,7 @@ record StoppedBroker(BrokerSettings settings) {
       Optional<Path> bootstrap =
           OfflineCredentials.store(new NioDisk(), clock, settings, credentials);
       if (bootstrap.isPresent()) {
-        Files.setPosixFilePermissions(bootstrap.get(), NewFiles.PRIVATE);
+        OperatingSystem.makePrivate(bootstrap.get());
       }
       return bootstrap.isPresent();
     } catch (BrokerStartException e) {
@@ -72,15 +72,8 @@ record StoppedBroker(BrokerSettings settings) {
 
   /** The directory will hold SCRAM keys. One that exists keeps its mode. */
   static void createPrivate(Path directory) {
-    if (Files.exists(directory)
-        || !directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-      return;
-    }
     try {
-      Files.createDirectories(directory.toAbsolutePath().getParent());
-      Files.createDirectories(
-          directory,
-          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+      OperatingSystem.createPrivateDirectory(directory);
     } catch (IOException e) {
       throw CommandException.unreachable(directory + " cannot be created: " + e);
     }

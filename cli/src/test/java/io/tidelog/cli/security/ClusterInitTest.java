@@ -151,13 +151,15 @@ class ClusterInitTest {
     succeed("--nodes a,b,c");
     Path file = directory.resolve("a/server.properties");
     String edited = Files.readString(file).replace(",c:9093", "") + "num.io.threads=3\n";
-    Files.setPosixFilePermissions(Files.writeString(file, edited), NewFiles.PRIVATE);
+    Files.setPosixFilePermissions(
+        Files.writeString(file, edited), PosixFilePermissions.fromString("rw-------"));
     Files.move(directory.resolve("c"), directory.resolve("removed"));
 
     CommandRun run = succeed("--add-node d,e --controllers d");
 
     assertThat(file).hasContent(edited.replace(",b:9093", ",b:9093,d:9093"));
-    assertThat(Files.getPosixFilePermissions(file)).isEqualTo(NewFiles.PRIVATE);
+    assertThat(Files.getPosixFilePermissions(file))
+        .isEqualTo(PosixFilePermissions.fromString("rw-------"));
     assertThat(settingsOf("b").get("controller.quorum.bootstrap.servers")).endsWith(",d:9093");
     assertThat(directory.resolve("c")).doesNotExist();
     assertThat(run.out() + run.err())

@@ -1,5 +1,6 @@
 package io.tidelog.cluster.controller;
 
+import io.tidelog.checkpoint.DirectoryNames;
 import io.tidelog.cluster.net.NodeContext;
 import io.tidelog.cluster.raft.RaftNode;
 import io.tidelog.controller.MetadataShares;
@@ -86,7 +87,14 @@ final class AdminHandlers {
                 image.cache(), access, configs, this::alterQuotas, credentials, background));
     handlers.putAll(AdminApis.acls(image.cache(), access, background));
     TopicWriter topics =
-        new QuorumTopics(controller, image, partitions, shares, context.time(), isForwarded);
+        new QuorumTopics(
+            controller,
+            image,
+            partitions,
+            shares,
+            new DirectoryNames(context.around().disk(), context.identity().directoryIds().keySet()),
+            context.time(),
+            isForwarded);
     handlers.putAll(AdminApis.topics(image.cache(), topics, access));
     handlers.put(ApiKeys.DELETE_TOPICS, onCurrentImage(handlers.get(ApiKeys.DELETE_TOPICS)));
     handlers.putAll(new TokenApis(image.cache(), access, tokens, isForwarded).changes());

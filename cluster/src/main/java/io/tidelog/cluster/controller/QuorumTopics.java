@@ -1,10 +1,14 @@
 package io.tidelog.cluster.controller;
 
+import io.tidelog.checkpoint.DirectoryNames;
+import io.tidelog.config.TopicNames;
 import io.tidelog.controller.MetadataShares;
 import io.tidelog.controller.Outcome;
 import io.tidelog.handler.admin.TopicWriter;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestQuota;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -13,11 +17,15 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.ObjIntConsumer;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsTopic;
 import org.apache.kafka.common.message.CreatePartitionsResponseData.CreatePartitionsTopicResult;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
+import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicResult;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.CreatePartitionsRequest;
 import org.apache.kafka.common.requests.CreateTopicsRequest;
 import org.apache.kafka.common.requests.DeleteTopicsRequest;
@@ -35,11 +43,40 @@ record QuorumTopics(
     ControllerImage image,
     PartitionBudget budget,
     MetadataShares shares,
+    DirectoryNames names,
     Time time,
     boolean isForwarded)
     implements TopicWriter {
   @Override
   public CompletableFuture<CreateTopicsResponseData> create(
+      Request request, CreateTopicsRequestData accepted, Set<String> describable) {
+    Set<String> before = image.cache().image().topics().topicsByName().keySet();
+    Set<String> inRequest = new HashSet<>();
+    List<CreatableTopicResult> rejected = new ArrayList<>();
+    for (CreatableTopic topic : List.copyOf(accepted.topics())) {
+      try {
+        if (!before.contains(topic.name())) {
+          TopicNames.checkDirectory(topic.name(), names, before, inRequest);
+        }
+        inRequest.add(topic.name());
+      } catch (InvalidTopicException e) {
+        accepted.topics().remove(topic);
+        rejected.add(
+            new CreatableTopicResult()
+                .setName(topic.name())
+                .setErrorCode(Errors.INVALID_TOPIC_EXCEPTION.code())
+                .setErrorMessage(e.getMessage()));
+      }
+    }
+    return createNamed(request, accepted, describable)
+        .thenApply(
+            response -> {
+              response.topics().addAll(rejected);
+              return response;
+            });
+  }
+
+  private CompletableFuture<CreateTopicsResponseData> createNamed(
       Request request, CreateTopicsRequestData accepted, Set<String> describable) {
     // As on a single node, a full cluster still gets the topics of its coordinators.
     boolean isLimited = !accepted.topics().stream().allMatch(each -> Topic.isInternal(each.name()));

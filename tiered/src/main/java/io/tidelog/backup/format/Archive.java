@@ -73,7 +73,9 @@ public final class Archive implements Closeable {
    */
   public void requireOutside(List<Path> dataDirectories) {
     for (Path directory : dataDirectories) {
-      if ((location() + "/").startsWith("file://" + directory.toAbsolutePath().normalize() + "/")) {
+      if (location().startsWith("file://")
+          && Path.of(location().substring("file://".length()))
+              .startsWith(directory.toAbsolutePath().normalize())) {
         throw new IllegalArgumentException(
             location() + " is inside the data directory. Back up to another disk.");
       }

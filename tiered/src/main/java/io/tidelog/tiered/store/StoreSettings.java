@@ -1,6 +1,7 @@
 package io.tidelog.tiered.store;
 
 import io.tidelog.disk.Disk;
+import java.io.File;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Path;
@@ -40,6 +41,7 @@ public record StoreSettings(
     Matcher s3 = S3.matcher(location);
     require(
         location.startsWith(FILE + "/")
+            || (location.startsWith(FILE) && isAbsolute(location.substring(FILE.length())))
             || (s3.matches()
                 && (s3.group(2) == null || s3.group(2).isEmpty() || Keys.isValid(s3.group(2)))),
         prefix + "location must be s3://BUCKET, s3://BUCKET/PREFIX or file:///DIRECTORY");
@@ -73,6 +75,10 @@ public record StoreSettings(
         !conditional.equals("false"),
         timeout.isEmpty() ? DEFAULT_TIMEOUT_MS : Long.parseLong(timeout),
         prefix);
+  }
+
+  private static boolean isAbsolute(String path) {
+    return new File(path).isAbsolute();
   }
 
   /** The AWS SDK takes an endpoint from these too. */
@@ -123,9 +129,10 @@ public record StoreSettings(
   /** Accepts a plain path as well as the escaped one of {@link Path#toUri}. */
   private Path directory() {
     try {
-      return Path.of(new URI(location));
+      return Path.of(new URI(location.replaceFirst("^file://(?=[A-Za-z]:)", "file:///")));
     } catch (URISyntaxException | IllegalArgumentException notEscaped) {
-      return Path.of(location.substring(FILE.length()));
+      // File drops the slash before a drive letter.
+      return new File(location.substring(FILE.length())).toPath();
     }
   }
 

@@ -1,0 +1,210 @@
+package io.tidelog.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.tidelog.it.embedded.UserProgram;
+import io.tidelog.testkit.Ports;
+import java.io.File;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Windows under Wine, and ARM under qemu. Only {@code ./dev platforms} runs it. */
+class OtherPlatformsTrial {
+  enum Platform {
+    WINDOWS,
+    ARM;
+
+    String name(Path path) {
+      return this == WINDOWS ? "Z:" + path.toString().replace('/', '\\') : path.toString();
+    }
+
+    Path jdk() {
+      return Path.of(System.getenv("TIDELOG_" + this + "_JDK"));
+    }
+  }
+
+  @TempDir Path root;
+  private Path home;
+  private Path temporary;
+  private Shell shell;
+
+  @BeforeEach
+  void createDirectories() throws Exception {
+    home = Files.createDirectory(root.resolve("J\u00fcrgen M"));
+    temporary = Files.createDirectory(home.resolve("tmp"));
+    shell = new Shell(home);
+    System.getenv().forEach(shell::set);
+  }
+
+  @AfterEach
+  void stop() {
+    shell.close();
+  }
+
+  /** With the packaged tidelog-embedded first, and the tests of these modules last. */
+  private List<String> java(Platform platform, Class<?> main, String... arguments)
+      throws Exception {
+    String classPath =
+        Stream.of(
+                Stream.of(built("embedded/target", "tidelog-embedded-*[0-9T].jar")),
+                Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
+                    .map(Path::of),
+                Stream.of("disk", "storage", "junit")
+                    .map(module -> PackageTree.PROJECT.resolve(module + "/target/test-classes")))
+            .flatMap(paths -> paths)
+            .map(platform::name)
+            .collect(Collectors.joining(platform == Platform.WINDOWS ? ";" : ":"));
+    Files.writeString(home.resolve("options"), "-cp \"" + classPath.replace('\\', '/') + "\"");
+    List<Object> command =
+        new ArrayList<>(
+            platform == Platform.WINDOWS
+                ? List.of("wine", platform.jdk().resolve("bin/java.exe"))
+                : List.of(platform.jdk().resolve("bin/java")));
+    command.addAll(
+        List.of(
+            "@options",
+            "-XX:TieredStopAtLevel=1",
+            "-XX:+UseSerialGC",
+            "-Djava.io.tmpdir=" + platform.name(temporary),
+            main.getName()));
+    command.addAll(List.of(arguments));
+    return shell.start(command.toArray()).output();
+  }
+
+  private static Path built(String directory, String glob) throws Exception {
+    try (var files = Files.newDirectoryStream(PackageTree.PROJECT.resolve(directory), glob)) {
+      return files.iterator().next();
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void the_library_and_the_junit_extension_pass_their_tests(Platform platform) throws Exception {
+    assertThat(
+            java(
+                platform,
+                JUnitProgram.class,
+                "io.tidelog.disk.WindowsDiskTest",
+                "io.tidelog.store.MovedWhileUsedTest",
+                "io.tidelog.library.LogDirectoryTest",
+                "io.tidelog.junit.TidelogExtensionTest"))
+        .isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void the_embedded_broker_has_transactions_all_codecs_and_groups(Platform platform)
+      throws Exception {
+    assertThat(java(platform, UserProgram.class))
+        .contains("read [none, gzip, snappy, lz4, zstd]", "committed: true");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void segments_and_topics_come_and_go_under_consumers_and_leave_no_file(Platform platform)
+      throws Exception {
+    assertThat(java(platform, Churn.class, platform == Platform.WINDOWS ? "100" : "10"))
+        .containsExactly("done");
+
+    await().untilAsserted(() -> assertThat(temporary).isEmptyDirectory());
+  }
+
+  private Shell.Run tidelog(Platform platform, Object... arguments) throws Exception {
+    Path bin = home.resolve("program/bin");
+    List<Object> command =
+        new ArrayList<>(
+            platform == Platform.WINDOWS
+                ? List.of("wine", "cmd", "/c", "call", platform.name(bin.resolve("tidelog.cmd")))
+                : List.of(bin.resolve("tidelog")));
+    command.addAll(List.of(arguments));
+    return shell.start(command.toArray());
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void the_commands_work_on_paths_with_spaces_and_other_letters(Platform platform)
+      throws Exception {
+    shell
+        .start(
+            "tar",
+            "-xzf",
+            built("dist/target", "tidelog-*[0-9T].tar.gz"),
+            "--strip-components=1",
+            "-C",
+            Files.createDirectory(home.resolve("program")))
+        .output();
+    shell
+        .set("JAVA_HOME", platform.name(platform.jdk()))
+        .set("XDG_CONFIG_HOME", platform.name(home))
+        .set("TIDELOG_CLASS_ARCHIVES", "off")
+        .set("TIDELOG_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+    if (platform == Platform.ARM) {
+      shell.set("LC_ALL", "C");
+    }
+    Path node = home.resolve("node");
+    tidelog(platform, "init", "--secure", "--port", Ports.free(), platform.name(node)).output();
+    tidelog(
+            platform,
+            "profiles",
+            "set",
+            "admin",
+            "--command-config",
+            platform.name(node.resolve("client.properties")))
+        .output();
+    assertThat(Files.getPosixFilePermissions(home.resolve("tidelog/profiles/admin.properties")))
+        .allMatch(mode -> mode.name().startsWith("OWNER"));
+    assertThat(Files.getPosixFilePermissions(node.resolve("client.properties")))
+        .allMatch(mode -> mode.name().startsWith("OWNER"));
+
+    // This is the form in which Tidelog prints a location.
+    String location = "file://" + platform.name(home.resolve("back up"));
+    Shell.Run server =
+        tidelog(
+            platform,
+            "serve",
+            platform.name(node.resolve("server.properties")),
+            "--set",
+            "tidelog.backup.location=" + location,
+            "--set",
+            "tidelog.backup.interval.ms=1000");
+    assertThat(server.line()).contains("Tidelog is ready");
+    Path lines = Files.writeString(home.resolve("lines"), "one\ntwo\n");
+    tidelog(platform, "topics", "create", "orders", "--profile", "admin").output();
+    tidelog(platform, "produce", "orders", platform.name(lines), "--profile", "admin").output();
+    assertThat(
+            tidelog(platform, "consume", "orders", "--exit-at-end", "--profile", "admin").output())
+        .containsExactly("one", "two");
+    Shell.Run reserved = tidelog(platform, "topics", "create", "aux.events", "--profile", "admin");
+    assertThat(reserved.process().waitFor() == 0)
+        .as(reserved.errors())
+        .isEqualTo(platform == Platform.ARM);
+
+    Path restored = home.resolve("restored");
+    await()
+        .atMost(Duration.ofMinutes(2))
+        .until(() -> tidelog(platform, "backup", "list", location).output().size() > 1);
+    tidelog(
+            platform,
+            "restore",
+            location,
+            "--data",
+            platform.name(restored),
+            "--trial",
+            "--execute")
+        .output();
+    tidelog(platform, "verify", platform.name(restored)).output();
+    assertThat(restored.resolve("orders-0/00000000000000000000.log"))
+        .hasSameBinaryContentAs(node.resolve("data/orders-0/00000000000000000000.log"));
+  }
+}
