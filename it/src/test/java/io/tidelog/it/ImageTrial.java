@@ -301,6 +301,8 @@ class ImageTrial {
             "-c",
             """
         printf 'retries=1000000\\npartitioner.class=org.apache.kafka.clients.producer.RoundRobinPartitioner\\n' >settings
+        # By default the client waits up to 30 s for an address that has gone, and refreshes no metadata meanwhile.
+        printf 'socket.connection.setup.timeout%s.ms=1000\\n' '' .max >>settings
         exec kafka-verifiable-producer --bootstrap-server "$0" --topic orders --throughput 100 --command-config settings
         """,
             servers);

@@ -162,10 +162,11 @@ class OtherPlatformsTrial {
             "--command-config",
             platform.name(node.resolve("client.properties")))
         .output();
+    // Wine gives the rights of a user to the user's group as well.
     assertThat(Files.getPosixFilePermissions(home.resolve("tidelog/profiles/admin.properties")))
-        .allMatch(mode -> mode.name().startsWith("OWNER"));
+        .noneMatch(mode -> mode.name().startsWith("OTHERS"));
     assertThat(Files.getPosixFilePermissions(node.resolve("client.properties")))
-        .allMatch(mode -> mode.name().startsWith("OWNER"));
+        .noneMatch(mode -> mode.name().startsWith("OTHERS"));
 
     // This is the form in which Tidelog prints a location.
     String location = "file://" + platform.name(home.resolve("back up"));

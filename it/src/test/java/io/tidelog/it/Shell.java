@@ -36,7 +36,7 @@ final class Shell implements AutoCloseable {
     }
 
     String errors() throws IOException {
-      return Files.readString(errorFile);
+      return new String(Files.readAllBytes(errorFile), StandardCharsets.UTF_8);
     }
 
     /** Sends SIGTERM and returns the exit code. */
