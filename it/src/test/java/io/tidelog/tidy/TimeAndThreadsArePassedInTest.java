@@ -55,6 +55,7 @@ class TimeAndThreadsArePassedInTest {
           entry("security/auth/Workers", SOCKETS),
           entry("security/auth/SignedTokens", SOCKETS),
           entry("cluster/net/RequestSender", SOCKETS),
+          entry("cluster/net/HostNames", SOCKETS),
           entry("cluster/fetch/FetcherThread", SOCKETS),
           entry("cluster/raft/RaftNode", SOCKETS),
           entry("cluster/controller/BrokerSessions", SOCKETS),

@@ -59,9 +59,7 @@ final class PortProbe implements Closeable {
     }
     Socket kept = keptFor(broker.id());
     boolean wasClosed = stateOf(kept) == State.CLOSED;
-    if (wasClosed) {
-      takesByte(kept);
-    }
+    boolean hasFailed = wasClosed && !challenge(kept);
     Socket socket = new Socket(Proxy.NO_PROXY);
     try {
       keepAlive(socket);
@@ -73,7 +71,7 @@ final class PortProbe implements Closeable {
     } catch (ConnectException | NoRouteToHostException e) {
       return Port.GONE;
     } catch (SocketTimeoutException e) {
-      boolean isGone = wasClosed ? takesByte(kept) : stateOf(kept) == State.FAILED;
+      boolean isGone = wasClosed ? hasFailed || takesByte(kept) : stateOf(kept) == State.FAILED;
       return isGone ? Port.GONE : Port.UNKNOWN;
     } catch (IOException | IllegalArgumentException e) {
       return Port.UNKNOWN;
@@ -138,6 +136,20 @@ final class PortProbe implements Closeable {
     } catch (IOException keepaliveFailed) {
       close(kept);
       return State.FAILED;
+    }
+  }
+
+  /** Sends one byte, once. Returns false if keepalive has given the connection up before that. */
+  private static boolean challenge(Socket closed) {
+    try {
+      if (closed.getKeepAlive()) {
+        closed.setKeepAlive(false);
+        closed.getOutputStream().write(0);
+      }
+      return true;
+    } catch (IOException keepaliveFailed) {
+      close(closed);
+      return false;
     }
   }
 

@@ -85,6 +85,19 @@ class PortProbeTest {
     assertThat(probe.probe(broker)).isEqualTo(Port.UNKNOWN);
   }
 
+  /** A standby controller finds it so, if it probes seconds after a container was killed. */
+  @Test
+  void a_connection_that_failed_after_its_end_is_a_lost_host() throws IOException {
+    try (Socket accepted = listener.accept()) {
+      accepted.shutdownOutput();
+      accepted.setSoLinger(true, 0);
+    }
+    fillAcceptQueue();
+
+    assertThat(probe.probe(broker)).isEqualTo(Port.GONE);
+    assertThat(probe.probe(broker)).isEqualTo(Port.GONE);
+  }
+
   /** A socket that only stops writing does not reject the byte either. */
   @Test
   void silence_after_the_kept_connection_has_ended_is_a_lost_host() throws IOException {

@@ -1,6 +1,5 @@
 package io.tidelog.cluster.net;
 
-
 import java.util.Map;
 import org.apache.kafka.clients.ApiVersions;
 import org.apache.kafka.clients.BootstrapConfiguration;
