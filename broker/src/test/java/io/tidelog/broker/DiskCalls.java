@@ -28,7 +28,8 @@ final class DiskCalls {
             DiskCalls.class.getClassLoader(),
             new Class<?>[] {type},
             (proxy, method, arguments) -> {
-              if (method.getDeclaringClass() == type && !method.getName().equals("path")) {
+              if (method.getDeclaringClass() == type
+                  && !method.getName().matches("path|isReserved")) {
                 Path path = real instanceof DiskFile file ? file.path() : (Path) arguments[0];
                 observer.before(method.getName(), path, arguments);
               }

@@ -25,7 +25,7 @@ class SimulationTest {
 
     Seeds.run(
         0,
-        Sample.isLongRun() ? 2000 : 150,
+        Integer.getInteger("sim.seeds", Sample.isLongRun() ? 2000 : 150),
         counts,
         (sim, violation) -> {
           if (violation != null) {
@@ -37,6 +37,9 @@ class SimulationTest {
         });
 
     assertThat(failures).withFailMessage(() -> String.join("\n", failures)).isEmpty();
+    if (Integer.getInteger("sim.seeds") != null) {
+      return; // A few seeds need not go through everything.
+    }
     assertThat(counts)
         .as("what the seeds went through")
         .containsKeys(

@@ -115,7 +115,14 @@ public final class OperatingSystem {
    */
   public static void createPrivateDirectory(Path directory) throws IOException {
     if (!Files.exists(directory)) {
-      new NioDisk().makePrivate(Files.createDirectories(directory));
+      new NioDisk()
+          .makePrivate(
+              directory.getFileSystem().supportedFileAttributeViews().contains("posix")
+                  ? Files.createDirectories(
+                      directory,
+                      PosixFilePermissions.asFileAttribute(
+                          PosixFilePermissions.fromString("rwx------")))
+                  : Files.createDirectories(directory));
     }
   }
 

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
@@ -194,16 +195,20 @@ class OtherPlatformsTrial {
     Path restored = home.resolve("restored");
     await()
         .atMost(Duration.ofMinutes(2))
-        .until(() -> tidelog(platform, "backup", "list", location).output().size() > 1);
-    tidelog(
-            platform,
-            "restore",
-            location,
-            "--data",
-            platform.name(restored),
-            "--trial",
-            "--execute")
-        .output();
+        .untilAsserted(
+            () -> {
+              Utils.delete(restored.toFile());
+              tidelog(
+                      platform,
+                      "restore",
+                      location,
+                      "--data",
+                      platform.name(restored),
+                      "--trial",
+                      "--execute")
+                  .output();
+              assertThat(restored.resolve("orders-0/00000000000000000000.log")).isNotEmptyFile();
+            });
     tidelog(platform, "verify", platform.name(restored)).output();
     assertThat(restored.resolve("orders-0/00000000000000000000.log"))
         .hasSameBinaryContentAs(node.resolve("data/orders-0/00000000000000000000.log"));

@@ -29,7 +29,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Real clients on a broker whose disk has the rules of Windows. */
 class WindowsRulesIT {
-  private static final Path DATA = Path.of("/data");
+  /** The quorum of a cluster keeps its log on the real disk. */
+  @TempDir Path data;
 
   private final SimDisk disk = new SimDisk(1, InstantSource.system(), SimDisk.Rules.WINDOWS);
   private String address;
@@ -37,7 +38,7 @@ class WindowsRulesIT {
   private Broker start(boolean isCluster) throws Exception {
     address = "127.0.0.1:" + Ports.free();
     Map<String, String> settings = new HashMap<>(Churn.SETTINGS);
-    settings.putAll(Map.of("log.dirs", DATA.toString(), "listeners", "PLAINTEXT://" + address));
+    settings.putAll(Map.of("log.dirs", data.toString(), "listeners", "PLAINTEXT://" + address));
     if (isCluster) {
       String controller = "127.0.0.1:" + Ports.free();
       settings.putAll(
@@ -75,7 +76,7 @@ class WindowsRulesIT {
 
       await()
           .untilAsserted(
-              () -> assertThat(disk.list(DATA)).noneMatch(name -> name.startsWith("orders")));
+              () -> assertThat(disk.list(data)).noneMatch(name -> name.startsWith("orders")));
     }
     disk.close();
   }

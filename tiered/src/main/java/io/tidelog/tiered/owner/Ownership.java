@@ -99,7 +99,11 @@ public final class Ownership {
     StateFile file = fileIn(directory, use.identity);
     file.remove();
     try (DiskFile created = disk.create(file.path())) {
+      // Where the identity is the creation time, some systems derive that from the last write.
+      long createdMs = disk.modifiedMs(file.path());
+      disk.setModifiedMs(file.path(), createdMs);
       created.write(identityOf(file), 0);
+      disk.setModifiedMs(file.path(), createdMs);
       created.sync();
     }
     disk.syncDirectory(directory);
