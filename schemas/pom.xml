@@ -10,7 +10,7 @@
   </parent>
   <artifactId>tidelog-schemas</artifactId>
   <name>Tidelog schemas</name>
-  <description>Decodes and encodes Avro, Protobuf and JSON Schema records</description>
+  <description>Avro, Protobuf and JSON Schema: decoding, encoding, and the rules of a schema registry</description>
   <dependencies>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
@@ -25,6 +25,7 @@
         <exclusion><groupId>com.squareup</groupId><artifactId>kotlinpoet-jvm</artifactId></exclusion>
       </exclusions>
     </dependency>
+    <dependency><groupId>com.networknt</groupId><artifactId>json-schema-validator</artifactId></dependency>
     <dependency><groupId>com.google.re2j</groupId><artifactId>re2j</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-testkit</artifactId><scope>test</scope></dependency>

@@ -1,19 +1,20 @@
 package io.tidelog.schemas;
 
+import io.tidelog.schemas.format.Times;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.LocalDate;
-import java.time.OffsetDateTime;
+import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.List;
 
 /**
  * An operator and a literal. A number compares with numbers, also with those in strings, as
- * Protobuf's 64-bit numbers are. A time compares with times and with epoch milliseconds. Everything
- * else compares as text.
+ * Protobuf's 64-bit numbers are. A time compares with times and with epoch milliseconds. A time
+ * without an offset is local. Everything else compares as text.
  */
 final class Comparison {
   private static final int MAX_NUMBER_CHARS = 1000;
@@ -84,7 +85,7 @@ final class Comparison {
     try {
       return text.length() == 10
           ? LocalDate.parse(text).atStartOfDay(ZoneOffset.UTC).toInstant()
-          : OffsetDateTime.parse(text).toInstant();
+          : Times.instant(text, ZoneId.systemDefault());
     } catch (DateTimeException e) {
       return null;
     }

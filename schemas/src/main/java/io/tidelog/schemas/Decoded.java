@@ -13,6 +13,7 @@ import java.util.List;
  * @param schema null if none was found
  * @param name the full name of the record or message, or null
  * @param fields null unless they were asked for and there is a schema
+ * @param isGuess whether the bytes also fit as a prefix with an unknown id, and the rest
  * @param work what it took, in units that compare with bytes
  */
 @SuppressWarnings("ArrayRecordComponent") // It is never compared, and a copy would cost time.
@@ -23,4 +24,20 @@ public record Decoded(
     Schema schema,
     String name,
     List<Decoding.Field> fields,
-    long work) {}
+    long work,
+    boolean isGuess) {
+  public Decoded(
+      byte[] json,
+      String error,
+      Integer id,
+      Schema schema,
+      String name,
+      List<Decoding.Field> fields,
+      long work) {
+    this(json, error, id, schema, name, fields, work, false);
+  }
+
+  Decoded asGuess() {
+    return new Decoded(json, error, id, schema, name, fields, work, true);
+  }
+}

@@ -13,6 +13,9 @@ public final class Encoder {
   private final byte[] prefix;
   private final Schema.Writer writer;
   private final boolean takesArrays;
+  private final Schema schema;
+  private final Integer id;
+  private final boolean isNamed;
 
   /**
    * @param id null for no prefix
@@ -22,6 +25,16 @@ public final class Encoder {
         id == null ? new byte[0] : ByteBuffer.allocate(Schemas.PREFIX_BYTES).putInt(1, id).array();
     this.writer = schema.writer(id != null, message);
     this.takesArrays = schema.isArray();
+    this.schema = schema;
+    this.id = id;
+    this.isNamed = message != null;
+  }
+
+  /** The encoder of the Protobuf message that a record had, unless the user has chosen one. */
+  public Encoder of(String message) throws SchemaException {
+    return message == null || isNamed || schema.type() != Schema.Type.PROTOBUF
+        ? this
+        : new Encoder(schema, id, message);
   }
 
   /** Whether a JSON array is one value of the schema. */

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.StreamReadConstraints;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Selects values in a JSON text, in one pass and without a tree. The walk carries a set of states:
@@ -18,6 +19,9 @@ final class FieldPath {
           .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
           .streamReadConstraints(StreamReadConstraints.builder().maxNestingDepth(200).build())
           .build();
+
+  private static final Set<String> AVRO_BRANCHES =
+      Set.of("int", "long", "float", "double", "string", "bytes", "boolean");
 
   /** With neither a name nor an index (-1), it selects every field and element. */
   record Step(String name, int index, boolean isAnyDepth) {
@@ -78,7 +82,8 @@ final class FieldPath {
     boolean isArray = token == JsonToken.START_ARRAY;
     for (int element = 0; !parser.nextValue().isStructEnd(); element++) {
       String field = isArray ? null : parser.currentName();
-      int inner = test.looksInside() ? selected : 0;
+      // Avro names the branch of a union whose branches look alike.
+      int inner = test.looksInside() || (!isArray && AVRO_BRANCHES.contains(field)) ? selected : 0;
       for (int i = 0; i < steps.size(); i++) {
         if ((states & (1 << i)) != 0) {
           Step step = steps.get(i);

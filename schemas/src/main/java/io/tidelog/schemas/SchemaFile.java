@@ -1,7 +1,9 @@
 package io.tidelog.schemas;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.tidelog.schemas.format.Schema;
 import io.tidelog.schemas.format.SchemaException;
+import io.tidelog.schemas.source.Registered;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -9,16 +11,25 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** A schema that the user names by its file. */
 public final class SchemaFile {
+  private static final int MAX_DEPTH = 20;
+
   final Schema schema;
 
   /** Null for the one that a record names, or else the first. */
   final String message;
 
-  private SchemaFile(Schema schema, String message) {
+  /** Whether the data has a prefix; null if each record must show that. */
+  final Boolean isPrefixed;
+
+  private SchemaFile(Schema schema, String message, Boolean isPrefixed) {
+    this.isPrefixed = isPrefixed;
     this.schema = schema;
     this.message = message;
   }
@@ -27,25 +38,39 @@ public final class SchemaFile {
    * @param message the name of a Protobuf message, or null
    */
   public static SchemaFile read(Path file, String message) throws SchemaException {
-    String text;
+    return read(file, message, List.of(), null);
+  }
+
+  /**
+   * @param roots further directories that hold imports
+   * @param isPrefixed whether the data has a prefix; null if each record must show that
+   */
+  public static SchemaFile read(Path file, String message, List<Path> roots, Boolean isPrefixed)
+      throws SchemaException {
+    String text = textOf(file);
+    Path directory = file.toAbsolutePath().normalize().getParent();
     try {
-      text = text(file);
+      Schema.Type type = Schema.Type.ofFile(file.toString(), text);
+      if (message != null && type != Schema.Type.PROTOBUF) {
+        throw new SchemaException("it is no Protobuf schema, so it has no message " + message);
+      }
+      Schema schema =
+          Schema.parse(type, text, Map.of(), name -> imported(directory, roots, name, type));
+      schema.writer(false, message);
+      return new SchemaFile(schema, message, isPrefixed);
+    } catch (SchemaException e) {
+      throw new SchemaException(file + ": " + e.getMessage());
+    }
+  }
+
+  /** Reads a schema's file, in UTF-8 or UTF-16. */
+  public static String textOf(Path file) throws SchemaException {
+    try {
+      return text(file);
     } catch (NoSuchFileException e) {
       throw new SchemaException("the schema file " + file + " does not exist");
     } catch (IOException e) {
       throw new SchemaException("the schema file " + file + " cannot be read: " + e.getMessage());
-    }
-    Schema.Type type = file.toString().endsWith(".avsc") ? Schema.Type.AVRO : Schema.Type.of(text);
-    if (message != null && type != Schema.Type.PROTOBUF) {
-      throw new SchemaException(file + " is no Protobuf schema, so it has no message " + message);
-    }
-    Path directory = file.toAbsolutePath().normalize().getParent();
-    try {
-      Schema schema = Schema.parse(type, text, Map.of(), name -> imported(directory, name, type));
-      schema.writer(false, message);
-      return new SchemaFile(schema, message);
-    } catch (SchemaException e) {
-      throw new SchemaException(file + ": " + e.getMessage());
     }
   }
 
@@ -62,17 +87,29 @@ public final class SchemaFile {
   }
 
   /**
-   * A file beside or below the schema; null if there is none. Protobuf's imports start at the root
-   * of a source tree, which may be any directory above.
+   * A file beside or below the schema, or below a root; null if there is none. Protobuf's imports
+   * start at the root of a source tree, which may be any directory above.
    */
-  private static String imported(Path directory, String name, Schema.Type type) {
-    boolean isProto = type == Schema.Type.PROTOBUF && name.endsWith(".proto");
+  private static String imported(Path directory, List<Path> more, String name, Schema.Type type) {
+    List<Path> roots = new ArrayList<>(List.of(directory));
+    more.forEach(root -> roots.add(root.toAbsolutePath().normalize()));
     try {
-      for (Path root = directory; root != null; root = isProto ? root.getParent() : null) {
+      if (type == Schema.Type.AVRO) {
+        return defining(name, roots);
+      }
+      for (Path above = directory.getParent();
+          above != null && name.endsWith(".proto");
+          above = above.getParent()) {
+        roots.add(above);
+      }
+      for (Path root : roots) {
         Path file = root.resolve(name).normalize();
-        if (!Path.of(name).normalize().startsWith("..")
-            && !Path.of(name).isAbsolute()
-            && Files.isRegularFile(file)) {
+        boolean isInside =
+            !Path.of(name).isAbsolute()
+                && (!Path.of(name).normalize().startsWith("..")
+                    || more.stream()
+                        .anyMatch(other -> file.startsWith(other.toAbsolutePath().normalize())));
+        if (isInside && Files.isRegularFile(file)) {
           return text(file);
         }
       }
@@ -82,6 +119,27 @@ public final class SchemaFile {
     } catch (IOException e) {
       throw new IllegalArgumentException(name + " cannot be read: " + e.getMessage(), e);
     }
+  }
+
+  /** The .avsc file whose top-level type has this full name. */
+  private static String defining(String name, List<Path> roots) throws IOException {
+    for (Path root : roots) {
+      try (Stream<Path> files = Files.walk(root, root.equals(roots.get(0)) ? 1 : MAX_DEPTH)) {
+        for (Path file :
+            files
+                .filter(one -> one.toString().endsWith(".avsc") && Files.isRegularFile(one))
+                .sorted()
+                .toList()) {
+          String text = text(file);
+          JsonNode type = Registered.tree(text.getBytes(StandardCharsets.UTF_8));
+          String own = type.path("name").asText();
+          if (name.equals(own) || name.equals(type.path("namespace").asText() + "." + own)) {
+            return text;
+          }
+        }
+      }
+    }
+    return null;
   }
 
   /**

@@ -103,20 +103,33 @@ public final class Schemas implements AutoCloseable {
       String error = "it has more than " + Decoding.MAX_BYTES + " bytes";
       return new Decoded(null, error, id, null, null, null, 0);
     }
-    Decoded byFile = null;
-    if (file != null) {
-      // Avro without a prefix can start with a zero too, and may then match in both ways.
-      boolean isLikelyId = id != null && id <= MAX_LIKELY_ID;
-      byFile = run(buffer, isLikelyId ? id : null, file.schema, file.message, findsFields, 0);
-      if (byFile.error() != null && id != null) {
-        Decoded other =
-            run(buffer, isLikelyId ? null : id, file.schema, file.message, findsFields, 0);
-        byFile = other.error() == null ? other : byFile;
-      }
-      if (byFile.error() == null || id == null) {
-        return byFile;
-      }
+    if (file == null) {
+      return byId(buffer, id, findsFields);
     }
+    boolean mayBePrefixed = id != null && !Boolean.FALSE.equals(file.isPrefixed);
+    Decoded plain =
+        mayBePrefixed && Boolean.TRUE.equals(file.isPrefixed)
+            ? null
+            : run(buffer, null, file.schema, file.message, findsFields, 0);
+    if (!mayBePrefixed) {
+      return plain;
+    }
+    Decoded prefixed = run(buffer, id, file.schema, file.message, findsFields, 0);
+    boolean fitsPlain = plain != null && plain.error() == null;
+    if (fitsPlain != (prefixed.error() == null)) {
+      return fitsPlain ? plain : prefixed;
+    }
+    // Avro without a prefix can start with a zero too. If both readings fit, a known id decides.
+    Decoded registered = byId(buffer, id, findsFields);
+    if (fitsPlain) {
+      return registered.error() == null ? prefixed : id > MAX_LIKELY_ID ? plain : plain.asGuess();
+    }
+    return registered.schema() != null
+        ? registered
+        : plain == null || id <= MAX_LIKELY_ID ? prefixed : plain;
+  }
+
+  private Decoded byId(ByteBuffer buffer, int id, boolean findsFields) {
     Result found = byId.get(id);
     long work = 0;
     if (found == null || clock.millis() >= found.untilMs) {
@@ -125,7 +138,7 @@ public final class Schemas implements AutoCloseable {
       work = LOOK_UP_WORK + found.chars;
     }
     if (found.schema == null) {
-      return byFile != null ? byFile : new Decoded(null, found.error, id, null, null, null, work);
+      return new Decoded(null, found.error, id, null, null, null, work);
     }
     return run(buffer, id, found.schema, null, findsFields, work);
   }

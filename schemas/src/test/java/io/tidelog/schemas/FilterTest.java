@@ -101,4 +101,16 @@ class FilterTest {
         .isThrownBy(() -> Filter.parse("(".repeat(1000)))
         .withMessageContaining("at most 50 terms");
   }
+
+  @Test
+  void a_time_without_a_zone_is_local_and_a_number_matches_inside_a_union() {
+    assertThat(
+            Filter.parse("value.at >= 2024-05-01T00:00:00")
+                .matches(Input.of("", json("{'at':1717156800000}"))))
+        .isTrue();
+    assertThat(Filter.parse("value.amount > 5").matches(Input.of("", json("{'amount':{'int':7}}"))))
+        .isTrue();
+    assertThat(Filter.parse("value.amount > 8").matches(Input.of("", json("{'amount':{'int':7}}"))))
+        .isFalse();
+  }
 }

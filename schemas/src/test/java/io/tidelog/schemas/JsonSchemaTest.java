@@ -7,11 +7,22 @@ import static io.tidelog.schemas.Known.roundTrip;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tidelog.schemas.format.Decoding;
 import io.tidelog.schemas.format.SchemaException;
+import io.tidelog.schemas.source.Registered;
+import java.io.File;
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HexFormat;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -31,21 +42,21 @@ class JsonSchemaTest {
       quoteCharacter = '`',
       textBlock =
           """
-          'type':['integer','null']                          | 1.0       | 1.5        | expected the type integer or null
-          'enum':[1,'a']                                     | 1.0       | 2          | expected one of [1,'a']
-          'required':['a']                                   | {'a':1}   | {}         | a is missing
-          'properties':{'a':{'items':{'minimum':1}}}         | {'a':[1]} | {'a':[1,0]} | a[1] is 0
-          'patternProperties':{'^x':{}},'additionalProperties':false | {'x1':1} | {'y':1} | y is not allowed
-          'maximum':5,'exclusiveMaximum':true                | 4         | 5          | maximum 5
-          'multipleOf':0.01                                  | 0.07      | 0.075      | multipleOf
-          'maxLength':1                                      | '🌊'      | 'ab'       | maxLength is 1
-          'pattern':'^(a+)+$'                                | 'aa'      | 'aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaab' | a match of
-          'uniqueItems':true                                 | [1,2]     | [1,1]      | [1] is a duplicate
-          'prefixItems':[{'const':1}],'items':false          | [1]       | [1,1]      | [1] is not allowed
-          'oneOf':[{'minimum':1},{'maximum':3}]              | 0         | 2          | matches 2 schemas
-          'anyOf':[{'type':'null'},{'type':'string'}]        | null      | 2          | matches no schema of anyOf
-          'if':{'minimum':5},'then':{'not':{'const':6}}      | 4         | 6          | does not exclude
-          '$ref':'#/$defs/n','$defs':{'n':{'type':'number'}} | 1         | true       | expected the type number
+          'type':['integer','null']                          | 1.0       | 1.5        | [integer, null] expected
+          'enum':[1,'a']                                     | 1.0       | 2          | enumeration [1, 'a']
+          'required':['a']                                   | {'a':1}   | {}         | required property
+          'properties':{'a':{'items':{'minimum':1}}}         | {'a':[1]} | {'a':[1,0]} | a[1] is invalid
+          'patternProperties':{'^x':{}},'additionalProperties':false | {'x1':1} | {'y':1} | not allow additional properties
+          'maximum':5,'exclusiveMaximum':true                | 4         | 5          | maximum value of 5
+          'multipleOf':0.01                                  | 0.07      | 0.075      | multiple of 0.01
+          'maxLength':1                                      | '🌊'      | 'ab'       | at most 1
+          'pattern':'^(a+)+$'                                | 'aa'      | 'aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaab' | regex pattern
+          'uniqueItems':true                                 | [1,2]     | [1,1]      | only unique items
+          'prefixItems':[{'const':1}],'items':false          | [1]       | [1,1]      | not allow additional items
+          'oneOf':[{'minimum':1},{'maximum':3}]              | 0         | 2          | but 2 are valid
+          'anyOf':[{'type':'null'},{'type':'string'}]        | null      | 2          | integer found
+          'if':{'minimum':5},'then':{'not':{'const':6}}      | 4         | 6          | must not be valid
+          '$ref':'#/$defs/n','$defs':{'n':{'type':'number'}} | 1         | true       | number expected
           """)
   void both_directions_validate(String keywords, String valid, String invalid, String message)
       throws SchemaException {
@@ -70,5 +81,63 @@ class JsonSchemaTest {
     assertThat(with("'anyOf':[{'$ref':'#'},{'$ref':'#'}]").decode(prefixed("1"), null).error())
         .contains("too many steps");
     assertThat(roundTrip(with("'pattern':'((a{999}){999}){999}'"), "'b'")).isEqualTo("\"b\"");
+  }
+
+  @Test
+  void what_cannot_be_checked_refuses_nothing() throws SchemaException {
+    for (String keywords :
+        List.of(
+            "'pattern':'^(?!x)'",
+            "'not':{'pattern':'^(?=x)'}",
+            "'oneOf':[{'format':'date'},{'format':'email'}]",
+            "'$ref':'#/definitions/s','maxLength':1,'definitions':{'s':{'type':'string'}}",
+            "'oneOf':[{'$ref':'a.json'},{'$ref':'b.json'}]")) {
+      assertThat(roundTrip(with(keywords), "'2024-05-31'"))
+          .as(keywords)
+          .isEqualTo(json("'2024-05-31'"));
+    }
+  }
+
+  @Test
+  void the_public_test_suite_agrees_except_on_remote_references() throws IOException {
+    Path suite = Path.of("/usr/share/json-schema-test-suite/tests");
+    assumeTrue(Files.exists(suite), "needs json-schema-test-suite");
+    List<String> wrong = new ArrayList<>();
+    int count = 0;
+    for (String draft : List.of("4", "6", "7")) {
+      for (File file : suite.resolve("draft" + draft).toFile().listFiles(File::isFile)) {
+        for (JsonNode group : new ObjectMapper().readTree(file)) {
+          JsonNode schema = group.get("schema");
+          if (schema instanceof ObjectNode object) {
+            object.put("$schema", "http://json-schema.org/draft-0" + draft + "/schema#");
+          }
+          Known known = new Known();
+          known.all.add(new Registered(1, "JSON", schema.toString(), List.of()));
+          Schemas schemas = known.schemas();
+          for (JsonNode test : group.get("tests")) {
+            count++;
+            String error =
+                Known.decode(
+                        schemas,
+                        HexFormat.of().formatHex(test.get("data").toString().getBytes(UTF_8)))
+                    .error();
+            // These need documents from an address, which is never asked.
+            boolean isUnchecked = schema.toString().contains("http://localhost") && error == null;
+            if ((error == null) != test.get("valid").asBoolean() && !isUnchecked) {
+              wrong.add(
+                  draft
+                      + " "
+                      + group.get("description")
+                      + " "
+                      + test.get("description")
+                      + " "
+                      + error);
+            }
+          }
+        }
+      }
+    }
+    assertThat(count).isGreaterThan(1000);
+    assertThat(wrong).isEmpty();
   }
 }

@@ -157,7 +157,16 @@ class ProtobufTest {
     assertThat(decode(only("import 'a/b.proto'; message M { optional B b = 1; }"), "00").error())
         .contains(
             "Protobuf schema is invalid", "\"B\" is not defined", "Missing imports: a/b.proto");
-    assertThat(decode(only("message M {".repeat(50_000)), "00").error())
+    assertThat(decode(only("message M {".repeat(9_000)), "00").error())
         .contains("nested too deeply");
+  }
+
+  @Test
+  void an_edition_has_explicit_presence_and_packs_numbers() throws SchemaException {
+    Schemas schemas =
+        only("edition = '2023'; message M { int32 a = 1; repeated int32 b = 2; int32 c = 3; }");
+
+    assertThat(encode(schemas, "{'a':0,'b':[1,2]}")).endsWith(8, 0, 18, 2, 1, 2);
+    assertThat(roundTrip(schemas, "{'a':0,'b':[1,2]}")).isEqualTo(json("{'a':0,'b':[1,2]}"));
   }
 }

@@ -1,6 +1,7 @@
 package io.tidelog.cli.client;
 
 import io.tidelog.cli.terminal.CommandException;
+import io.tidelog.schemas.source.Registry;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -200,5 +201,27 @@ public final class BrokerOptions {
 
   private Optional<String> variable(String name) {
     return Optional.ofNullable(environment.get(name)).filter(value -> !value.isBlank());
+  }
+
+  /**
+   * The settings of a schema registry's client.
+   *
+   * @param url replaces the saved one; may be null
+   */
+  public Map<String, String> registrySettings(String url) {
+    Map<String, String> given = clientOptions();
+    if (url != null) {
+      given.put(Registry.URL, url);
+    }
+    Map<String, String> settings = savedProperties();
+    String savedUrl = settings.get(Registry.URL);
+    // A saved login belongs to the registry that it was saved with.
+    if (savedUrl != null
+        && !Registry.urlsIn(savedUrl)
+            .containsAll(Registry.urlsIn(given.getOrDefault(Registry.URL, savedUrl)))) {
+      settings.clear();
+    }
+    settings.putAll(given);
+    return settings;
   }
 }

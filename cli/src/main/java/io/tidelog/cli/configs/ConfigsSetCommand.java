@@ -5,6 +5,7 @@ import io.tidelog.cli.client.BrokerOptions;
 import io.tidelog.cli.client.ConfigChange;
 import io.tidelog.cli.client.OutputOptions;
 import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Streams;
 import java.util.List;
 import java.util.Map;
@@ -43,7 +44,17 @@ final class ConfigsSetCommand implements Callable<Integer> {
     broker.hideSecretsOf(configs);
     try (BrokerAdmin admin = BrokerAdmin.open(broker)) {
       target.requireExisting(admin);
-      change.apply(admin, format.open(streams));
+      Output output = format.open(streams);
+      change.apply(admin, output);
+      String deadLetters = configs.getOrDefault("errors.deadletterqueue.topic.name", "").trim();
+      if (!deadLetters.isEmpty()) {
+        DeadLetterCheck.whyUnusable(admin, deadLetters)
+            .ifPresent(
+                why ->
+                    output.note(
+                        "warning: no dead letter can be written yet, so rejected records stay unfinished: "
+                            + why));
+      }
     }
     return ExitCode.OK;
   }

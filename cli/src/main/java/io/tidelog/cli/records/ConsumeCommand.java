@@ -148,6 +148,13 @@ public final class ConsumeCommand implements Callable<Integer> {
   private Boolean decode;
 
   @Option(
+      names = "--prefix",
+      negatable = true,
+      description =
+          "Whether the data of a schema file starts with a schema id (default: what fits each record).")
+  private Boolean isPrefixed;
+
+  @Option(
       names = "--template",
       paramLabel = "TEXT",
       description =
@@ -210,7 +217,8 @@ public final class ConsumeCommand implements Callable<Integer> {
       // On a terminal the reason is printed with the record, unless that is not shown whole.
       boolean showsReasons = streams.isOutTerminal() && filters.isEmpty() && template == null;
       Consumer<String> undecoded = showsReasons ? reason -> {} : warnings::print;
-      try (Decoding decoding = new Decoding(schemas, broker, clock, isDecoded, undecoded)) {
+      try (Decoding decoding =
+          new Decoding(schemas, broker, clock, isDecoded, isPrefixed, undecoded)) {
         Printing printing = new Printing(streams, progress, decoding, filter, recordFormat, limits);
         return shareGroup == null
             ? read(start, until, printing, warnings)

@@ -14,12 +14,13 @@ final class Consumed {
    * @param bytes as stored
    * @param json null unless a schema decoded the bytes
    * @param schemaId null without a prefix
+   * @param message null unless it is Protobuf
    * @param error null unless decoding failed
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
-  record Part(byte[] bytes, byte[] json, Integer schemaId, String error) {
+  record Part(byte[] bytes, byte[] json, Integer schemaId, String message, String error) {
     static Part plain(byte[] bytes) {
-      return new Part(bytes, null, null, null);
+      return new Part(bytes, null, null, null, null);
     }
 
     byte[] jsonOrBytes() {

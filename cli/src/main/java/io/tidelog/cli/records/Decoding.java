@@ -5,6 +5,7 @@ import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.schemas.Decoded;
 import io.tidelog.schemas.SchemaFile;
 import io.tidelog.schemas.Schemas;
+import io.tidelog.schemas.format.Schema;
 import java.nio.ByteBuffer;
 import java.time.InstantSource;
 import java.util.function.Consumer;
@@ -24,17 +25,20 @@ final class Decoding implements AutoCloseable {
   private final SchemaFile valueFile;
   private Schemas schemas;
   private long failures;
+  private boolean hasGuessed;
 
   /**
    * Reads the schema files.
    *
    * @param isShown whether the output is decoded, and not only what a filter sees
+   * @param isPrefixed whether the data of the files has a prefix; null if the user has not said
    */
   Decoding(
       SchemaOptions options,
       BrokerOptions broker,
       InstantSource clock,
       boolean isShown,
+      Boolean isPrefixed,
       Consumer<String> warnings) {
     for (Side side : Side.values()) {
       if (options.message(side) != null && !options.hasFile(side)) {
@@ -46,8 +50,8 @@ final class Decoding implements AutoCloseable {
     this.clock = clock;
     this.isShown = isShown;
     this.warnings = warnings;
-    this.keyFile = options.file(Side.KEY);
-    this.valueFile = options.file(Side.VALUE);
+    this.keyFile = options.file(Side.KEY, isPrefixed);
+    this.valueFile = options.file(Side.VALUE, isPrefixed);
     this.schemas = options.isGiven() ? options.open(broker, clock) : null;
   }
 
@@ -78,7 +82,15 @@ final class Decoding implements AutoCloseable {
                   record.partition(),
                   decoded.error()));
     }
-    return new Consumed.Part(bytes, decoded.json(), decoded.id(), decoded.error());
+    if (decoded.isGuess() && !hasGuessed) {
+      hasGuessed = true;
+      warnings.accept(
+          "the %s at offset %d of %s-%d fits the schema with and without a prefix. Its id would be unknown, so it is read without; --prefix or --no-prefix decides"
+              .formatted(side.word(), record.offset(), record.topic(), record.partition()));
+    }
+    boolean isProtobuf = decoded.json() != null && decoded.schema().type() == Schema.Type.PROTOBUF;
+    return new Consumed.Part(
+        bytes, decoded.json(), decoded.id(), isProtobuf ? decoded.name() : null, decoded.error());
   }
 
   @Override

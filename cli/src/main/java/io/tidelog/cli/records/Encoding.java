@@ -26,11 +26,18 @@ record Encoding(Map<Side, Encoder> encoders) {
   }
 
   byte[] ofJson(Side side, byte[] json) throws InvalidLineException {
+    return ofJson(side, json, null);
+  }
+
+  /**
+   * @param message the Protobuf message that the JSON was decoded from, or null
+   */
+  byte[] ofJson(Side side, byte[] json, String message) throws InvalidLineException {
     if (json == null || !has(side)) {
       return json;
     }
     try {
-      return encoders.get(side).encode(json);
+      return encoders.get(side).of(message).encode(json);
     } catch (SchemaException mismatch) {
       throw InvalidLineException.ofWholeInput(
           "has a %s that does not fit the schema: %s"

@@ -125,7 +125,7 @@ final class EncodingOptions {
   private Encoder encoder(Side side, String topic, Schemas sources) {
     try {
       if (schemas.hasFile(side)) {
-        return schemas.file(side).encoder(id(side));
+        return schemas.file(side, null).encoder(id(side));
       } else if (id(side) != null) {
         return sources.encoder(id(side), schemas.message(side));
       }

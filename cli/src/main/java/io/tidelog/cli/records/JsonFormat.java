@@ -7,11 +7,11 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import io.tidelog.cli.terminal.JsonLine;
+import io.tidelog.schemas.format.Times;
 import java.io.IOException;
 import java.nio.charset.Charset;
+import java.time.DateTimeException;
 import java.time.Instant;
-import java.time.OffsetDateTime;
-import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashSet;
@@ -64,6 +64,9 @@ final class JsonFormat {
 
     /** Whether the JSON is what {@code consume --decode} added to the bytes. */
     boolean isDecoded;
+
+    /** The name of its Protobuf message. */
+    String message;
   }
 
   private static final class Pair {
@@ -145,6 +148,7 @@ final class JsonFormat {
           pair.named(field).json = currentJson();
           pair.named(field).isDecoded = true;
         }
+        case "keyMessage", "valueMessage" -> pair.named(field).message = parser.getValueAsString();
         case "headers" -> headers = readHeaders();
         case "headerCount" -> headerCount = number(field, 0, Integer.MAX_VALUE, "a number");
         case "partition" -> partition = number(field, 0, Integer.MAX_VALUE, "a partition number");
@@ -210,7 +214,7 @@ final class JsonFormat {
   private byte[] encoded(Side side, Pair pair) throws InvalidLineException {
     Field field = side.of(pair.key, pair.value);
     if (field.json != null && rules.encoding().has(side)) {
-      return rules.encoding().ofJson(side, field.json.getBytes(UTF_8));
+      return rules.encoding().ofJson(side, field.json.getBytes(UTF_8), field.message);
     } else if (field.json != null && !pair.given.contains(side.word())) {
       throw new InvalidLineException(
           "has only %sDecoded, which needs %s".formatted(side.word(), side.option("encode")));
@@ -233,12 +237,12 @@ final class JsonFormat {
       return number(field, -1, Long.MAX_VALUE, expected);
     }
     try {
-      long timestamp = OffsetDateTime.parse(parser.getText()).toInstant().toEpochMilli();
+      long timestamp = Times.instant(parser.getText(), null).toEpochMilli();
       if (timestamp >= 0) {
         return timestamp;
       }
       throw invalid(field, "a time after 1970");
-    } catch (DateTimeParseException | ArithmeticException notATime) {
+    } catch (DateTimeException | ArithmeticException notATime) {
       throw invalid(field, expected);
     }
   }

@@ -80,6 +80,9 @@ interface RecordFormat {
     if (part.schemaId() != null) {
       row.with(name + "SchemaId", part.schemaId());
     }
+    if (part.message() != null && isJson) {
+      row.with(name + "Message", part.message());
+    }
     if (part.error() != null) {
       row.with(name + "Error", isJson ? part.error() : JsonLine.of(part.error()));
     }

@@ -40,6 +40,12 @@ final class SchemaOptions {
   private Path keyFile;
 
   @Option(
+      names = "--schema-path",
+      paramLabel = "DIR",
+      description = "A further directory with files that a schema file imports. Repeatable.")
+  private List<Path> roots = new ArrayList<>();
+
+  @Option(
       names = "--message",
       paramLabel = "NAME",
       description = "The Protobuf message of the values (default: the schema's first).")
@@ -66,13 +72,13 @@ final class SchemaOptions {
   }
 
   /** Null if none is named. */
-  SchemaFile file(Side side) {
+  SchemaFile file(Side side, Boolean isPrefixed) {
     Path file = side.of(keyFile, valueFile);
     if (file != null && !Files.isReadable(file)) {
       throw CommandException.unreachable(file + " does not exist or is not readable");
     }
     try {
-      return file == null ? null : SchemaFile.read(file, message(side));
+      return file == null ? null : SchemaFile.read(file, message(side), roots, isPrefixed);
     } catch (SchemaException invalid) {
       throw CommandException.usage(side.option("schema") + ": " + invalid.getMessage());
     }
@@ -80,17 +86,7 @@ final class SchemaOptions {
 
   /** The registry, if there is one, and then the topic. Contacts neither yet. */
   Schemas open(BrokerOptions broker, InstantSource clock) {
-    Map<String, String> given = broker.clientOptions();
-    if (registry != null) {
-      given.put(Registry.URL, registry);
-    }
-    Map<String, String> settings = broker.savedProperties();
-    String savedUrl = settings.get(Registry.URL);
-    // A saved login belongs to the registry that it was saved with.
-    if (savedUrl != null && !savedUrl.equals(given.getOrDefault(Registry.URL, savedUrl))) {
-      settings.clear();
-    }
-    settings.putAll(given);
+    Map<String, String> settings = broker.registrySettings(registry);
     List<SchemaSource> sources = new ArrayList<>();
     try {
       Registry.of(settings).ifPresent(sources::add);

@@ -201,4 +201,13 @@ class ShareGroupCommandsTest {
 
     assertThat(ok("consume retry --exit-at-end")).isEqualTo("job-1\n");
   }
+
+  @Test
+  void a_dead_letter_topic_that_cannot_be_written_gets_a_warning() {
+    String set = "configs set --group warned errors.deadletterqueue.topic.name=";
+    assertThat(run(set + "jobs.dlq").err()).contains("warning", "must begin with \"dlq.\"");
+    assertThat(run(set + "dlq.warned").err()).contains("warning", "create the topic dlq.warned");
+    ok("topics create dlq.warned --config errors.deadletterqueue.group.enable=true");
+    assertThat(run(set + "dlq.warned").err()).isEmpty();
+  }
 }

@@ -7,6 +7,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.tidelog.cli.CommandRun;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.JsonLine;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -15,6 +16,8 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -174,6 +177,10 @@ class SchemaRecordsTest {
       assertThat(cli.ok(consume + " --registry " + url + "/other")).isEqualTo(ORDER_JSON + "\n");
       cli.ok(consume + " --client schema.registry.url=" + url + "/other");
       assertThat(logins).containsExactly("Basic YTpi", "null", "null");
+
+      Files.writeString(file, "schema.registry.url=" + url + " \nbasic.auth.user.info=a:b ");
+      cli.ok(consume + " --registry " + url + "/");
+      assertThat(logins).endsWith("null", "Basic YTpi");
     } finally {
       registry.stop(0);
     }
@@ -217,5 +224,132 @@ class SchemaRecordsTest {
           .contains("--schema alone writes no schema id");
     }
     assertThat(cli.size(topic)).isZero();
+  }
+
+  private Path file(String name, String text) throws IOException {
+    Files.createDirectories(directory.resolve(name).getParent());
+    return Files.writeString(directory.resolve(name), text.replace('\'', '"'));
+  }
+
+  @Test
+  void zero_bytes_at_the_start_of_avro_are_not_taken_for_a_prefix() throws IOException {
+    Path file =
+        file(
+            "reading.avsc",
+            "{'type':'record','name':'R','fields':[{'name':'value','type':'double'},{'name':'at','type':'long'},{'name':'meter','type':'string'}]}");
+    String values =
+        IntStream.range(0, 100)
+            .mapToObj(
+                i ->
+                    "{\"value\":%d.0,\"at\":%d,\"meter\":\"hall\"}\n"
+                        .formatted(20_001 + 37 * i, 1_717_156_800_000L + i))
+            .collect(Collectors.joining());
+    cli.ok(values, "produce --schema " + file + " " + topic);
+
+    assertThat(cli.run("consume -e --schema " + file + " " + topic).out()).isEqualTo(values);
+    assertThat(cli.ok("consume -e --no-prefix --schema " + file + " " + topic)).isEqualTo(values);
+  }
+
+  @Test
+  void a_copy_keeps_the_type_of_a_protobuf_message() {
+    String copy = cli.newTopic(1);
+    String text =
+        "syntax = \"proto3\"; message Placed { string order = 1; } message Cancelled { string order = 1; }";
+    cli.ok(
+        JsonLine.of(
+            Map.of(
+                "key",
+                Map.of("keytype", "SCHEMA", "subject", copy + "-value", "version", 1, "magic", 1),
+                "value",
+                Map.of(
+                    "subject",
+                    copy + "-value",
+                    "version",
+                    1,
+                    "id",
+                    20,
+                    "schemaType",
+                    "PROTOBUF",
+                    "schema",
+                    text))),
+        "produce _schemas --json");
+    cli.ok("{\"order\":\"a\"}", "produce --schema-id 20 --message Cancelled " + topic);
+
+    cli.ok(cli.ok("consume -e --decode --json " + topic), "produce --json --encode " + copy);
+
+    assertThat(stored(copy)).isEqualTo("000000001402020a01610a");
+  }
+
+  @Test
+  void a_schema_may_be_in_several_files() throws IOException {
+    file(
+        "part.avsc",
+        "{'type':'record','name':'Part','namespace':'x','fields':[{'name':'a','type':'int'}]}");
+    file("other/money.proto", "syntax = 'proto3'; message Part { int32 a = 1; }");
+    String value = "{\"part\":{\"a\":1}}";
+
+    cli.ok(
+        value,
+        "produce --schema "
+            + file(
+                "whole.avsc",
+                "{'type':'record','name':'W','fields':[{'name':'part','type':'x.Part'}]}")
+            + " "
+            + topic);
+    cli.ok(
+        value,
+        "produce --schema-path "
+            + directory.resolve("other")
+            + " --schema "
+            + file(
+                "own/whole.proto",
+                "syntax = 'proto3'; import 'money.proto'; message W { Part part = 1; }")
+            + " "
+            + topic);
+
+    assertThat(stored(topic)).isEqualTo("020a" + "0a0208010a");
+  }
+
+  @Test
+  void a_json_schema_is_never_taken_for_avro() throws IOException {
+    assertThat(
+            cli.run(
+                    "\"a\"",
+                    "produce --schema " + file("both.json", "{'type':'string'}") + " " + topic)
+                .err())
+        .contains("as Avro and as JSON Schema");
+    assertThat(
+            cli.run(
+                    "\"a\"",
+                    "produce --schema " + file("broken.json", "{'type':'string',}") + " " + topic)
+                .exitCode())
+        .isNotZero();
+    cli.ok(
+        "\"a\"",
+        "produce --schema " + file("length.json", "{'type':'string','maxLength':3}") + " " + topic);
+
+    assertThat(stored(topic)).isEqualTo("2261220a");
+  }
+
+  @Test
+  void times_are_read_as_sql_python_and_java_print_them() throws IOException {
+    String options =
+        " --schema "
+            + file("time.avsc", "{'type':'long','logicalType':'timestamp-millis'}")
+            + " "
+            + topic;
+    List<String> times =
+        List.of(
+            "2024-05-31 14:00:00+02",
+            "2024-05-31 12:00:00+00:00",
+            "2024-05-31 12:00:00 UTC",
+            "2024-05-31T14:00+02:00[Europe/Berlin]",
+            "2024-05-31T14:00:00.000+0200");
+
+    times.forEach(time -> cli.ok("\"" + time + "\"", "produce" + options));
+
+    assertThat(cli.run("consume -e" + options).lines())
+        .hasSameSizeAs(times)
+        .containsOnly("\"2024-05-31T12:00:00Z\"");
   }
 }

@@ -6,7 +6,6 @@ import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
-import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import org.apache.avro.LogicalTypes;
@@ -102,9 +101,9 @@ final class AvroForms {
       }
       Instant instant;
       if (name.startsWith("timestamp")) {
-        instant = OffsetDateTime.parse(text).toInstant();
+        instant = Times.instant(text, null);
       } else if (name.startsWith("local")) {
-        instant = LocalDateTime.parse(text).toInstant(ZoneOffset.UTC);
+        instant = Times.local(text).toInstant(ZoneOffset.UTC);
       } else {
         instant = Instant.EPOCH.plusNanos(LocalTime.parse(text).toNanoOfDay());
       }

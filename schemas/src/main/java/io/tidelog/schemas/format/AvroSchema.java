@@ -1,24 +1,71 @@
 package io.tidelog.schemas.format;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.avro.AvroRuntimeException;
 import org.apache.avro.NameValidator;
 import org.apache.avro.Schema.Parser;
 
 /** An Avro schema. Data is always read with the schema that wrote it. */
 final class AvroSchema extends Schema {
+  private static final Pattern UNDEFINED =
+      Pattern.compile("Undefined (?:schema|name): \"?([\\w.]+)");
+
   private final org.apache.avro.Schema root;
 
-  private AvroSchema(String text, org.apache.avro.Schema root) {
+  /** The named types that its references define. */
+  private final Collection<org.apache.avro.Schema> imported;
+
+  private AvroSchema(String text, Parser parser) {
     super(Type.AVRO, text);
-    this.root = root;
+    this.imported = List.copyOf(parser.getTypes().values());
+    this.root = parser.parse(text);
   }
 
-  /** As lenient as registries have been about names and defaults. */
-  static Schema of(String text, Collection<String> references) {
-    Parser parser = new Parser(NameValidator.NO_VALIDATION).setValidateDefaults(false);
-    references.stream().distinct().forEach(parser::parse);
-    return new AvroSchema(text, parser.parse(text));
+  /**
+   * As lenient as registries have been about names and defaults.
+   *
+   * @param files returns the text that defines a type, or null
+   */
+  static Schema of(String text, Collection<String> references, UnaryOperator<String> files) {
+    List<String> before = new ArrayList<>(new LinkedHashSet<>(references));
+    for (int attempt = 0; ; attempt++) {
+      try {
+        Parser parser = new Parser(NameValidator.NO_VALIDATION).setValidateDefaults(false);
+        before.forEach(parser::parse);
+        return new AvroSchema(text, parser);
+      } catch (AvroRuntimeException e) {
+        Matcher undefined = UNDEFINED.matcher(String.valueOf(e.getMessage()));
+        String found =
+            undefined.find() && attempt < MAX_REFERENCES ? files.apply(undefined.group(1)) : null;
+        if (found == null || found.equals(text)) {
+          throw e;
+        }
+        before.remove(found);
+        before.add(0, found);
+      }
+    }
+  }
+
+  @Override
+  @SuppressWarnings("deprecation") // Its replacement cannot leave the referenced types out.
+  String print(boolean isNormalized) throws SchemaException {
+    String printed = root.toString(imported, false);
+    JsonNode tree = JsonValue.parse(printed.getBytes(StandardCharsets.UTF_8)).node;
+    return isNormalized ? JsonValue.sorted(tree).toString() : printed;
+  }
+
+  @Override
+  List<String> whyCannotRead(Schema writer, Compatibility check) throws SchemaException {
+    return new AvroCompatibility(check).compare(root, ((AvroSchema) writer).root, "the value");
   }
 
   /** Confluent's serializers write a value of the schema "bytes" without its length. */
@@ -54,5 +101,10 @@ final class AvroSchema extends Schema {
     return root.isUnion()
         ? root.getIndexNamed("array") != null
         : root.getType() == org.apache.avro.Schema.Type.ARRAY;
+  }
+
+  @Override
+  public String serialized() {
+    return root.toString();
   }
 }

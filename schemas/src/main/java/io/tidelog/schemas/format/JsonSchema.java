@@ -4,17 +4,21 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
-import com.google.re2j.Pattern;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.net.URI;
+import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
@@ -23,31 +27,52 @@ final class JsonSchema extends Schema {
   /** Validation needs a tree, which takes many times the size of the text. */
   private static final int MAX_VALIDATED_BYTES = Decoding.MAX_BYTES / 16;
 
+  private static final List<String> KEYWORDS =
+      List.of(
+          "$schema $ref $id $defs definitions title description properties oneOf anyOf allOf not enum const format pattern minLength maxLength minItems maxItems uniqueItems"
+              .split(" ", -1));
+
   private final JsonNode root;
 
   /** The target of each schema that has a $ref. One that leads nowhere is absent. */
   private final IdentityHashMap<JsonNode, JsonNode> targets = new IdentityHashMap<>();
 
-  private final Map<String, Pattern> patterns = new ConcurrentHashMap<>();
+  /**
+   * This one and its imports. A $ref to another document is rewritten to name it by its index here.
+   */
+  private final List<JsonNode> documents = new ArrayList<>();
+
+  /** The references to other documents that lead nowhere. */
+  private final Set<String> missing = new TreeSet<>();
+
+  private JsonValidation validation;
 
   private record Document(String name, JsonNode root) {}
 
   private JsonSchema(String text, JsonNode root) {
     super(Type.JSON, text);
     this.root = root;
+    documents.add(root);
   }
 
-  /** Whether a text has a keyword or a type that Avro lacks. */
-  static boolean isOne(String text) {
-    try {
-      JsonNode root = tree(text);
-      return (Stream.of("$schema", "$ref", "$id", "properties", "oneOf", "anyOf", "allOf")
-                  .anyMatch(root::has)
-              && !root.has("fields"))
-          || Stream.of("object", "integer", "number").anyMatch(root.path("type").asText()::equals);
-    } catch (SchemaException e) {
-      return false;
+  /** JSON or AVRO if its keywords tell; null if both would take it. */
+  static Type typeOf(String text) throws SchemaException {
+    JsonNode root = tree(text);
+    if (root.isArray()
+        || root.isTextual()
+        || Stream.of("fields", "symbols", "size", "values", "logicalType").anyMatch(root::has)) {
+      return Type.AVRO;
     }
+    String type = root.path("type").asText();
+    if (List.of("int", "long", "float", "double", "bytes").contains(type)) {
+      return Type.AVRO;
+    } else if (!List.of("null", "boolean", "string", "array").contains(type)
+        || KEYWORDS.stream().anyMatch(root::has)) {
+      return Type.JSON;
+    }
+    return root.has("items")
+        ? typeOf(root.get("items").toString())
+        : type.equals("array") ? Type.JSON : null;
   }
 
   private static JsonNode tree(String text) throws SchemaException {
@@ -61,11 +86,13 @@ final class JsonSchema extends Schema {
       throw new SchemaException("it is not an object");
     }
     Map<String, JsonNode> documents = new HashMap<>();
+    Map<String, Integer> indexes = new HashMap<>();
     Deque<Document> left = new ArrayDeque<>();
     left.add(new Document("", schema.root));
     long chars = text.length();
     while (!left.isEmpty()) {
       Document document = left.remove();
+      Map<String, JsonNode> embedded = embeddedIn(document.root);
       Deque<JsonNode> nodes = new ArrayDeque<>();
       for (JsonNode node = document.root; node != null; node = nodes.poll()) {
         node.forEach(nodes::add);
@@ -73,10 +100,13 @@ final class JsonSchema extends Schema {
           continue;
         }
         String[] parts = node.get("$ref").textValue().split("#", 2);
-        JsonNode target = document.root;
-        if (!parts[0].isEmpty() && !parts[0].equals(target.path("$id").asText())) {
+        String pointer = parts.length == 1 ? "" : parts[1];
+        JsonNode target =
+            embedded.getOrDefault(
+                parts[0], embedded.get(resolve(document.root.path("$id").asText(), parts[0])));
+        if (target == null) {
           String beside = resolve(document.name, parts[0]);
-          String absolute = resolve(target.path("$id").asText(), parts[0]);
+          String absolute = resolve(document.root.path("$id").asText(), parts[0]);
           target = MissingNode.getInstance();
           for (String name : Arrays.asList(beside, parts[0], absolute)) {
             if (target.isMissingNode() && !documents.containsKey(name)) {
@@ -87,17 +117,51 @@ final class JsonSchema extends Schema {
               }
               documents.put(name, imported == null ? target : tree(imported));
               left.add(new Document(name, documents.get(name)));
+              if (imported != null) {
+                indexes.put(name, schema.documents.size());
+                schema.documents.add(documents.get(name));
+              }
             }
-            target = target.isMissingNode() ? documents.get(name) : target;
+            if (target.isMissingNode() && indexes.containsKey(name)) {
+              target = documents.get(name);
+              ((ObjectNode) node)
+                  .put("$ref", JsonValidation.IMPORTED + indexes.get(name) + "#" + pointer);
+            }
           }
         }
-        String pointer = parts.length == 1 ? "" : parts[1];
-        if ((pointer.isEmpty() || pointer.startsWith("/")) && !target.at(pointer).isMissingNode()) {
-          schema.targets.put(node, target.at(pointer));
+        if (target.isMissingNode() && !parts[0].contains("://json-schema.org/")) {
+          schema.missing.add(parts[0]);
+        }
+        boolean isAnchor = !pointer.isEmpty() && !pointer.startsWith("/");
+        JsonNode found =
+            isAnchor
+                ? embedded.get("#" + pointer)
+                : target.at(URLDecoder.decode(pointer.replace("+", "%2B"), StandardCharsets.UTF_8));
+        if (found != null && !found.isMissingNode()) {
+          schema.targets.put(node, found);
+        } else if (!isAnchor && !target.isMissingNode() && embedded.size() <= 3) {
+          schema.missing.add(parts[0] + "#" + pointer);
         }
       }
     }
     return schema;
+  }
+
+  /** The schemas of a document that have a name, and the document itself as "". */
+  private static Map<String, JsonNode> embeddedIn(JsonNode document) {
+    Map<String, JsonNode> named = new HashMap<>(Map.of("", document));
+    Deque<JsonNode> nodes = new ArrayDeque<>();
+    for (JsonNode node = document; node != null; node = nodes.poll()) {
+      node.forEach(nodes::add);
+      if (node.path("$id").isTextual()) {
+        String id = node.get("$id").textValue().replaceFirst("#$", "");
+        named.putIfAbsent(id, node);
+        named.putIfAbsent(resolve(document.path("$id").asText(), id), node);
+      } else if (node.path("$anchor").isTextual()) {
+        named.putIfAbsent("#" + node.get("$anchor").textValue(), node);
+      }
+    }
+    return named;
   }
 
   private static String resolve(String base, String name) {
@@ -137,12 +201,11 @@ final class JsonSchema extends Schema {
       }
     }
     if (in.limit - start <= MAX_VALIDATED_BYTES) {
-      JsonValidation validation = new JsonValidation(targets, patterns, in.limit - start);
-      try {
-        validation.check(root, JsonValue.parse(Arrays.copyOfRange(in.bytes, start, in.limit)));
-      } finally {
-        in.addWork(validation.steps());
-      }
+      in.addWork(
+          validation()
+              .check(
+                  JsonValue.parse(Arrays.copyOfRange(in.bytes, start, in.limit)),
+                  in.limit - start));
     }
     return root.path("title").isTextual()
         ? SchemaException.shorten(root.get("title").textValue(), 200)
@@ -156,7 +219,7 @@ final class JsonSchema extends Schema {
 
   private byte[] compact(JsonValue value) throws SchemaException {
     if (value.text.length > MAX_VALIDATED_BYTES) {
-      new JsonValidation(targets, patterns, value.text.length).check(root, value);
+      validation().check(value, value.text.length);
     }
     return new Decoding(value.text, 0, false).run(this, null);
   }
@@ -167,5 +230,36 @@ final class JsonSchema extends Schema {
     return Stream.concat(Stream.of(types), types.valueStream())
         .map(JsonNode::asText)
         .anyMatch("array"::equals);
+  }
+
+  private synchronized JsonValidation validation() {
+    if (validation == null) {
+      validation =
+          new JsonValidation(documents.stream().<JsonNode>map(JsonNode::deepCopy).toList());
+    }
+    return validation;
+  }
+
+  @Override
+  void checkForRegistry() throws SchemaException {
+    if (!missing.isEmpty()) {
+      throw new SchemaException(
+          "the $ref %s is neither in it nor among its references"
+              .formatted(missing.iterator().next()));
+    }
+    validation().checkSchema(JsonValue.parse(text().getBytes(StandardCharsets.UTF_8)));
+  }
+
+  @Override
+  String print(boolean isNormalized) throws SchemaException {
+    return (isNormalized ? JsonValue.sorted(tree(text())) : tree(text())).toString();
+  }
+
+  @Override
+  List<String> whyCannotRead(Schema other, Compatibility check) throws SchemaException {
+    JsonSchema writer = (JsonSchema) other;
+    return new JsonCompatibility(
+            check, node -> targets.getOrDefault(node, writer.targets.get(node)))
+        .compare(root, List.of(writer.root), "").stream().toList();
   }
 }

@@ -1,40 +1,42 @@
 package io.tidelog.schemas.format;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.google.re2j.Matcher;
-import com.google.re2j.Pattern;
-import com.google.re2j.PatternSyntaxException;
-import java.math.BigDecimal;
-import java.util.ArrayList;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.networknt.schema.AbsoluteIri;
+import com.networknt.schema.Error;
+import com.networknt.schema.ExecutionConfig;
+import com.networknt.schema.ExecutionContext;
+import com.networknt.schema.OutputFormat;
+import com.networknt.schema.SchemaLocation;
+import com.networknt.schema.SchemaRegistry;
+import com.networknt.schema.SchemaRegistryConfig;
+import com.networknt.schema.SpecificationVersion;
+import com.networknt.schema.path.NodePath;
+import com.networknt.schema.resource.InputStreamSource;
+import com.networknt.schema.resource.SchemaLoader;
+import java.io.ByteArrayInputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
-import java.util.HashSet;
-import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
+import java.util.Locale;
+import java.util.stream.Stream;
 
 /**
- * Checks one value against the keywords of JSON Schema that drafts 4 to 2020-12 share. A keyword
- * that it does not know accepts every value. All work counts as steps, also that of a pattern.
+ * Validates values with networknt's library, within a limit on its work. If the result depends on
+ * something that cannot be checked, such as a missing reference or a lookahead, the value is valid.
  */
 final class JsonValidation {
+  /**
+   * The address of an imported document, before its number. Nothing is fetched from any address.
+   */
+  static final String IMPORTED = "https://imported.invalid/";
+
   private static final int FREE_STEPS = 100_000;
   private static final int STEPS_PER_BYTE = 100;
   private static final int FAILURE_STEPS = 10;
-  private static final int MAX_PATTERN_CHARS = 1000;
-  private static final int MAX_PATTERN_SIZE = 50_000;
+  private static final int MAX_ERRORS = 10_000;
 
-  /** The most compiled patterns that a schema keeps, and the largest. */
-  private static final int KEPT = 100;
-
-  private static final Pattern REPEAT = Pattern.compile("\\{(?:\\d+,)?(\\d+),?\\}");
-  private static final Comparator<JsonNode> SAME =
-      (a, b) ->
-          a.isNumber() && b.isNumber()
-              ? a.decimalValue().compareTo(b.decimalValue())
-              : (a.equals(b) ? 0 : 1);
-
-  /** Passes through the keywords that only try a schema. */
+  /** Passes through the library. */
   private static final class TooMuchWork extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -43,27 +45,86 @@ final class JsonValidation {
     }
   }
 
-  private final IdentityHashMap<JsonNode, JsonNode> targets;
-  private final Map<String, Pattern> patterns;
-  private final long maxSteps;
+  private final List<JsonNode> documents;
+  private final SpecificationVersion draft;
+  private final SchemaRegistry library;
+  private final boolean hasFormats;
+  private final JsonPatterns patterns = new JsonPatterns(this::step);
+  private com.networknt.schema.Schema root;
+  private long maxSteps;
   private long steps;
 
-  JsonValidation(
-      IdentityHashMap<JsonNode, JsonNode> targets, Map<String, Pattern> patterns, int sizeBytes) {
-    this.patterns = patterns;
-    this.targets = targets;
-    this.maxSteps = FREE_STEPS + (long) STEPS_PER_BYTE * sizeBytes;
+  /**
+   * @param documents the schema, and then those that it imports. Their drafts are spelled anew.
+   */
+  JsonValidation(List<JsonNode> documents) {
+    this.documents = documents;
+    this.draft = draftOf(documents.get(0), SpecificationVersion.DRAFT_7);
+    this.hasFormats = documents.stream().anyMatch(document -> document.findValue("format") != null);
+    for (JsonNode document : documents) {
+      if (document instanceof ObjectNode object) {
+        object.put("$schema", draftOf(document, draft).getDialectId());
+      }
+    }
+    SchemaRegistryConfig config =
+        SchemaRegistryConfig.builder()
+            .preloadSchema(false)
+            .locale(Locale.ENGLISH)
+            .schemaIdValidator((id, isRoot, location, resolved, context) -> true)
+            .regularExpressionFactory(regex -> text -> matches(regex, text))
+            .build();
+    this.library =
+        SchemaRegistry.withDefaultDialect(
+            draft, builder -> builder.schemaRegistryConfig(config).schemaLoader(new Imports()));
   }
 
-  long steps() {
-    return steps;
+  /** Without a known $schema, the keywords decide. */
+  private static SpecificationVersion draftOf(JsonNode document, SpecificationVersion usual) {
+    String named = document.path("$schema").asText();
+    for (SpecificationVersion draft : SpecificationVersion.values()) {
+      if (named.contains(draft.getDialectId().replaceAll(".*(draft[-/][\\d-]+).*", "$1"))) {
+        return draft;
+      }
+    }
+    if (Stream.of("exclusiveMinimum", "exclusiveMaximum")
+        .flatMap(name -> document.findValues(name).stream())
+        .anyMatch(JsonNode::isBoolean)) {
+      return SpecificationVersion.DRAFT_4;
+    }
+    return Stream.of("prefixItems", "unevaluatedProperties", "dependentRequired")
+            .anyMatch(name -> document.findValue(name) != null)
+        ? SpecificationVersion.DRAFT_2020_12
+        : usual;
   }
 
-  void check(JsonNode schema, JsonValue value) throws SchemaException {
+  /** Has only the imports, and the library's copies of the meta-schemas. */
+  private final class Imports extends SchemaLoader {
+    Imports() {
+      super(List.of(), List.of());
+    }
+
+    @Override
+    public InputStreamSource getSchemaResource(AbsoluteIri iri) {
+      String address = iri.toString();
+      if (address.startsWith(IMPORTED)) {
+        byte[] text =
+            documents
+                .get(Integer.parseInt(address.substring(IMPORTED.length())))
+                .toString()
+                .getBytes(StandardCharsets.UTF_8);
+        return () -> new ByteArrayInputStream(text);
+      }
+      return address.matches("https?://json-schema\\.org/draft[\\w/-]+")
+          ? super.getSchemaResource(iri)
+          : null;
+    }
+  }
+
+  private boolean matches(String regex, String text) {
     try {
-      check(schema, value, 0);
-    } catch (TooMuchWork e) {
-      throw new SchemaException("its validation takes too many steps");
+      return patterns.matches(regex, text).orElseThrow();
+    } catch (SchemaException e) {
+      throw new TooMuchWork();
     }
   }
 
@@ -74,241 +135,100 @@ final class JsonValidation {
     }
   }
 
-  private boolean fits(JsonNode schema, JsonValue value, int depth) {
-    try {
-      check(schema, value, depth);
-      return true;
-    } catch (SchemaException e) {
-      step(FAILURE_STEPS);
-      return false;
-    }
-  }
-
-  private void check(JsonNode schema, JsonValue value, int depth) throws SchemaException {
-    step(depth > 3 * Decoding.MAX_DEPTH ? maxSteps : 1);
-    if (schema.isBoolean() && !schema.booleanValue()) {
-      throw value.problem("is not allowed by the schema");
-    }
-    for (Map.Entry<String, JsonNode> keyword : schema.properties()) {
-      JsonNode rule = keyword.getValue();
-      step(1 + rule.size() / 8);
-      checkAny(keyword.getKey(), rule, schema, value, depth + 1);
-      switch (value.node.getNodeType()) {
-        case NUMBER -> checkNumber(keyword.getKey(), rule, schema, value);
-        case STRING -> checkString(keyword.getKey(), rule, value);
-        default -> {}
-      }
-    }
-    if (schema.isObject() && value.node.isObject()) {
-      checkObject(schema, value, depth + 1);
-    } else if (schema.isObject() && value.node.isArray()) {
-      checkArray(schema, value, depth + 1);
-    }
-  }
-
-  private void checkAny(String keyword, JsonNode rule, JsonNode schema, JsonValue value, int depth)
-      throws SchemaException {
-    switch (keyword) {
-      case "$ref" -> {
-        if (targets.containsKey(schema)) {
-          check(targets.get(schema), value, depth);
-        }
-      }
-      case "type" -> {
-        List<String> types =
-            rule.isArray()
-                ? rule.valueStream().map(JsonNode::asText).toList()
-                : List.of(rule.asText());
-        if (types.stream().noneMatch(type -> hasType(value.node, type))) {
-          throw value.expected("the type " + String.join(" or ", types));
-        }
-      }
-      case "enum", "const" -> {
-        boolean isEnum = keyword.equals("enum");
-        if (isEnum
-            ? rule.valueStream().noneMatch(allowed -> allowed.equals(SAME, value.node))
-            : !rule.equals(SAME, value.node)) {
-          String allowed = rule.toString();
-          step(allowed.length() / 16);
-          throw value.expected(isEnum ? "one of " + allowed : allowed);
-        }
-      }
-      case "allOf" -> {
-        for (JsonNode part : rule) {
-          check(part, value, depth);
-        }
-      }
-      case "anyOf", "oneOf" -> {
-        int fitting = 0;
-        List<SchemaException> problems = new ArrayList<>();
-        for (JsonNode part : rule) {
-          try {
-            check(part, value, depth);
-            fitting++;
-          } catch (SchemaException e) {
-            step(FAILURE_STEPS);
-            problems.add(e);
-          }
-        }
-        if (fitting == 0 && !problems.isEmpty()) {
-          String last = problems.get(problems.size() - 1).getMessage();
-          throw value.problem("matches no schema of " + keyword + "; for the last, " + last);
-        }
-        if (fitting > 1 && keyword.equals("oneOf")) {
-          throw value.problem("matches " + fitting + " schemas of oneOf");
-        }
-      }
-      case "not" -> value.require(!fits(rule, value, depth), "what the schema does not exclude");
-      case "if" -> check(schema.path(fits(rule, value, depth) ? "then" : "else"), value, depth);
-      default -> {}
-    }
-  }
-
-  private static boolean hasType(JsonNode node, String type) {
-    return switch (type) {
-      case "null" -> node.isNull();
-      case "boolean" -> node.isBoolean();
-      case "string" -> node.isTextual();
-      case "number" -> node.isNumber();
-      case "integer" ->
-          node.isIntegralNumber()
-              || (node.isNumber()
-                  && (node.decimalValue().scale() <= 0
-                      || node.decimalValue().stripTrailingZeros().scale() <= 0));
-      case "array" -> node.isArray();
-      case "object" -> node.isObject();
-      default -> true;
-    };
-  }
-
-  private static void checkNumber(String keyword, JsonNode rule, JsonNode schema, JsonValue value)
-      throws SchemaException {
-    if (!rule.isNumber()) {
-      return;
-    }
-    BigDecimal bound = rule.decimalValue();
-    int order = value.node.decimalValue().compareTo(bound);
-    // In draft 4 the exclusive keywords are flags on the others.
-    boolean holds =
-        switch (keyword) {
-          case "minimum" ->
-              order > 0 || (order == 0 && !schema.path("exclusiveMinimum").booleanValue());
-          case "maximum" ->
-              order < 0 || (order == 0 && !schema.path("exclusiveMaximum").booleanValue());
-          case "exclusiveMinimum" -> order > 0;
-          case "exclusiveMaximum" -> order < 0;
-          case "multipleOf" ->
-              bound.signum() <= 0
-                  || Math.abs((long) bound.scale()) > JsonValue.MAX_DIGITS
-                  || value.number("a shorter number").remainder(bound).signum() == 0;
-          default -> true;
-        };
-    if (!holds) {
-      throw value.expected("a number with " + keyword + " " + rule);
-    }
-  }
-
-  private void checkString(String keyword, JsonNode rule, JsonValue value) throws SchemaException {
-    String text = value.string();
-    if (keyword.equals("pattern") && !matches(rule.asText(), text, true)) {
-      throw value.expected("a match of " + rule.asText());
-    }
-    if (keyword.equals("minLength") || keyword.equals("maxLength")) {
-      step(text.length() / 16);
-      checkSize(keyword, rule, text.codePointCount(0, text.length()), value);
-    }
-  }
-
-  private static void checkSize(String keyword, JsonNode rule, int size, JsonValue value)
-      throws SchemaException {
-    if (rule.isIntegralNumber()
-        && (keyword.startsWith("min") ? size < rule.asLong() : size > rule.asLong())) {
-      throw value.problem("has the size " + size + ", and " + keyword + " is " + rule);
-    }
-  }
-
-  private void checkObject(JsonNode schema, JsonValue value, int depth) throws SchemaException {
-    for (JsonNode name : schema.path("required")) {
-      if (!value.node.has(name.asText())) {
-        throw value.field(name.asText()).problem("is missing, and is required");
-      }
-    }
-    for (String keyword : List.of("minProperties", "maxProperties")) {
-      checkSize(keyword, schema.path(keyword), value.node.size(), value);
-    }
-    for (String name : value.names("an object")) {
-      JsonValue field = value.field(name);
-      boolean isKnown = schema.path("properties").has(name);
-      check(schema.path("properties").path(name), field, depth);
-      for (Map.Entry<String, JsonNode> pattern : schema.path("patternProperties").properties()) {
-        if (matches(pattern.getKey(), name, false)) {
-          isKnown = true;
-          check(pattern.getValue(), field, depth);
-        }
-      }
-      if (!isKnown) {
-        check(schema.path("additionalProperties"), field, depth);
-      }
-    }
-  }
-
-  private void checkArray(JsonNode schema, JsonValue value, int depth) throws SchemaException {
-    for (String keyword : List.of("minItems", "maxItems")) {
-      checkSize(keyword, schema.path(keyword), value.length(), value);
-    }
-    boolean isOldTuple = schema.path("items").isArray();
-    JsonNode first = schema.path(isOldTuple ? "items" : "prefixItems");
-    JsonNode rest = schema.path(isOldTuple ? "additionalItems" : "items");
-    Set<String> seen = new HashSet<>();
-    for (int i = 0; i < value.length(); i++) {
-      JsonValue element = value.element(i);
-      check(first.has(i) ? first.get(i) : rest, element, depth);
-      if (schema.path("uniqueItems").booleanValue()) {
-        String text = element.node.toString();
-        step(text.length());
-        if (!seen.add(text)) {
-          throw element.problem("is a duplicate");
-        }
-      }
-    }
-  }
-
   /**
-   * @param otherwise the result for a pattern that RE2 lacks the syntax for, or that is too large
+   * Whether formats are checked is up to the validator, so a value is valid if it is so either way.
    */
-  private boolean matches(String regex, String text, boolean otherwise) {
-    Pattern pattern = patterns.get(regex);
-    if (pattern == null) {
-      step(regex.length());
-      if (sizeBound(regex) > MAX_PATTERN_SIZE) {
-        return otherwise;
+  synchronized long check(JsonValue value, int sizeBytes) throws SchemaException {
+    steps = 0;
+    maxSteps = FREE_STEPS + (long) STEPS_PER_BYTE * sizeBytes;
+    List<Error> errors = List.of();
+    try {
+      if (!hasHugeNumber(value.node)) {
+        errors = errorsOf(root(), value.node, false);
+        errors =
+            !errors.isEmpty() && hasFormats && errorsOf(root(), value.node, true).isEmpty()
+                ? List.of()
+                : errors;
       }
-      try {
-        pattern = Pattern.compile(regex);
-      } catch (PatternSyntaxException e) {
-        return otherwise;
-      }
-      step(pattern.programSize());
-      if (pattern.programSize() <= KEPT && patterns.size() < KEPT) {
-        patterns.put(regex, pattern);
-      }
+    } catch (TooMuchWork | StackOverflowError e) {
+      throw new SchemaException("its validation takes too many steps");
+    } catch (RuntimeException unchecked) {
+      return steps;
     }
-    step((long) pattern.programSize() * text.length() / 16);
-    return pattern.matcher(text).find();
+    if (!errors.isEmpty()) {
+      throw problemOf(errors, value);
+    }
+    return steps;
   }
 
-  /** RE2 expands counted repeats. Those of groups may nest, so they multiply. */
-  private static double sizeBound(String regex) {
-    double size = regex.length() > MAX_PATTERN_CHARS ? Double.MAX_VALUE : regex.length();
-    double longest = 1;
-    for (Matcher repeat = REPEAT.matcher(regex); size <= MAX_PATTERN_SIZE && repeat.find(); ) {
-      double count = Math.max(1, Double.parseDouble(repeat.group(1)));
-      if (")}?*+".indexOf(regex.charAt(Math.max(0, repeat.start() - 1))) >= 0) {
-        size *= count;
-      } else {
-        longest = Math.max(longest, count);
+  private com.networknt.schema.Schema root() {
+    if (root == null) {
+      if (documents.stream().anyMatch(JsonValidation::hasHugeNumber)) {
+        throw new IllegalArgumentException(
+            "a number has more than " + JsonValue.MAX_DIGITS + " digits");
       }
+      root = library.getSchema(SchemaLocation.of(IMPORTED + 0), documents.get(0));
     }
-    return size * longest;
+    return root;
+  }
+
+  /** Dividing one would take hours. */
+  private static boolean hasHugeNumber(JsonNode node) {
+    return node.isBigDecimal()
+        ? Math.abs((long) node.decimalValue().scale()) > JsonValue.MAX_DIGITS
+        : node.valueStream().anyMatch(JsonValidation::hasHugeNumber);
+  }
+
+  /** Checks the schema itself against that of its draft. */
+  synchronized void checkSchema(JsonValue schema) throws SchemaException {
+    steps = 0;
+    maxSteps = FREE_STEPS + (long) STEPS_PER_BYTE * schema.text.length;
+    List<Error> errors =
+        errorsOf(
+            library.getSchema(SchemaLocation.of(draft.getDialectId())), documents.get(0), false);
+    if (!errors.isEmpty()) {
+      throw problemOf(errors, schema);
+    }
+  }
+
+  private List<Error> errorsOf(
+      com.networknt.schema.Schema schema, JsonNode value, boolean checksFormats) {
+    ExecutionConfig config =
+        ExecutionConfig.builder()
+            .locale(Locale.ENGLISH)
+            .failFast(true)
+            .formatAssertionsEnabled(checksFormats)
+            .build();
+    ExecutionContext counting =
+        new ExecutionContext(config) {
+          @Override
+          public void evaluationPathAddLast(String keyword) {
+            step(getEvaluationSchema().size() > 3 * Decoding.MAX_DEPTH ? maxSteps : 1);
+            super.evaluationPathAddLast(keyword);
+          }
+
+          @Override
+          public void addError(Error error) {
+            step(getErrors().size() > MAX_ERRORS ? maxSteps : FAILURE_STEPS);
+            super.addError(error);
+          }
+        };
+    return schema.validate(counting, value, OutputFormat.DEFAULT);
+  }
+
+  private static SchemaException problemOf(List<Error> errors, JsonValue whole) {
+    Error error =
+        errors.stream()
+            .max(Comparator.comparingInt(one -> one.getInstanceLocation().getNameCount()))
+            .orElseThrow();
+    JsonValue value = whole;
+    NodePath path = error.getInstanceLocation();
+    for (int i = 0; i < path.getNameCount(); i++) {
+      value =
+          path.getElement(i) instanceof Integer index
+              ? value.element(index)
+              : value.field(path.getName(i));
+    }
+    return value.problem("is invalid: " + error.getMessage());
   }
 }

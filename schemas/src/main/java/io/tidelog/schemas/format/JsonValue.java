@@ -14,6 +14,8 @@ import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /** A part of a JSON text that is being encoded or validated. It knows its path, for errors. */
 public final class JsonValue {
@@ -110,6 +112,16 @@ public final class JsonValue {
     } catch (IOException | NumberFormatException e) {
       throw new SchemaException("it is not JSON: " + e.getMessage());
     }
+  }
+
+  /** A copy with the fields of each object in the order of their names. */
+  public static JsonNode sorted(JsonNode node) {
+    if (node.isArray()) {
+      return MAPPER.createArrayNode().addAll(node.valueStream().map(JsonValue::sorted).toList());
+    }
+    Map<String, JsonNode> fields = new TreeMap<>();
+    node.properties().forEach(field -> fields.put(field.getKey(), sorted(field.getValue())));
+    return node.isObject() ? MAPPER.createObjectNode().setAll(fields) : node;
   }
 
   JsonValue field(String name) {

@@ -3,9 +3,6 @@ package io.tidelog.schemas.format;
 import com.google.protobuf.AnyProto;
 import com.google.protobuf.ApiProto;
 import com.google.protobuf.DescriptorProtos;
-import com.google.protobuf.DescriptorProtos.DescriptorProto;
-import com.google.protobuf.DescriptorProtos.EnumDescriptorProto;
-import com.google.protobuf.DescriptorProtos.FieldDescriptorProto;
 import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.Descriptors.DescriptorValidationException;
 import com.google.protobuf.Descriptors.FileDescriptor;
@@ -17,33 +14,18 @@ import com.google.protobuf.StructProto;
 import com.google.protobuf.TimestampProto;
 import com.google.protobuf.TypeProto;
 import com.google.protobuf.WrappersProto;
-import com.squareup.wire.Syntax;
-import com.squareup.wire.schema.Field;
-import com.squareup.wire.schema.Location;
-import com.squareup.wire.schema.internal.parser.EnumElement;
-import com.squareup.wire.schema.internal.parser.FieldElement;
-import com.squareup.wire.schema.internal.parser.MessageElement;
-import com.squareup.wire.schema.internal.parser.OneOfElement;
-import com.squareup.wire.schema.internal.parser.OptionElement;
-import com.squareup.wire.schema.internal.parser.ProtoFileElement;
-import com.squareup.wire.schema.internal.parser.ProtoParser;
-import com.squareup.wire.schema.internal.parser.TypeElement;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.UnaryOperator;
-import java.util.regex.Pattern;
 
 /**
  * Links a .proto text and its imports into descriptors. Options, services and extensions do not
@@ -51,14 +33,6 @@ import java.util.regex.Pattern;
  * missing.
  */
 final class ProtoFiles {
-  /** Some clients register a serialized descriptor in place of the text. */
-  private static final Pattern BASE64 = Pattern.compile("[A-Za-z0-9+/]++=*+");
-
-  private static final Set<String> SCALARS =
-      Set.of(
-          "double float int32 int64 uint32 uint64 sint32 sint64 fixed32 fixed64 sfixed32 sfixed64 bool string bytes"
-              .split(" ", -1));
-
   private final UnaryOperator<String> imports;
   private final Map<String, FileDescriptor> linked = new HashMap<>();
   private final Set<String> started = new HashSet<>();
@@ -73,16 +47,25 @@ final class ProtoFiles {
     return linked.values();
   }
 
-  FileDescriptor link(String name, String text) throws SchemaException {
+  Set<String> missing() {
+    return missing;
+  }
+
+  private FileDescriptor link(String name, String text) throws SchemaException {
+    return link(name, parse(name, text));
+  }
+
+  FileDescriptorProto parse(String name, String text) throws SchemaException {
     chars += text.length();
     if (chars > Schema.MAX_CHARS || started.size() > Schema.MAX_REFERENCES) {
       throw new SchemaException("it has too many imports, or too large ones");
     }
+    return ProtoText.parse(name, text);
+  }
+
+  FileDescriptor link(String name, FileDescriptorProto source) throws SchemaException {
     try {
-      FileDescriptorProto.Builder file =
-          BASE64.matcher(text).matches()
-              ? FileDescriptorProto.parseFrom(Base64.getDecoder().decode(text)).toBuilder()
-              : file(ProtoParser.Companion.parse(Location.get(name), text));
+      FileDescriptorProto.Builder file = source.toBuilder();
       List<String> wanted = List.copyOf(file.getDependencyList());
       file.setName(name).clearDependency().clearPublicDependency().clearWeakDependency();
       file.clearService().clearExtension();
@@ -154,109 +137,5 @@ final class ProtoFiles {
       }
       return null;
     }
-  }
-
-  private static FileDescriptorProto.Builder file(ProtoFileElement parsed) {
-    boolean isProto3 = parsed.getSyntax() == Syntax.PROTO_3;
-    FileDescriptorProto.Builder file =
-        FileDescriptorProto.newBuilder()
-            .setSyntax(isProto3 ? "proto3" : "proto2")
-            .addAllDependency(parsed.getImports())
-            .addAllDependency(parsed.getPublicImports())
-            .addAllDependency(parsed.getWeakImports());
-    if (parsed.getPackageName() != null) {
-      file.setPackage(parsed.getPackageName());
-    }
-    for (TypeElement type : parsed.getTypes()) {
-      if (type instanceof MessageElement message) {
-        file.addMessageType(message(message, isProto3));
-      } else {
-        file.addEnumType(enumeration((EnumElement) type));
-      }
-    }
-    return file;
-  }
-
-  private static EnumDescriptorProto.Builder enumeration(EnumElement parsed) {
-    EnumDescriptorProto.Builder type = EnumDescriptorProto.newBuilder().setName(parsed.getName());
-    parsed
-        .getConstants()
-        .forEach(
-            value -> type.addValueBuilder().setName(value.getName()).setNumber(value.getTag()));
-    return type;
-  }
-
-  private static DescriptorProto.Builder message(MessageElement parsed, boolean isProto3) {
-    DescriptorProto.Builder message = DescriptorProto.newBuilder().setName(parsed.getName());
-    option(parsed.getOptions(), "map_entry")
-        .ifPresent(isEntry -> message.getOptionsBuilder().setMapEntry(isEntry));
-    // These come before the entries of maps, because message indexes count them.
-    for (TypeElement type : parsed.getNestedTypes()) {
-      if (type instanceof MessageElement nested) {
-        message.addNestedType(message(nested, isProto3));
-      } else {
-        message.addEnumType(enumeration((EnumElement) type));
-      }
-    }
-    for (OneOfElement oneOf : parsed.getOneOfs()) {
-      for (FieldElement member : oneOf.getFields()) {
-        addField(message, member).setOneofIndex(message.getOneofDeclCount());
-      }
-      message.addOneofDeclBuilder().setName(oneOf.getName());
-    }
-    for (FieldElement element : parsed.getFields()) {
-      FieldDescriptorProto.Builder field = addField(message, element);
-      if (isProto3 && element.getLabel() == Field.Label.OPTIONAL) {
-        field.setProto3Optional(true).setOneofIndex(message.getOneofDeclCount());
-        message.addOneofDeclBuilder().setName("_" + element.getName());
-      }
-    }
-    return message;
-  }
-
-  private static FieldDescriptorProto.Builder addField(
-      DescriptorProto.Builder message, FieldElement parsed) {
-    String type = parsed.getType();
-    boolean isMap = type.startsWith("map<");
-    if (isMap) {
-      String[] types = type.substring("map<".length(), type.length() - 1).split(",", 2);
-      type = "Map_" + parsed.getName() + "_Entry";
-      DescriptorProto.Builder entry = message.addNestedTypeBuilder().setName(type);
-      entry.getOptionsBuilder().setMapEntry(true);
-      addField(entry, "key", 1, types[0].strip());
-      addField(entry, "value", 2, types[1].strip());
-    }
-    FieldDescriptorProto.Builder field = addField(message, parsed.getName(), parsed.getTag(), type);
-    if (isMap || parsed.getLabel() == Field.Label.REPEATED) {
-      field.setLabel(FieldDescriptorProto.Label.LABEL_REPEATED);
-    } else if (parsed.getLabel() == Field.Label.REQUIRED) {
-      field.setLabel(FieldDescriptorProto.Label.LABEL_REQUIRED);
-    }
-    if (parsed.getJsonName() != null) {
-      field.setJsonName(parsed.getJsonName());
-    }
-    option(parsed.getOptions(), "packed")
-        .ifPresent(isPacked -> field.getOptionsBuilder().setPacked(isPacked));
-    return field;
-  }
-
-  private static FieldDescriptorProto.Builder addField(
-      DescriptorProto.Builder message, String name, int number, String type) {
-    FieldDescriptorProto.Builder field =
-        message
-            .addFieldBuilder()
-            .setName(name)
-            .setNumber(number)
-            .setLabel(FieldDescriptorProto.Label.LABEL_OPTIONAL);
-    return SCALARS.contains(type)
-        ? field.setType(FieldDescriptorProto.Type.valueOf("TYPE_" + type.toUpperCase(Locale.ROOT)))
-        : field.setTypeName(type);
-  }
-
-  private static Optional<Boolean> option(List<OptionElement> options, String name) {
-    return options.stream()
-        .filter(option -> option.getName().equals(name))
-        .map(option -> "true".equals(String.valueOf(option.getValue())))
-        .findFirst();
   }
 }

@@ -1,13 +1,20 @@
 package io.tidelog.schemas.format;
 
 import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.DescriptorProtos.DescriptorProto;
+import com.google.protobuf.DescriptorProtos.FieldDescriptorProto;
+import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FileDescriptor;
+import com.google.protobuf.Message;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /**
@@ -21,14 +28,21 @@ final class ProtobufSchema extends Schema {
   /** By full name. Those of the file come before the imported ones. */
   private final Map<String, Descriptor> messages = new LinkedHashMap<>();
 
-  private ProtobufSchema(String text, FileDescriptor file) {
+  /** As it was written. */
+  private final FileDescriptorProto source;
+
+  private final Set<String> missingImports;
+
+  private ProtobufSchema(String text, ProtoFiles files) throws SchemaException {
     super(Type.PROTOBUF, text);
-    this.file = file;
+    this.source = files.parse("schema", text);
+    this.file = files.link("schema", source);
+    this.missingImports = files.missing();
   }
 
   static Schema of(String text, UnaryOperator<String> imports) throws SchemaException {
     ProtoFiles files = new ProtoFiles(imports);
-    ProtobufSchema schema = new ProtobufSchema(text, files.link("schema", text));
+    ProtobufSchema schema = new ProtobufSchema(text, files);
     schema.add(schema.file.getMessageTypes());
     for (FileDescriptor imported : files.imported()) {
       schema.add(imported.getMessageTypes());
@@ -157,5 +171,79 @@ final class ProtobufSchema extends Schema {
       new ProtobufWriter(messages).message(type, value).writeTo(coded);
       coded.flush();
     };
+  }
+
+  @Override
+  void checkForRegistry() throws SchemaException {
+    for (String path : missingImports) {
+      if (!path.startsWith("google/protobuf/") && !path.equals("confluent/meta.proto")) {
+        throw new SchemaException("the import " + path + " is not among its references");
+      }
+    }
+  }
+
+  @Override
+  String print(boolean isNormalized) throws SchemaException {
+    return ProtoPrinter.print(isNormalized ? resolved().build() : source, isNormalized);
+  }
+
+  /**
+   * Without what no record needs and what is not resolved: services, extensions and custom options.
+   */
+  @Override
+  public String serialized() {
+    Message bare = withoutCustomOptions(resolved().setName("default").clearService().build());
+    return Base64.getEncoder().encodeToString(bare.toByteArray());
+  }
+
+  private static Message withoutCustomOptions(Message part) {
+    Message.Builder bare = part.newBuilderForType();
+    part.getAllFields()
+        .forEach(
+            (field, value) -> {
+              if (!field.getName().equals("uninterpreted_option")
+                  && !field.getName().equals("extension")) {
+                UnaryOperator<Object> clean =
+                    one -> one instanceof Message inner ? withoutCustomOptions(inner) : one;
+                bare.setField(
+                    field,
+                    value instanceof List<?> list
+                        ? list.stream().map(clean).toList()
+                        : clean.apply(value));
+              }
+            });
+    return bare.build();
+  }
+
+  /** The source with the full name of each field's type. */
+  private FileDescriptorProto.Builder resolved() {
+    FileDescriptorProto.Builder resolved = source.toBuilder();
+    resolve(resolved.getMessageTypeBuilderList(), file.getMessageTypes());
+    return resolved;
+  }
+
+  private static void resolve(List<DescriptorProto.Builder> messages, List<Descriptor> linked) {
+    for (Descriptor type : linked) {
+      DescriptorProto.Builder message = messages.get(type.getIndex());
+      for (FieldDescriptor field : type.getFields()) {
+        FieldDescriptorProto.Builder written = message.getFieldBuilder(field.getIndex());
+        if (field.getJavaType() == FieldDescriptor.JavaType.ENUM) {
+          written
+              .setType(FieldDescriptorProto.Type.TYPE_ENUM)
+              .setTypeName("." + field.getEnumType().getFullName());
+        } else if (written.hasTypeName()) {
+          written
+              .setType(
+                  written.hasType() ? written.getType() : FieldDescriptorProto.Type.TYPE_MESSAGE)
+              .setTypeName("." + field.getMessageType().getFullName());
+        }
+      }
+      resolve(message.getNestedTypeBuilderList(), type.getNestedTypes());
+    }
+  }
+
+  @Override
+  List<String> whyCannotRead(Schema writer, Compatibility check) throws SchemaException {
+    return new ProtobufCompatibility(check).compare(file, ((ProtobufSchema) writer).file);
   }
 }

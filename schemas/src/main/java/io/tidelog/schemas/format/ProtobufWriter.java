@@ -13,7 +13,6 @@ import com.google.protobuf.UnknownFieldSet;
 import java.math.BigDecimal;
 import java.time.DateTimeException;
 import java.time.Instant;
-import java.time.OffsetDateTime;
 import java.util.List;
 import java.util.Map;
 
@@ -187,7 +186,7 @@ final class ProtobufWriter {
       nanos = exact.remainder(BigDecimal.ONE).movePointRight(9).intValue();
     } else {
       try {
-        Instant instant = OffsetDateTime.parse(text).toInstant();
+        Instant instant = Times.instant(text, null);
         seconds = instant.getEpochSecond();
         nanos = instant.getNano();
       } catch (DateTimeException e) {

@@ -2,6 +2,7 @@ package io.tidelog.schemas.format;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 
@@ -31,7 +32,28 @@ public abstract class Schema {
       if (!start.startsWith("{") && !start.startsWith("[") && !start.startsWith("\"")) {
         return PROTOBUF;
       }
-      return JsonSchema.isOne(text) ? JSON : AVRO;
+      try {
+        return JsonSchema.typeOf(text) == JSON ? JSON : AVRO;
+      } catch (SchemaException avroAllowsComments) {
+        return AVRO;
+      }
+    }
+
+    /** The type of a file, by its name and then by its keywords. */
+    public static Type ofFile(String name, String text) throws SchemaException {
+      if (name.endsWith(".avsc") || name.endsWith(".proto")) {
+        return name.endsWith(".avsc") ? AVRO : PROTOBUF;
+      } else if (name.endsWith("schema.json") && !text.contains("\"fields\"")) {
+        return JSON;
+      } else if (!name.endsWith(".json") && of(text) == PROTOBUF) {
+        return PROTOBUF;
+      }
+      Type type = JsonSchema.typeOf(text);
+      if (type == null) {
+        throw new SchemaException(
+            "it is valid as Avro and as JSON Schema; name it .avsc, or add a $schema");
+      }
+      return type;
     }
   }
 
@@ -57,13 +79,24 @@ public abstract class Schema {
       throws SchemaException {
     UnaryOperator<String> imports =
         name -> references.containsKey(name) ? references.get(name) : files.apply(name);
+    return guarded(
+        type,
+        () ->
+            switch (type) {
+              case AVRO -> AvroSchema.of(text, references.values(), files);
+              case PROTOBUF -> ProtobufSchema.of(text, imports);
+              case JSON -> JsonSchema.of(text, imports);
+            });
+  }
+
+  private interface Work<T> {
+    T run() throws SchemaException;
+  }
+
+  private static <T> T guarded(Type type, Work<T> work) throws SchemaException {
     String problem;
     try {
-      return switch (type) {
-        case AVRO -> AvroSchema.of(text, references.values());
-        case PROTOBUF -> ProtobufSchema.of(text, imports);
-        case JSON -> JsonSchema.of(text, imports);
-      };
+      return work.run();
     } catch (SchemaException | RuntimeException e) {
       // The parsers throw many unchecked types.
       problem = String.valueOf(e.getMessage()).lines().findFirst().orElse("");
@@ -73,6 +106,38 @@ public abstract class Schema {
     }
     throw new SchemaException("the " + type.title + " schema is invalid: " + problem);
   }
+
+  /**
+   * The text that a registry stores. It does not depend on layout and comments.
+   *
+   * @param isNormalized whether it does not depend on the spelling of names and on meaningless
+   *     orders either
+   */
+  public final String canonical(boolean isNormalized) throws SchemaException {
+    return guarded(type, () -> print(isNormalized));
+  }
+
+  abstract String print(boolean isNormalized) throws SchemaException;
+
+  /** Rejects what decoding tolerates, such as a missing import that no field needs. */
+  public final void requireComplete() throws SchemaException {
+    guarded(
+        type,
+        () -> {
+          checkForRegistry();
+          return this;
+        });
+  }
+
+  void checkForRegistry() throws SchemaException {}
+
+  /** Of Protobuf a descriptor in Base64, and of Avro a text that includes its references. */
+  public String serialized() {
+    return text;
+  }
+
+  /** The writer has the same type. */
+  abstract List<String> whyCannotRead(Schema writer, Compatibility check) throws SchemaException;
 
   public final Type type() {
     return type;

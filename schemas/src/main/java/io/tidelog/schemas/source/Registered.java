@@ -28,7 +28,7 @@ public record Registered(int id, String type, String text, List<Reference> refer
   public record Reference(String name, String subject, int version) {}
 
   /** A missing node if the bytes are null or not JSON. */
-  static JsonNode tree(byte[] json) {
+  public static JsonNode tree(byte[] json) {
     try {
       return json == null || json.length > MAX_BYTES
           ? MissingNode.getInstance()
@@ -39,7 +39,7 @@ public record Registered(int id, String type, String text, List<Reference> refer
   }
 
   /** A registry's responses and the values in its topic have the same fields. */
-  static Optional<Registered> of(JsonNode json, int usualId) {
+  public static Optional<Registered> of(JsonNode json, int usualId) {
     if (!json.path("schema").isTextual()) {
       return Optional.empty();
     }

@@ -1,5 +1,6 @@
 package io.tidelog.schemas.source;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -16,7 +17,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLSocketFactory;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.config.ConfigDef;
@@ -36,6 +39,7 @@ public final class Registry implements SchemaSource {
   private static final String PREFIX = "schema.registry.";
   private static final int CONNECT_TIMEOUT_MS = 3000;
   private static final int READ_TIMEOUT_MS = 5000;
+  private static final int REQUEST_TIMEOUT_MS = 30_000;
 
   /**
    * @param url has no password, and no slash at its end
@@ -53,11 +57,13 @@ public final class Registry implements SchemaSource {
   /** The address that responded last. */
   private volatile int preferred;
 
-  private Registry(Map<String, String> settings) {
+  private Registry(Map<String, String> given) {
+    Map<String, String> settings = new HashMap<>(given);
+    settings.replaceAll((name, value) -> value.trim());
     String userInfo = settings.getOrDefault(USER_INFO, settings.get(PREFIX + USER_INFO));
     String token = settings.getOrDefault(TOKEN, settings.get(PREFIX + TOKEN));
-    for (String url : settings.get(URL).split(",", -1)) {
-      addresses.add(address(url.strip(), userInfo, token));
+    for (String url : urlsIn(settings.get(URL))) {
+      addresses.add(address(url, userInfo, token));
     }
     Map<String, String> ssl = new HashMap<>();
     settings.forEach(
@@ -76,10 +82,17 @@ public final class Registry implements SchemaSource {
    *
    * @throws IllegalArgumentException with a sentence, if a setting is invalid
    */
-  public static Optional<SchemaSource> of(Map<String, String> settings) {
+  public static Optional<Registry> of(Map<String, String> settings) {
     return settings.getOrDefault(URL, "").isBlank()
         ? Optional.empty()
         : Optional.of(new Registry(settings));
+  }
+
+  /** The URLs of a list, without the slashes at their ends. */
+  public static List<String> urlsIn(String list) {
+    return Stream.of(list.split(",", -1))
+        .map(url -> url.strip().replaceFirst("(?<=[^:/])/+$", ""))
+        .toList();
   }
 
   private static Address address(String text, String userInfo, String token) {
@@ -159,39 +172,83 @@ public final class Registry implements SchemaSource {
     if (subject.replace(".", "").isEmpty()) {
       return Optional.empty();
     }
-    String segment = URLEncoder.encode(subject, StandardCharsets.UTF_8).replace("+", "%20");
+
     // A schema may refer to a version that has since been deleted softly.
     String which = version == LATEST ? "latest" : version + "?deleted=true";
-    return get("/subjects/" + segment + "/versions/" + which, 0);
+    return get("/subjects/" + segment(subject) + "/versions/" + which, 0);
+  }
+
+  /** A subject as a segment of a path. */
+  public static String segment(String subject) {
+    return URLEncoder.encode(subject, StandardCharsets.UTF_8).replace("+", "%20");
+  }
+
+  /**
+   * The response to a request that the registry has understood.
+   *
+   * @param body missing if it is no JSON
+   */
+  public record Response(int status, JsonNode body) {}
+
+  /**
+   * Sends a request to one address after the other, until one responds with a result or with a
+   * status of 404, 409 or 422.
+   *
+   * @param body may be null
+   */
+  public Response send(String method, String path, JsonNode body) throws IOException {
+    return first(address -> send(address, method, path, body, REQUEST_TIMEOUT_MS));
   }
 
   private Optional<Registered> get(String path, int id) throws IOException {
+    return first(
+        address -> {
+          Response response = send(address, "GET", path, null, READ_TIMEOUT_MS);
+          return response.status == HttpURLConnection.HTTP_NOT_FOUND
+              ? Optional.<Registered>empty()
+              : Optional.of(
+                  Registered.of(response.body, id)
+                      .orElseThrow(
+                          () -> new IOException("responded with something other than a schema")));
+        });
+  }
+
+  private interface Request<T> {
+    T to(Address address) throws IOException;
+  }
+
+  private <T> T first(Request<T> request) throws IOException {
     IOException failure = null;
     int first = preferred;
     for (int i = 0; i < addresses.size(); i++) {
       int index = (first + i) % addresses.size();
       try {
-        Optional<Registered> found = get(addresses.get(index), path, id);
+        T result = request.to(addresses.get(index));
         preferred = index;
-        return found;
+        return result;
       } catch (IOException | IllegalArgumentException e) {
         String reason =
             e.getClass() == IOException.class
                 ? e.getMessage()
                 : "cannot be reached (%s: %s)"
-                    .formatted(e.getClass().getSimpleName(), e.getMessage());
+                        .formatted(e.getClass().getSimpleName(), e.getMessage())
+                    + (e instanceof SSLHandshakeException
+                        ? "; check " + PREFIX + "ssl.truststore.location"
+                        : "");
         failure = new IOException("the registry at " + addresses.get(index).url + " " + reason, e);
       }
     }
     throw failure;
   }
 
-  private Optional<Registered> get(Address address, String path, int id) throws IOException {
+  private Response send(Address address, String method, String path, JsonNode body, int timeoutMs)
+      throws IOException {
     HttpURLConnection http =
         (HttpURLConnection) URI.create(address.url + path).toURL().openConnection(Proxy.NO_PROXY);
     http.setInstanceFollowRedirects(false);
     http.setConnectTimeout(CONNECT_TIMEOUT_MS);
-    http.setReadTimeout(READ_TIMEOUT_MS);
+    http.setReadTimeout(timeoutMs);
+    http.setRequestMethod(method);
     http.setRequestProperty("Accept", "application/vnd.schemaregistry.v1+json, application/json");
     if (address.authorization != null) {
       http.setRequestProperty("Authorization", address.authorization);
@@ -203,16 +260,24 @@ public final class Registry implements SchemaSource {
       }
     }
     try {
+      if (body != null) {
+        http.setDoOutput(true);
+        http.setRequestProperty("Content-Type", "application/vnd.schemaregistry.v1+json");
+        http.getOutputStream().write(body.toString().getBytes(StandardCharsets.UTF_8));
+      }
       int status = http.getResponseCode();
-      if (status == HttpURLConnection.HTTP_NOT_FOUND) {
-        return Optional.empty();
+      InputStream in =
+          status == HttpURLConnection.HTTP_OK ? http.getInputStream() : http.getErrorStream();
+      JsonNode result = Registered.tree(in == null ? null : body(in));
+      if (!List.of(200, 404, 409, 422).contains(status)) {
+        throw new IOException(
+            "responded with status "
+                + status
+                + (result.has("message") && status != 401
+                    ? ": " + result.get("message").asText()
+                    : advice(status)));
       }
-      if (status != HttpURLConnection.HTTP_OK) {
-        throw new IOException("responded with status " + status + advice(status));
-      }
-      return Optional.of(
-          Registered.of(Registered.tree(body(http.getInputStream())), id)
-              .orElseThrow(() -> new IOException("responded with something other than a schema")));
+      return new Response(status, result);
     } finally {
       http.disconnect();
     }
