@@ -201,7 +201,8 @@ public final class Broker implements AutoCloseable {
     parts.add(Phase.REQUESTS, apis);
     parts.add(Phase.METADATA, metrics);
     for (NodeFeature.Provider provider : providers) {
-      NodeFeature feature = provider.start(new NodeFeature.Host(node, transactions, around));
+      NodeFeature feature =
+          provider.start(new NodeFeature.Host(node, transactions, groups, around));
       node.features().add(parts.add(feature.shutdownPhase(), feature));
     }
     if (!providers.isEmpty()) {
@@ -265,7 +266,11 @@ public final class Broker implements AutoCloseable {
                       new IOException(
                           "The settings turn on "
                               + name
-                              + ", but tidelog-tiered is not on the class path")));
+                              + ", but "
+                              + (name.equals(FeatureSettings.REGISTRY)
+                                  ? "tidelog-console"
+                                  : "tidelog-tiered")
+                              + " is not on the class path")));
     }
     return providers;
   }

@@ -13,12 +13,20 @@ final class AcceptedForm {
 
   private static final Map<String, String> CHOICES =
       Map.of(
-          "cleanup.policy", "delete, compact or compact,delete, in lower case",
-          "compression.type", "producer, uncompressed, gzip, snappy, lz4 or zstd",
-          "message.timestamp.type", "CreateTime or LogAppendTime, in exactly this case",
-          "tidelog.durability", "page-cache or fsync",
-          "tidelog.retention.clock", "record or append",
-          "tidelog.batch.validation", "full or header");
+          "cleanup.policy",
+          "delete, compact or compact,delete, in lower case",
+          "compression.type",
+          "producer, uncompressed, gzip, snappy, lz4 or zstd",
+          "message.timestamp.type",
+          "CreateTime or LogAppendTime, in exactly this case",
+          "tidelog.durability",
+          "page-cache or fsync",
+          "tidelog.retention.clock",
+          "record or append",
+          "tidelog.batch.validation",
+          "full or header",
+          "tidelog.schema.validation",
+          "none, key, value or both");
 
   private AcceptedForm() {}
 

@@ -370,7 +370,7 @@ public final class BrokerConfigDef {
         "tidelog.console.hosts",
         LIST,
         null,
-        "Further host names that the console accepts in the `Host` header.");
+        "Further host names that the console and the schema registry accept in the `Host` header.");
     define(
         "tidelog.console.listener.name",
         STRING,
@@ -391,6 +391,21 @@ public final class BrokerConfigDef {
         LIST,
         null,
         "Schema files for the console, each as `TOPIC=FILE` or `TOPIC:key=FILE`.");
+    define(
+        "tidelog.registry.address",
+        STRING,
+        null,
+        "The HOST:PORT of the [schema registry](../operate/registry.md). Without it there is no registry.");
+    define(
+        "tidelog.registry.listener.name",
+        STRING,
+        null,
+        "The listener whose login and TLS the schema registry uses. The default is the strictest one.");
+    define(
+        "tidelog.registry.compatibility.level",
+        STRING,
+        "backward",
+        "The compatibility level that applies until a client sets a global one.");
     define(
         "tidelog.metrics.address",
         STRING,
@@ -751,6 +766,11 @@ public final class BrokerConfigDef {
         "tidelog.batch.validation",
         STRING,
         "How much of a produced batch is checked: `full` reads every record, as in Kafka; `header` checks the header and the CRC, which saves decompression. A batch is still read in full on a compacted topic, or if `compression.type` or `message.timestamp.before.max.ms` applies to its records.");
+    topic(
+        "tidelog.schema.validation",
+        "tidelog.schema.validation",
+        STRING,
+        "The parts of a record that need the id of a schema which the [registry](../operate/registry.md#reject-records-without-a-schema) has for the topic.");
     topic(
         "log.cleaner.min.cleanable.ratio",
         "min.cleanable.dirty.ratio",

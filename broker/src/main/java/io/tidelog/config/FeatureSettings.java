@@ -7,6 +7,10 @@ import java.util.List;
 public final class FeatureSettings {
   public static final String TIERED_STORAGE = "tiered storage";
   public static final String BACKUP = "the backup";
+  public static final String REGISTRY = "the schema registry";
+  public static final String REGISTRY_ADDRESS = "tidelog.registry.address";
+
+  public static final String SCHEMAS_TOPIC = "_schemas";
 
   private FeatureSettings() {}
 
@@ -18,6 +22,9 @@ public final class FeatureSettings {
     }
     if (!settings.explicit().getOrDefault(BackupSettings.LOCATION, "").isBlank()) {
       names.add(BACKUP);
+    }
+    if (!settings.explicit().getOrDefault(REGISTRY_ADDRESS, "").isBlank()) {
+      names.add(REGISTRY);
     }
     return names;
   }

@@ -13,7 +13,7 @@ import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.storage.internals.log.LogConfig;
 
 /**
- * The topic configs that clients may set: Kafka's, with Kafka's types and bounds, and three of
+ * The topic configs that clients may set: Kafka's, with Kafka's types and bounds, and four of
  * Tidelog's own. Kafka's definitions are slow to load, so startup does not use this class.
  */
 public final class TopicConfigs {
@@ -23,6 +23,7 @@ public final class TopicConfigs {
     define("tidelog.durability", "page-cache", "fsync");
     define("tidelog.retention.clock", "record", "append");
     define("tidelog.batch.validation", "full", "header");
+    define("tidelog.schema.validation", "none", "key", "value", "both");
   }
 
   private TopicConfigs() {}

@@ -2,6 +2,7 @@ package io.tidelog.feature;
 
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ServerSettings;
+import io.tidelog.coordinator.group.Groups;
 import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.health.Reporting;
 import io.tidelog.log.LogSettings;
@@ -30,7 +31,7 @@ public interface NodeFeature extends Reporting, Closeable {
   }
 
   /** What a feature runs on. No client can connect yet. */
-  record Host(CombinedNode node, Transactions transactions, Surroundings around) {}
+  record Host(CombinedNode node, Transactions transactions, Groups groups, Surroundings around) {}
 
   /** Found by {@link java.util.ServiceLoader}, if {@link FeatureSettings} names it. */
   interface Provider {

@@ -70,7 +70,7 @@ public final class BrokerApis implements Closeable {
             facts,
             node.access(),
             List.of(
-                ProduceApis.handlers(cache, node.access(), transactions, workers),
+                ProduceApis.handlers(cache, node.access(), transactions, workers, node.features()),
                 slow.offload(fetch.handlers()),
                 shares.handlers(),
                 SaslApis.handlers(),

@@ -445,6 +445,17 @@ public final class Diagnosis {
         "no share partition is blocked, and no dead letter is stuck");
     checkIfUsed(
         Check.TIERING, "tiered storage", "the remote store responds, and no upload is stuck");
+    List<Integer> with = brokers(one -> one.report().features().used().contains(Check.REGISTRY));
+    for (int without :
+        brokers(one -> !with.isEmpty() && one.report().isComplete() && !with.contains(one.id()))) {
+      onBroker(
+          Kind.REGISTRY_READ_ONLY,
+          without,
+          "broker %d has no registry, so no schema can be registered while it leads _schemas"
+              .formatted(without),
+          "Give every broker a tidelog.registry.address.");
+    }
+    checkIfUsed(Check.REGISTRY, "the schema registry", "the schemas can be read and written");
   }
 
   private void checkBackup() {

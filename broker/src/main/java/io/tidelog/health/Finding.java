@@ -34,7 +34,8 @@ public record Finding(
     CERTIFICATES,
     SHARES,
     TIERING,
-    BACKUP
+    BACKUP,
+    REGISTRY
   }
 
   /** From the best to the worst. */
@@ -83,7 +84,10 @@ public record Finding(
     BACKUP_FAILING(Check.BACKUP, Status.WARNING),
     BACKUP_LAGGING(Check.BACKUP, Status.WARNING),
     BACKUP_DAMAGED(Check.BACKUP, Status.WARNING),
-    BACKUP_LACKS_SECRETS(Check.BACKUP, Status.WARNING);
+    BACKUP_LACKS_SECRETS(Check.BACKUP, Status.WARNING),
+    REGISTRY_UNAVAILABLE(Check.REGISTRY, Status.FAILED),
+    REGISTRY_READ_ONLY(Check.REGISTRY, Status.WARNING),
+    SCHEMAS_UNREADABLE(Check.REGISTRY, Status.WARNING);
 
     private final Check check;
     private final Status status;

@@ -11,6 +11,7 @@ import io.tidelog.health.NodeReport.Damage;
 import io.tidelog.health.NodeReport.Directory;
 import io.tidelog.health.NodeReport.OpenTransaction;
 import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogSettings;
 import io.tidelog.log.SegmentInfo;
 import io.tidelog.metrics.snapshot.DirectoryStats;
 import io.tidelog.producer.ActiveProducer;
@@ -95,9 +96,38 @@ public final class Reporter {
         open,
         certificates(),
         cluster.isPresent() ? replicationFactors() : Map.of(),
+        features());
+  }
+
+  private FeatureReport features() {
+    FeatureReport all =
         node.features().all(Reporting.class).stream()
             .map(Reporting::report)
-            .reduce(new FeatureReport(Set.of(), problems(), null), FeatureReport::and));
+            .reduce(new FeatureReport(Set.of(), problems(), null), FeatureReport::and);
+    return all.used().contains(Finding.Check.REGISTRY)
+        ? all
+        : all.and(
+            new FeatureReport(
+                Set.of(),
+                replicas()
+                    .filter(
+                        replica ->
+                            replica.isLeader()
+                                && replica.settings().schemaValidation()
+                                    != LogSettings.SchemaValidation.NONE)
+                    .map(replica -> replica.topicPartition().topic())
+                    .distinct()
+                    .limit(MAX_ENTRIES)
+                    .map(
+                        topic ->
+                            new Problem(
+                                Kind.REGISTRY_UNAVAILABLE,
+                                topic,
+                                topic
+                                    + " has tidelog.schema.validation, but this broker has no registry",
+                                "Producers fail. Give every broker a tidelog.registry.address, or unset the topic's config."))
+                    .toList(),
+                null));
   }
 
   private List<Problem> problems() {

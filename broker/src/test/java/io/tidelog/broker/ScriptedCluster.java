@@ -150,7 +150,7 @@ final class ScriptedCluster implements AutoCloseable {
     FetchApis fetch = new FetchApis(node, address, 10, 50 << 20, around, workers);
     Frames.NoFacts facts = new Frames.NoFacts();
     Map<ApiKeys, RequestHandler> handlers = new EnumMap<>(fetch.handlers());
-    handlers.putAll(ProduceApis.handlers(cache, access, null, workers));
+    handlers.putAll(ProduceApis.handlers(cache, access, null, workers, null));
     handlers.putAll(
         AdminApis.handlers(
             node, facts, address, around.disk(), clock, around.scheduler()::execute));

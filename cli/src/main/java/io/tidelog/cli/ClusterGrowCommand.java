@@ -193,7 +193,7 @@ final class ClusterGrowCommand implements Callable<Integer> {
   /** The settings that {@code tidelog serve} would have with these options. */
   static BrokerSettings read(String file, String data, String listen, Map<String, String> set) {
     return new ServeSettings(
-            new ServeOptions(data, listen, file, set, false, null, null, null, false, null),
+            new ServeOptions(data, listen, file, set, false, null, null, null, false, null, null),
             Map.of(),
             null)
         .resolve();

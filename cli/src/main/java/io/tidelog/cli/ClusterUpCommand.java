@@ -83,6 +83,15 @@ final class ClusterUpCommand implements Callable<Integer> {
   private String console;
 
   @Option(
+      names = "--registry",
+      arity = "0..1",
+      fallbackValue = ConsoleSettings.DEFAULT_REGISTRY_ADDRESS,
+      paramLabel = "HOST:PORT",
+      description =
+          "Serve the schema registry of node 1 here (default: 127.0.0.1:8081), and the others on the following ports.")
+  private String registry;
+
+  @Option(
       names = "--set",
       paramLabel = "NAME=VALUE",
       description = "A setting for all nodes, in this run. Repeatable.")
@@ -128,6 +137,9 @@ final class ClusterUpCommand implements Callable<Integer> {
     try {
       if (isReady) {
         running.forEach(node -> node.failure().thenAccept(failure::complete));
+        IntStream.range(0, running.size())
+            .filter(i -> consoles.get(i) != null)
+            .forEach(i -> consoles.get(i).startRegistry(running.get(i)));
         streams
             .out()
             .printf(
@@ -249,13 +261,23 @@ final class ClusterUpCommand implements Callable<Integer> {
     }
   }
 
-  /** The options for one node. Each node needs its own port for the console and the metrics. */
+  /**
+   * The options for one node. Each node needs its own port for the console, the metrics and the
+   * registry.
+   */
   private Map<String, String> settingsFor(int id) {
     Map<String, String> settings = new LinkedHashMap<>(set);
     if (console != null) {
       settings.put(ConsoleSettings.ADDRESS, console);
     }
-    for (String name : List.of(ConsoleSettings.ADDRESS, ConsoleSettings.METRICS_ADDRESS)) {
+    if (registry != null) {
+      settings.put(ConsoleSettings.REGISTRY_ADDRESS, registry);
+    }
+    for (String name :
+        List.of(
+            ConsoleSettings.ADDRESS,
+            ConsoleSettings.METRICS_ADDRESS,
+            ConsoleSettings.REGISTRY_ADDRESS)) {
       Matcher address = HOST_AND_PORT.matcher(settings.getOrDefault(name, ""));
       if (address.matches()) {
         settings.put(name, address.group(1) + (Integer.parseInt(address.group(2)) + id - 1));

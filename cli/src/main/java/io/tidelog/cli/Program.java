@@ -17,6 +17,7 @@ import io.tidelog.cli.groups.GroupsCommand;
 import io.tidelog.cli.records.ConsumeCommand;
 import io.tidelog.cli.records.ProduceCommand;
 import io.tidelog.cli.repair.RepairCommand;
+import io.tidelog.cli.schemas.SchemasCommand;
 import io.tidelog.cli.security.AclsCommand;
 import io.tidelog.cli.security.InitCommand;
 import io.tidelog.cli.security.ProfilesCommand;
@@ -108,6 +109,8 @@ final class Program {
     commands.put("groups", () -> GroupsCommand.commandLine(InstantSource.system(), streams));
     commands.put("configs", () -> ConfigsCommand.commandLine(streams));
     commands.put("transactions", () -> TransactionsCommand.commandLine(streams));
+    commands.put(
+        "schemas", () -> SchemasCommand.commandLine(InstantSource.system(), streams, stop));
     commands.put("profiles", () -> ProfilesCommand.commandLine(streams));
     commands.put("users", () -> UsersCommand.commandLine(InstantSource.system(), streams));
     commands.put("acls", () -> AclsCommand.commandLine(streams));

@@ -74,6 +74,14 @@ final class ServeCommand implements Callable<Integer> {
       description = "Serve only /metrics, /healthz and /readyz on this address, without a login.")
   private String metrics;
 
+  @Option(
+      names = "--registry",
+      arity = "0..1",
+      fallbackValue = "",
+      paramLabel = "HOST:PORT",
+      description = "Serve a schema registry (default: 127.0.0.1:8081).")
+  private String registry;
+
   @Option(names = "--config", paramLabel = "FILE", description = "The same as the argument FILE.")
   private String config;
 
@@ -129,6 +137,14 @@ final class ServeCommand implements Callable<Integer> {
       settingsFile = address;
       address = "";
     }
+    String registryAddress = registry;
+    if (settingsFile == null
+        && registry != null
+        && !registry.isEmpty()
+        && !ServeOptions.isAddress(registry)) {
+      settingsFile = registry;
+      registryAddress = "";
+    }
     return new ServeOptions(
         data,
         listen,
@@ -139,7 +155,8 @@ final class ServeCommand implements Callable<Integer> {
         logFormat,
         address,
         isConsoleWritable,
-        metrics);
+        metrics,
+        registryAddress);
   }
 
   @Override

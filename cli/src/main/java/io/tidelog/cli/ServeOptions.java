@@ -16,6 +16,7 @@ import java.util.Optional;
  * @param logFormat text or json, or null
  * @param console its address, empty for the default one, or null
  * @param metrics the address for metrics alone, or null
+ * @param registry the address of the schema registry, empty for the default one, or null
  */
 record ServeOptions(
     String data,
@@ -27,7 +28,8 @@ record ServeOptions(
     String logFormat,
     String console,
     boolean isConsoleWritable,
-    String metrics) {
+    String metrics,
+    String registry) {
   private static final String SERVE = "serve";
 
   /**
@@ -49,7 +51,7 @@ record ServeOptions(
       boolean isAccepted;
       if (argument.equals("--env") || argument.equals("--console-writable")) {
         isAccepted = found.put(argument, "") == null;
-      } else if (argument.equals("--console")) {
+      } else if (argument.equals("--console") || argument.equals("--registry")) {
         boolean hasValue = next < args.length && isPlain(args[next]) && isAddress(args[next]);
         isAccepted = found.put(argument, hasValue ? args[next++] : "") == null;
       } else if (isPlain(argument)) {
@@ -74,11 +76,13 @@ record ServeOptions(
             found.get("--log-format"),
             found.get("--console"),
             found.containsKey("--console-writable"),
-            found.get("--metrics")));
+            found.get("--metrics"),
+            found.get("--registry")));
   }
 
   /**
-   * Whether the word after {@code --console} is meant as its value, and not as the settings file.
+   * Whether the word after {@code --console} or {@code --registry} is meant as its value, and not
+   * as the settings file.
    */
   static boolean isAddress(String word) {
     return word.matches("[^/]*:[^/]*|.*://.*|[0-9.]+|localhost");

@@ -95,6 +95,16 @@ final class ServeSettings {
     if (options.isConsoleWritable()) {
       given.put(ConsoleSettings.WRITABLE, "true", "--console-writable");
     }
+    if (options.registry() != null
+        && (!options.registry().isEmpty()
+            || given.values().getOrDefault(ConsoleSettings.REGISTRY_ADDRESS, "").isBlank())) {
+      given.put(
+          ConsoleSettings.REGISTRY_ADDRESS,
+          options.registry().isEmpty()
+              ? ConsoleSettings.DEFAULT_REGISTRY_ADDRESS
+              : options.registry(),
+          "--registry");
+    }
     if (options.metrics() != null) {
       given.put(ConsoleSettings.METRICS_ADDRESS, options.metrics(), "--metrics");
     }

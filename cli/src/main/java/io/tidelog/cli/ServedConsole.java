@@ -8,13 +8,14 @@ import io.tidelog.config.ClusterSettings;
 import io.tidelog.console.Console;
 import io.tidelog.console.ConsoleSettings;
 import io.tidelog.console.HealthOnly;
+import io.tidelog.console.RegistryServer;
 import io.tidelog.quota.ConnectionQuotas;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** The console and the metrics address of {@code tidelog serve}. */
+/** The console, the metrics address and the schema registry of {@code tidelog serve}. */
 final class ServedConsole implements AutoCloseable {
   /** Starting the console is CPU work, which would slow the clients that waited for the broker. */
   private static final long START_DELAY_MS = 150;
@@ -23,6 +24,7 @@ final class ServedConsole implements AutoCloseable {
   private final boolean isCluster;
   private Console console;
   private HealthOnly health;
+  private RegistryServer registry;
 
   /** Null until it has started. */
   private volatile Broker controller;
@@ -61,9 +63,35 @@ final class ServedConsole implements AutoCloseable {
         : started.whyNotReady();
   }
 
-  /** Starts shortly after the broker is ready. When this returns, the broker may be closed. */
+  /** Call it before the ready line, which tests wait for. */
+  void startRegistry(Broker broker) {
+    try {
+      registry =
+          settings.registry() == null ? null : RegistryServer.start(broker.internals(), settings);
+    } catch (IOException e) {
+      throw cannotListen(e);
+    }
+  }
+
+  /** When this returns, the broker may be closed. */
   void serveUntil(CountDownLatch asked, Broker broker) throws InterruptedException {
-    if (!broker.isBroker()) {
+    try {
+      serveConsoleUntil(asked, broker);
+    } finally {
+      closeRegistry();
+    }
+  }
+
+  private void closeRegistry() {
+    if (registry != null) {
+      registry.close();
+      registry = null;
+    }
+  }
+
+  /** Starts shortly after the broker is ready. */
+  private void serveConsoleUntil(CountDownLatch asked, Broker broker) throws InterruptedException {
+    if (!broker.isBroker() || !settings.hasConsoleOrMetrics()) {
       controller = broker;
       asked.await();
       return;
@@ -93,6 +121,7 @@ final class ServedConsole implements AutoCloseable {
 
   @Override
   public void close() {
+    closeRegistry();
     if (health != null) {
       health.close();
     }

@@ -74,6 +74,9 @@ final class Serving {
     try (ServedConsole console =
             wantsConsole(settings.explicit()) ? new ServedConsole(settings) : null;
         Broker broker = Broker.start(settings, new Hooks(asked, console))) {
+      if (console != null) {
+        console.startRegistry(broker);
+      }
       CompletableFuture<String> failure = broker.failure();
       failure.thenRun(asked::countDown);
       container.reportReadiness(broker, asked);
@@ -125,6 +128,7 @@ final class Serving {
   /** The names are constants, so a broker without a console loads none of its classes. */
   static boolean wantsConsole(Map<String, String> values) {
     return !values.getOrDefault(ConsoleSettings.ADDRESS, "").isEmpty()
+        || !values.getOrDefault(ConsoleSettings.REGISTRY_ADDRESS, "").isEmpty()
         || !values.getOrDefault(ConsoleSettings.METRICS_ADDRESS, "").isEmpty();
   }
 

@@ -6,8 +6,8 @@
  *
  * <p>Uses: cli.backup, quota, text, cli.client, cli.cluster, cli.configs, cli.dump, cli.explain,
  * cli.groups, cli.records, cli.repair, cli.security, cli.topics, cli.transactions, cli.terminal,
- * cli.verify, console, broker, checkpoint, config, metadata, disk, metrics.snapshot, picocli,
- * slf4j.
+ * cli.verify, console, broker, checkpoint, config, metadata, disk, metrics.snapshot, cli.schemas,
+ * picocli, slf4j.
  *
  * <p>Threads: each command runs on the main thread. A signal is answered on a thread of the JVM.
  * {@code serve} also starts a short-lived thread, {@code ServeWarmUp}.

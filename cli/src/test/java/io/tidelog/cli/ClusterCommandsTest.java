@@ -62,13 +62,15 @@ class ClusterCommandsTest {
 
   @Test
   void up_runs_three_nodes_and_finds_their_data_again() throws Exception {
-    int port = Ports.firstOfFree(9);
+    int port = Ports.firstOfFree(12);
     String address = "127.0.0.1:" + port;
     String data = directory.toString();
     try (RunningCommand up =
         RunningCommand.start(
             "cluster",
             "up",
+            "--registry",
+            "127.0.0.1:" + (port + 9),
             "--data",
             data,
             "--port",
@@ -78,11 +80,14 @@ class ClusterCommandsTest {
       assertThat(up.nextLine())
           .contains(address + ",127.0.0.1:" + (port + 1) + ",127.0.0.1:" + (port + 2));
       produce(address, "one");
+      ok(
+          CommandRun.of(
+              "schemas", "take-over", "--execute", "--registry", "127.0.0.1:" + (port + 11)));
 
       assertThat(
               ok(CommandRun.of("cluster", "describe", "--bootstrap", address))
                   .lines()
-                  .filter(line -> line.contains("replicas=1 outOfSync=0")))
+                  .filter(line -> line.contains("replicas=2 outOfSync=0")))
           .hasSize(3);
       URL third = URI.create("http://127.0.0.1:" + (port + 8) + "/api/cluster").toURL();
       await()

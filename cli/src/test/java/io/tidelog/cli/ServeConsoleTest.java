@@ -80,6 +80,26 @@ class ServeConsoleTest {
   }
 
   @Test
+  void the_registry_responds_at_the_ready_line() throws Exception {
+    String address = "127.0.0.1:" + Ports.free();
+    try (RunningCommand serve =
+        RunningCommand.start(
+            "serve",
+            "--registry",
+            address,
+            "--listen",
+            "127.0.0.1:0",
+            "--data",
+            directory.toString())) {
+      assertThat(serve.nextLine()).startsWith("Tidelog is ready");
+      assertThat(get("http://" + address + "/subjects")).isEqualTo("[]");
+      serve.stop();
+      assertThat(serve.exitCode()).isEqualTo(ExitCode.OK);
+    }
+    assertThatThrownBy(() -> get("http://" + address)).isInstanceOf(ConnectException.class);
+  }
+
+  @Test
   void a_taken_port_is_reported_before_the_broker_writes_anything() throws IOException {
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       String address = "127.0.0.1:" + taken.getLocalPort();
@@ -95,6 +115,7 @@ class ServeConsoleTest {
   @CsvSource({
     "--console, 0.0.0.0:0, without a login and TLS",
     "--console, 9080, expected HOST:PORT",
+    "--registry, 8081, expected HOST:PORT",
     "--console, http://localhost:9080, expected HOST:PORT",
     "--metrics, localhost:70000, expected HOST:PORT"
   })

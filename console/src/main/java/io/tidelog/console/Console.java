@@ -192,6 +192,10 @@ public final class Console implements AutoCloseable {
     }
     sites.add(site);
     servers.add(server);
+    return urlOf(endpoint, server);
+  }
+
+  static String urlOf(Endpoint endpoint, WebServer server) {
     InetSocketAddress address = endpoint.address();
     String host = address.getAddress().isAnyLocalAddress() ? "localhost" : address.getHostString();
     return (endpoint.tls() == null ? "http://" : "https://")

@@ -2,10 +2,14 @@ package io.tidelog.console;
 
 import io.tidelog.broker.BrokerInternals;
 import io.tidelog.broker.BrokerSettings;
+import io.tidelog.config.FeatureSettings;
 import io.tidelog.config.Printable;
 import io.tidelog.console.access.SaslLogin;
 import io.tidelog.console.records.Decoders;
+import io.tidelog.console.registry.NodeRegistry;
 import io.tidelog.net.ListenException;
+import io.tidelog.schemas.registry.Level;
+import io.tidelog.schemas.registry.RegistryException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
@@ -16,7 +20,7 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * The console's share of a broker's settings. It is checked before the broker starts, so that a
+ * The settings of a broker's HTTP addresses. They are checked before the broker starts, so that a
  * mistake changes no file.
  */
 public final class ConsoleSettings {
@@ -25,6 +29,10 @@ public final class ConsoleSettings {
   public static final String METRICS_ADDRESS = "tidelog.metrics.address";
   public static final String DEFAULT_ADDRESS = "127.0.0.1:9080";
 
+  public static final String REGISTRY_ADDRESS = FeatureSettings.REGISTRY_ADDRESS;
+  public static final String DEFAULT_REGISTRY_ADDRESS = "127.0.0.1:8081";
+
+  private static final String REGISTRY_LISTENER = "tidelog.registry.listener.name";
   private static final String INSECURE = "tidelog.console.allow.insecure";
   private static final String HOSTS = "tidelog.console.hosts";
   private static final String LISTENER = "tidelog.console.listener.name";
@@ -40,6 +48,8 @@ public final class ConsoleSettings {
   private final InetSocketAddress console;
   private final InetSocketAddress metrics;
   private final String listener;
+  private final InetSocketAddress registry;
+  private final String registryListener;
   private final Decoders decoders;
 
   /**
@@ -60,7 +70,16 @@ public final class ConsoleSettings {
       throw new IllegalArgumentException(
           "A node without the broker role has no console." + INSTEAD);
     }
-    listener = console == null ? null : chooseListener();
+    listener = console == null ? null : chooseListener(LISTENER);
+    // Controllers often share the brokers' settings.
+    registry =
+        text(REGISTRY_ADDRESS).isEmpty() || protocols.isEmpty()
+            ? null
+            : parseAddress(REGISTRY_ADDRESS, text(REGISTRY_ADDRESS));
+    registryListener = registry == null ? null : chooseListener(REGISTRY_LISTENER);
+    if (registry != null) {
+      checkRegistry();
+    }
     if (console != null) {
       checkAccess();
     }
@@ -113,6 +132,7 @@ public final class ConsoleSettings {
   public void requireFreePorts() throws IOException {
     requireFree(console, "console");
     requireFree(metrics, "metrics address");
+    requireFree(registry, "schema registry");
   }
 
   private static void requireFree(InetSocketAddress address, String what) throws IOException {
@@ -130,12 +150,12 @@ public final class ConsoleSettings {
   }
 
   /** Without a choice, the console asks as much of its users as the strictest listener does. */
-  private String chooseListener() {
-    String named = text(LISTENER).toUpperCase(Locale.ROOT);
+  private String chooseListener(String setting) {
+    String named = text(setting).toUpperCase(Locale.ROOT);
     if (!named.isEmpty()) {
       if (!protocols.containsKey(named)) {
         throw invalid(
-            LISTENER, text(LISTENER), "expected one of " + String.join(", ", protocols.keySet()));
+            setting, text(setting), "expected one of " + String.join(", ", protocols.keySet()));
       }
       return named;
     }
@@ -174,6 +194,20 @@ public final class ConsoleSettings {
     }
   }
 
+  private void checkRegistry() {
+    if (protocols.get(registryListener).startsWith("SASL")
+        && mechanismsOf(registryListener).isEmpty()) {
+      throw new IllegalArgumentException(
+          "The schema registry cannot log users in: listener %s has none of SCRAM, PLAIN and OAUTHBEARER. Enable one, or name another listener in %s."
+              .formatted(registryListener, REGISTRY_LISTENER));
+    }
+    try {
+      Level unused = Level.of(values.getOrDefault(NodeRegistry.LEVEL, "backward"));
+    } catch (RegistryException e) {
+      throw invalid(NodeRegistry.LEVEL, text(NodeRegistry.LEVEL), e.getMessage());
+    }
+  }
+
   private boolean authenticatesOtherwise(String name) {
     String protocol = protocols.get(name);
     return protocol.startsWith("SASL")
@@ -182,7 +216,7 @@ public final class ConsoleSettings {
                 || !ofListener(name, "principal.builder.class").isEmpty()));
   }
 
-  private List<String> mechanismsOf(String name) {
+  List<String> mechanismsOf(String name) {
     List<String> mechanisms = new ArrayList<>();
     if (protocols.get(name).startsWith("SASL")) {
       for (String mechanism : items(ofListener(name, "sasl.enabled.mechanisms"))) {
@@ -202,6 +236,21 @@ public final class ConsoleSettings {
   /** Null if metrics have no address of their own. */
   InetSocketAddress metrics() {
     return metrics;
+  }
+
+  /** Whether {@link Console#start} has anything to serve. */
+  public boolean hasConsoleOrMetrics() {
+    return console != null || metrics != null;
+  }
+
+  /** Null if this node serves no registry. */
+  public InetSocketAddress registry() {
+    return registry;
+  }
+
+  /** The listener whose login and TLS the registry uses. */
+  String registryListener() {
+    return registryListener;
   }
 
   Decoders decoders() {

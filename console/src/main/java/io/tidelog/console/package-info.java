@@ -6,7 +6,7 @@
  *
  * <p>Uses: protocol, quota, console.pages, console.records, console.bytes, console.metrics,
  * console.server, console.access, console.http, broker, replica, metadata, net, security.acl,
- * config, store, disk, slf4j.
+ * config, store, disk, console.registry, schemas.registry, slf4j.
  *
  * <p>Threads: one thread starts and closes a console. Its servers have threads of their own.
  */

@@ -62,7 +62,14 @@ class EveryRouteTest {
 
   @BeforeAll
   static void start(@TempDir Path data) throws Exception {
-    console = TestConsole.secured(data, Map.of(ConsoleSettings.WRITABLE, "true"));
+    console =
+        TestConsole.secured(
+            data,
+            Map.of(
+                ConsoleSettings.WRITABLE, "true", ConsoleSettings.REGISTRY_ADDRESS, "127.0.0.1:0"));
+    new ApiClient(console.registryUrl())
+        .as("admin", "admin-secret")
+        .send("POST", "/subjects/orders-value/versions", Map.of("schema", "\"int\""));
     alice = console.as("alice", "alice-secret");
     console.admin().createTopics(List.of(new NewTopic("orders", 1, (short) 1))).all().get();
     Map<String, Object> properties = console.clientProperties();

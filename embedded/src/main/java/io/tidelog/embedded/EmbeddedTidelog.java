@@ -116,6 +116,18 @@ public final class EmbeddedTidelog implements AutoCloseable {
     return node.consoleUrl();
   }
 
+  /**
+   * The URL of the schema registry, for a client's {@code schema.registry.url}. The first call
+   * starts it on a free loopback port, unless the setting {@code tidelog.registry.address} already
+   * did. It has the TLS and the users of the broker. A restart does not change the URL. Each node
+   * of a cluster has its own, and the cluster returns that of the first.
+   *
+   * @throws UncheckedIOException if its port is taken
+   */
+  public String schemaRegistryUrl() {
+    return node.schemaRegistryUrl();
+  }
+
   /** The directory that holds the logs. */
   public Path dataDirectory() {
     return dataDirectory;

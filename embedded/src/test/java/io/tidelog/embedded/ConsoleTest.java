@@ -9,6 +9,7 @@ import java.io.InputStream;
 import java.net.ConnectException;
 import java.net.Proxy;
 import java.net.URI;
+import java.net.URLConnection;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
@@ -42,5 +43,25 @@ class ConsoleTest {
     assertThatIllegalArgumentException()
         .isThrownBy(builder::start)
         .withMessageContaining("expected HOST:PORT");
+  }
+
+  @Test
+  void the_registry_of_a_cluster_starts_on_demand_and_keeps_its_url_and_its_schemas_across_a_crash()
+      throws IOException {
+    try (EmbeddedTidelog cluster = EmbeddedTidelog.builder().nodes(3).start()) {
+      String url = cluster.node(2).schemaRegistryUrl();
+      URLConnection post =
+          URI.create(url + "/subjects/s/versions").toURL().openConnection(Proxy.NO_PROXY);
+      post.setDoOutput(true);
+      post.setRequestProperty("Content-Type", "application/vnd.schemaregistry.v1+json");
+      post.getOutputStream().write("{\"schema\":\"\\\"int\\\"\"}".getBytes(StandardCharsets.UTF_8));
+      post.getInputStream().close();
+      assertThat(get(cluster.schemaRegistryUrl() + "/subjects")).isEqualTo("[\"s\"]");
+
+      cluster.node(2).crash();
+      cluster.node(2).restart();
+
+      assertThat(get(url + "/schemas/ids/1/schema")).isEqualTo("\"int\"");
+    }
   }
 }

@@ -31,7 +31,7 @@ class ArrowsTest {
       List.of(
           Set.of("text", "security.certificate"),
           Set.of("schemas.format", "schemas.source"),
-          Set.of("schemas"),
+          Set.of("schemas", "schemas.registry"),
           Set.of("disk", "record", "limit", "embedded.bridge", "testkit.fuzz"),
           Set.of("record.compress", "checkpoint"),
           Set.of("segment", "producer", "testkit"),
@@ -73,14 +73,14 @@ class ArrowsTest {
           Set.of("cluster.broker", "cluster.controller", "cluster.fetch", "cluster.txn"),
           Set.of("cluster"),
           Set.of("console.http"),
-          Set.of("console.access", "console.backend"),
+          Set.of("console.access", "console.backend", "console.registry"),
           Set.of("console.records"),
           Set.of("console.server", "console.metrics", "console.pages", "console.bytes"),
           Set.of("console"),
           Set.of("cli.remote"),
           Set.of("cli.client", "cli.dump", "cli.verify"),
           Set.of("cli.topics", "cli.records", "cli.groups", "cli.configs"),
-          Set.of("cli.transactions", "cli.cluster", "cli.security"),
+          Set.of("cli.transactions", "cli.cluster", "cli.security", "cli.schemas"),
           Set.of("cli.explain", "cli.backup"),
           Set.of("cli.repair"),
           Set.of("embedded", "embedded.isolated"),
@@ -310,7 +310,10 @@ class ArrowsTest {
             "io.tidelog.security.auth", // Key stores and key sets are not data.
             "io.tidelog.testkit.fuzz..")
         .and()
-        .doNotHaveFullyQualifiedName("io.tidelog.config.SettingsFile") // It is not data.
+        .doNotHaveFullyQualifiedName("io.tidelog.config.SettingsFile")
+        .and()
+        // It only parses a path.
+        .doNotHaveFullyQualifiedName("io.tidelog.tiered.store.StoreSettings") // It is not data.
         .and()
         .doNotHaveFullyQualifiedName("io.tidelog.config.BitnamiVariables") // It finds key stores.
         .and()

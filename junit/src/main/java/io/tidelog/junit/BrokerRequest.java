@@ -21,6 +21,8 @@ record BrokerRequest(
     Map<String, Integer> topics,
     Map<String, Map<String, String>> groupConfigs) {
 
+  static final String REGISTRY_ADDRESS = "tidelog.registry.address";
+
   /** Empty if the class has no annotation, even if an enclosing class has one. */
   static Optional<BrokerRequest> of(Class<?> type) {
     return AnnotationSupport.findAnnotation(type, TidelogTest.class)
@@ -52,6 +54,9 @@ record BrokerRequest(
       if (settings.put(parts[0].strip(), parts[1].strip()) != null) {
         throw invalid(type, "setting " + parts[0].strip() + " is given twice");
       }
+    }
+    if (annotation.schemaRegistry()) {
+      settings.putIfAbsent(REGISTRY_ADDRESS, "127.0.0.1:0");
     }
     return settings;
   }

@@ -1,6 +1,7 @@
 package io.tidelog.junit;
 
 import io.tidelog.embedded.EmbeddedTidelog;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.springframework.context.ApplicationListener;
@@ -34,10 +35,14 @@ final class SpringCustomizerFactory implements ContextCustomizerFactory {
     public void customizeContext(
         ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
       EmbeddedTidelog broker = shared.serve(request);
+      Map<String, Object> properties = new HashMap<>(Map.of(PROPERTY, broker.bootstrapServers()));
+      if (request.settings().containsKey(BrokerRequest.REGISTRY_ADDRESS)) {
+        properties.put("spring.kafka.properties.schema.registry.url", broker.schemaRegistryUrl());
+      }
       context
           .getEnvironment()
           .getPropertySources()
-          .addFirst(new MapPropertySource("tidelog", Map.of(PROPERTY, broker.bootstrapServers())));
+          .addFirst(new MapPropertySource("tidelog", properties));
       context.getBeanFactory().registerSingleton("embeddedTidelog", broker);
 
       // A cached context would keep reconnecting, perhaps to a later broker on the same port.

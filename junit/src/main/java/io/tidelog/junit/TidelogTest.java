@@ -48,6 +48,12 @@ public @interface TidelogTest {
    */
   String[] groupConfigs() default {};
 
+  /**
+   * Starts the schema registry with the broker. In a Spring test it also sets {@code
+   * spring.kafka.properties.schema.registry.url}.
+   */
+  boolean schemaRegistry() default false;
+
   /** Which tests share the broker. */
   Scope scope() default Scope.CLASS;
 

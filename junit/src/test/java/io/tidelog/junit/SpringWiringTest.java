@@ -52,6 +52,9 @@ class SpringWiringTest {
       assertThat(bean).isSameAs(broker);
       assertThat(context.getEnvironment().getProperty(PROPERTY))
           .isEqualTo(broker.bootstrapServers());
+      assertThat(
+              context.getEnvironment().getProperty("spring.kafka.properties.schema.registry.url"))
+          .isEqualTo(this instanceof ClassTwo ? broker.schemaRegistryUrl() : null);
       CONTEXTS.put(getClass(), context);
     }
 
@@ -67,7 +70,7 @@ class SpringWiringTest {
   @TidelogTest
   static class ClassOne extends Base {}
 
-  @TidelogTest
+  @TidelogTest(schemaRegistry = true)
   static class ClassTwo extends Base {}
 
   @TidelogTest(scope = Scope.RUN, topics = "one")

@@ -5,6 +5,7 @@ import io.tidelog.record.InvalidBatchException.Reason;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 
 /**
  * Validates a batch before it is appended: the header, the CRC, every record and the topic's rules.
@@ -45,6 +46,20 @@ public final class BatchValidator {
    *     the topic's rules
    */
   public ValidBatch validate(ByteBuffer produced, Origin origin, BatchRules rules, long nowMs) {
+    return validate(produced, origin, rules, nowMs, null);
+  }
+
+  /**
+   * The same with a further rule.
+   *
+   * @param whyNot null, or returns why a record is invalid
+   */
+  public ValidBatch validate(
+      ByteBuffer produced,
+      Origin origin,
+      BatchRules rules,
+      long nowMs,
+      Function<RecordCursor, String> whyNot) {
     RecordBatch batch = ProducedBatch.only(produced);
     HeaderRules.checkBaseOffset(batch, origin);
     checkSize(batch, rules);
@@ -52,10 +67,10 @@ public final class BatchValidator {
     batch.compression();
     HeaderRules.check(batch, origin);
     boolean isToBeRebuilt = mustRebuild(batch, rules);
-    if (rules.areMetByHeader() && !isToBeRebuilt) {
+    if (rules.areMetByHeader() && !isToBeRebuilt && whyNot == null) {
       checkHeaderTime(batch, rules, nowMs);
     } else {
-      checkRecords(batch, rules, nowMs);
+      checkRecords(batch, rules, nowMs, whyNot);
     }
     if (isToBeRebuilt) {
       batch = rebuild(batch, rules);
@@ -83,13 +98,19 @@ public final class BatchValidator {
     }
   }
 
-  private void checkRecords(RecordBatch batch, BatchRules rules, long nowMs) {
+  private void checkRecords(
+      RecordBatch batch, BatchRules rules, long nowMs, Function<RecordCursor, String> whyNot) {
     errors = List.of();
     hasTimestampError = false;
     maxTimestamp = RecordBatch.NO_TIMESTAMP;
     records.open(batch, rules.sizes().unpacked());
     while (errors.size() < MAX_RECORD_ERRORS && records.next()) {
       checkRecord(rules, nowMs);
+      String problem = whyNot == null ? null : whyNot.apply(records);
+      if (problem != null
+          && (errors.isEmpty() || errors.get(errors.size() - 1).batchIndex() != records.index())) {
+        report(records.index(), problem);
+      }
     }
     if (!errors.isEmpty()) {
       throw new InvalidBatchException(

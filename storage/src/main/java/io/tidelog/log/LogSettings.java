@@ -17,10 +17,10 @@ import java.util.function.Function;
 
 /**
  * The settings of one log, under Kafka's topic-level names and with Kafka's defaults. Immutable.
- * {@link #NAMES} lists the supported settings. Three are specific to Tidelog: {@code
+ * {@link #NAMES} lists the supported settings. Four are specific to Tidelog: {@code
  * tidelog.durability} ({@code page-cache} or {@code fsync}), {@code tidelog.retention.clock}
- * ({@code record} or {@code append}) and {@code tidelog.batch.validation} ({@code full} or {@code
- * header}).
+ * ({@code record} or {@code append}), {@code tidelog.schema.validation} and {@code
+ * tidelog.batch.validation} ({@code full} or {@code header}).
  */
 public final class LogSettings {
   /**
@@ -59,6 +59,7 @@ public final class LogSettings {
   private final boolean endsAtDamage;
   private final boolean isTiered;
   private final BatchRules clientRules;
+  private final SchemaValidation schemaValidation;
   private final BatchRules coordinatorRules;
 
   private LogSettings(Map<String, String> given, boolean endsAtDamage, boolean isTiered) {
@@ -101,6 +102,8 @@ public final class LogSettings {
                     number("max.decompressed.message.bytes", 1, Integer.MAX_VALUE),
                     MOST_UNPACKED.memoryBytes()),
             MOST_UNPACKED.batchBytes());
+    schemaValidation =
+        oneOf("tidelog.schema.validation", text -> SchemaValidation.valueOf(constant(text)));
     BatchRules.Depth depth =
         oneOf("tidelog.batch.validation", text -> BatchRules.Depth.valueOf(constant(text)));
     clientRules =
@@ -190,6 +193,7 @@ public final class LogSettings {
     names.put("tidelog.durability", "page-cache");
     names.put("tidelog.retention.clock", "record");
     names.put("tidelog.batch.validation", "full");
+    names.put("tidelog.schema.validation", "none");
     names.put("producer.id.expiration.ms", "86400000");
     return java.util.Collections.unmodifiableMap(names);
   }
@@ -298,6 +302,19 @@ public final class LogSettings {
   /** Producers last seen at or before the returned time are expired. */
   public long producerCutoffMs(long nowMs) {
     return nowMs - producerIdExpirationMs;
+  }
+
+  /** The parts of a record that need the id of a registered schema. */
+  public enum SchemaValidation {
+    NONE,
+    KEY,
+    VALUE,
+    BOTH
+  }
+
+  /** A broker enforces this; a log without a broker has no registry. */
+  public SchemaValidation schemaValidation() {
+    return schemaValidation;
   }
 
   /** The validation rules for a client's batch. */

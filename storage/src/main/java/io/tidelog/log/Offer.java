@@ -24,6 +24,7 @@ public final class Offer {
   private DecompressionLimit decompressionLimit;
   private boolean isOverBudget;
   private String client;
+  private RecordRule rule;
 
   /**
    * @param produced one batch of a client, from position to limit; offsets are assigned in place
@@ -79,6 +80,12 @@ public final class Offer {
   /** Null if it is not known. */
   String client() {
     return client;
+  }
+
+  /** Rejects the offer if a record breaks the rule; null for none. */
+  @Internal
+  public void setRule(RecordRule rule) {
+    this.rule = rule;
   }
 
   /** Rejects the offer if it exceeds the limit. */
@@ -137,7 +144,8 @@ public final class Offer {
     try {
       batch =
           marker == null
-              ? validation.validate(produced, source, settings, nowMs, budget, decompressionLimit)
+              ? validation.validate(
+                  produced, source, settings, nowMs, budget, decompressionLimit, rule)
               : validation.batchOf(marker, settings, nowMs);
     } catch (RuntimeException | LinkageError | OutOfMemoryError e) {
       reject(e); // A codec that cannot load or decompress fails only this batch.

@@ -33,6 +33,7 @@ final class Validation implements AutoCloseable {
   /**
    * @param budget null if the validation may take any time
    * @param limit null if only the topic's limits apply
+   * @param rule may be null
    * @throws WouldBlockException the batch does not fit in the budget, and is unchanged
    */
   RecordBatch validate(
@@ -41,7 +42,8 @@ final class Validation implements AutoCloseable {
       LogSettings settings,
       long nowMs,
       WorkBudget budget,
-      DecompressionLimit limit) {
+      DecompressionLimit limit,
+      RecordRule rule) {
     boolean isFromClient = source == AppendSource.CLIENT;
     BatchRules rules = isFromClient ? settings.clientRules() : settings.coordinatorRules();
     if (budget != null && !fits(produced, rules, budget)) {
@@ -50,7 +52,14 @@ final class Validation implements AutoCloseable {
     codecs.begin(budget, limit);
     try {
       Origin origin = isFromClient ? Origin.CLIENT : Origin.BROKER;
-      return validator.validate(produced, origin, rules, nowMs).batch();
+      return validator
+          .validate(
+              produced,
+              origin,
+              rules,
+              nowMs,
+              rule == null ? null : record -> rule.whyNot(record, budget == null))
+          .batch();
     } finally {
       hadLargeBatch |=
           produced.remaining() > MAX_KEPT_BYTES

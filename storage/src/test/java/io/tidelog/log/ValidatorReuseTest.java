@@ -41,6 +41,7 @@ class ValidatorReuseTest {
           settings,
           SimClock.START_MS,
           null,
+          null,
           null);
       first.close();
 

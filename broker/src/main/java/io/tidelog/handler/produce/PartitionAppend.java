@@ -2,12 +2,14 @@ package io.tidelog.handler.produce;
 
 import io.tidelog.coordinator.PartitionVerificationMode;
 import io.tidelog.disk.WouldBlockException;
+import io.tidelog.feature.SchemaIds;
 import io.tidelog.handler.common.BatchErrors;
 import io.tidelog.handler.common.LogErrors;
 import io.tidelog.handler.common.PartitionLookup;
 import io.tidelog.log.Appended;
 import io.tidelog.log.DecompressionLimit;
 import io.tidelog.log.Durability;
+import io.tidelog.log.LogSettings;
 import io.tidelog.log.Offer;
 import io.tidelog.producer.FirstBatch;
 import io.tidelog.producer.ProducerStateException;
@@ -15,6 +17,7 @@ import io.tidelog.producer.TransactionGuard;
 import io.tidelog.record.Compression;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.record.RecordBatch;
+import io.tidelog.replica.Features;
 import io.tidelog.replica.Partition;
 import java.io.IOException;
 import java.util.List;
@@ -44,6 +47,7 @@ final class PartitionAppend {
   private final SentBatch batch;
   private final LogErrors errors;
   private final String client;
+  private final Features features;
   private DecompressionLimit decompressionLimit;
   private final PartitionProduceResponse response;
 
@@ -60,7 +64,12 @@ final class PartitionAppend {
   private long awaitedOffset = NOT_AWAITED;
 
   PartitionAppend(
-      PartitionLookup found, PartitionProduceData data, LogErrors errors, String client) {
+      PartitionLookup found,
+      PartitionProduceData data,
+      LogErrors errors,
+      String client,
+      Features features) {
+    this.features = features;
     this.client = client;
     this.found = found;
     this.batch = SentBatch.of(data);
@@ -138,6 +147,16 @@ final class PartitionAppend {
     offer = new Offer(batch.bytes(), partition().leaderEpoch(), verifiedGuard);
     offer.setDecompressionLimit(decompressionLimit);
     offer.setClient(client);
+    LogSettings.SchemaValidation parts = partition().settings().schemaValidation();
+    if (parts != LogSettings.SchemaValidation.NONE) {
+      offer.setRule(
+          features
+              .find(SchemaIds.class)
+              .map(ids -> ids.ruleFor(found.topic().name(), parts))
+              .orElse(
+                  (record, mayWait) ->
+                      "the topic has tidelog.schema.validation, but this broker has no tidelog.registry.address"));
+    }
   }
 
   /** Shares this limit with the other compressed batches of the request. */

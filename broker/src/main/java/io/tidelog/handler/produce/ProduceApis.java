@@ -3,6 +3,7 @@ package io.tidelog.handler.produce;
 import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Workers;
+import io.tidelog.replica.Features;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
 import java.util.Map;
@@ -13,7 +14,12 @@ public final class ProduceApis {
   private ProduceApis() {}
 
   public static Map<ApiKeys, RequestHandler> handlers(
-      MetadataCache cache, AccessControl access, Transactions transactions, Workers workers) {
-    return Map.of(ApiKeys.PRODUCE, new ProduceHandler(cache, transactions, access, workers));
+      MetadataCache cache,
+      AccessControl access,
+      Transactions transactions,
+      Workers workers,
+      Features features) {
+    return Map.of(
+        ApiKeys.PRODUCE, new ProduceHandler(cache, transactions, access, workers, features));
   }
 }

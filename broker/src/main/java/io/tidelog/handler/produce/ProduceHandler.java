@@ -8,6 +8,7 @@ import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.protocol.Workers;
+import io.tidelog.replica.Features;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
 import java.util.Map;
@@ -26,10 +27,16 @@ final class ProduceHandler implements RequestHandler {
   private final PeerFaults faults;
   private final Map<EventLoop, AppendQueue> queues = new ConcurrentHashMap<>();
   private final AccessControl access;
+  private final Features features;
   private final Function<EventLoop, AppendQueue> newQueue;
 
   ProduceHandler(
-      MetadataCache cache, Transactions transactions, AccessControl access, Workers workers) {
+      MetadataCache cache,
+      Transactions transactions,
+      AccessControl access,
+      Workers workers,
+      Features features) {
+    this.features = features;
     this.cache = cache;
     this.faults = new PeerFaults(LOG::info, cache.limits().reportingClock());
     this.transactions = transactions;
@@ -42,6 +49,6 @@ final class ProduceHandler implements RequestHandler {
   public void handle(Request request, Responder responder) {
     AppendQueue queue = queues.computeIfAbsent(request.loop(), newQueue);
     new ProduceOperation(request, responder, transactions, faults, access, queue, cache)
-        .start(errors);
+        .start(errors, features);
   }
 }

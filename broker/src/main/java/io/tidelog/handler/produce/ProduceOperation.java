@@ -11,6 +11,7 @@ import io.tidelog.protocol.PeerFaults;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.Responder;
 import io.tidelog.record.RecordBatch;
+import io.tidelog.replica.Features;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.Permission;
@@ -75,8 +76,8 @@ final class ProduceOperation implements AppendQueue.Entry {
     this.cache = cache;
   }
 
-  void start(LogErrors errors) {
-    lookUpPartitions(errors);
+  void start(LogErrors errors, Features features) {
+    lookUpPartitions(errors, features);
     limitDecompression(cache.limits().requestDecompressedBytes());
     try {
       checkTransactionalBatches();
@@ -157,7 +158,7 @@ final class ProduceOperation implements AppendQueue.Entry {
     responder.fail(cause);
   }
 
-  private void lookUpPartitions(LogErrors errors) {
+  private void lookUpPartitions(LogErrors errors, Features features) {
     String client = ClientName.of(request);
     for (TopicProduceData topic : data.topicData()) {
       TopicProduceResponse topicResponse =
@@ -180,7 +181,7 @@ final class ProduceOperation implements AppendQueue.Entry {
           }
           found = mayWrite ? found : found.withError(Errors.TOPIC_AUTHORIZATION_FAILED);
         }
-        PartitionAppend append = new PartitionAppend(found, partition, errors, client);
+        PartitionAppend append = new PartitionAppend(found, partition, errors, client, features);
         appends.add(append);
         topicResponse.partitionResponses().add(append.response());
       }

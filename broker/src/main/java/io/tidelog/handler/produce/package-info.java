@@ -7,7 +7,8 @@
  * io.tidelog.handler.produce.PartitionAppend}.
  *
  * <p>Uses: config, coordinator, coordinator.txn, disk, handler.common, limit, log, metrics,
- * producer, protocol, record, replica, security.acl, Kafka's message and request classes, slf4j.
+ * producer, protocol, record, replica, security.acl, feature, Kafka's message and request classes,
+ * slf4j.
  *
  * <p>Threads: a request runs on its event loop, and each loop has its own {@link
  * io.tidelog.handler.produce.AppendQueue}. Appends that could take long run on workers, as an

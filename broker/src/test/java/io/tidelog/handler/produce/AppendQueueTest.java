@@ -47,7 +47,8 @@ class AppendQueueTest {
     topics = TestTopics.start(new SimDisk(1), Map.of());
     topics.create(NewTopic.named("orders").withPartitions(1));
     handler =
-        new ProduceHandler(topics.cache(), null, AccessControl.OPEN, new Workers(Platform.SYSTEM));
+        new ProduceHandler(
+            topics.cache(), null, AccessControl.OPEN, new Workers(Platform.SYSTEM), null);
   }
 
   @AfterEach

@@ -86,8 +86,11 @@ public final class Gate {
   private Optional<KafkaPrincipal> principalOf(Client client, Peer peer) {
     if (!needsLogin()) {
       // A plain listener has security only if it has a principal builder.
-      boolean isBuilt = listener != null && listener.protocol() == SecurityProtocol.PLAINTEXT;
-      return Optional.of(isBuilt ? listener.principal(peer, null) : KafkaPrincipal.ANONYMOUS);
+      boolean isBuilt =
+          listener != null
+              && (listener.protocol() == SecurityProtocol.PLAINTEXT || client.tls() != null);
+      return Optional.of(
+          isBuilt ? listener.principal(peer, client.tls()) : KafkaPrincipal.ANONYMOUS);
     }
     String authorization = client.headers().apply("Authorization");
     if (authorization != null) {

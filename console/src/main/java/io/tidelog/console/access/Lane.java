@@ -49,7 +49,7 @@ public final class Lane {
       }
       release(client);
     }
-    throw HttpException.unavailable("The console is busy with other " + what + ". Try again.");
+    throw HttpException.unavailable("The node is busy with other " + what + ". Try again.");
   }
 
   public void leave(Object client) {

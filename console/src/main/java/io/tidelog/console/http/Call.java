@@ -38,8 +38,11 @@ public final class Call {
     this.input = input;
     this.user = user;
     this.isOverdue = isOverdue;
-    // Probes and scrapers add parameters of their own.
-    boolean isStrict = route.kind() != Route.Kind.HEALTH && route.kind() != Route.Kind.METRICS;
+    // Probes, scrapers and the clients of a registry add parameters of their own.
+    boolean isStrict =
+        route.kind() != Route.Kind.HEALTH
+            && route.kind() != Route.Kind.METRICS
+            && route.kind() != Route.Kind.REGISTRY;
     String[] pairs = input.rawQuery() == null ? new String[0] : input.rawQuery().split("&", -1);
     if (pairs.length > MAX_PARAMS) {
       throw HttpException.badRequest("A request may have at most " + MAX_PARAMS + " parameters.");
@@ -154,6 +157,11 @@ public final class Call {
       throw HttpException.badRequest("This request needs a JSON body.");
     }
     return Json.read(input.body(), type);
+  }
+
+  /** The body as it was sent. */
+  public byte[] bytes() {
+    return input.body();
   }
 
   public Optional<String> header(String name) {

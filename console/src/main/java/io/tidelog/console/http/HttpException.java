@@ -1,5 +1,7 @@
 package io.tidelog.console.http;
 
+import java.util.Map;
+
 /** Ends a request with an error status. The client gets the message, which is a sentence. */
 public final class HttpException extends RuntimeException {
   private static final long serialVersionUID = 1L;
@@ -43,7 +45,17 @@ public final class HttpException extends RuntimeException {
 
   /** The error response. One that says to try again also says when. */
   public Reply reply() {
-    Reply error = Reply.error(status, getMessage());
+    return withRetry(Reply.error(status, getMessage()));
+  }
+
+  /** The same in the form of the schema registry's errors. */
+  public Reply registryReply() {
+    return withRetry(
+        Reply.json(
+            status, Map.of("error_code", status == 403 ? 40301 : status, "message", getMessage())));
+  }
+
+  private Reply withRetry(Reply error) {
     return status == 429 || status == 503
         ? error.withHeader("Retry-After", Long.toString(Math.max(1, (retryAfterMs + 999) / 1000)))
         : error;

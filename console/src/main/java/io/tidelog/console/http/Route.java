@@ -28,7 +28,9 @@ public final class Route {
     /** Needs no login and never queues. Also served on the metrics address. */
     HEALTH,
     /** Logs in or out, so it needs no login. */
-    SESSION
+    SESSION,
+    /** Part of the schema registry's API, which has an address of its own. */
+    REGISTRY
   }
 
   /**

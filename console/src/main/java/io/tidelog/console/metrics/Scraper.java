@@ -1,6 +1,7 @@
 package io.tidelog.console.metrics;
 
 import io.tidelog.console.http.User;
+import io.tidelog.console.registry.NodeRegistry;
 import io.tidelog.disk.Disk;
 import io.tidelog.health.NodeSurvey;
 import io.tidelog.metrics.BackupProbe;
@@ -8,6 +9,7 @@ import io.tidelog.metrics.RemoteProbe;
 import io.tidelog.metrics.ShareProbe;
 import io.tidelog.metrics.snapshot.BrokerMonitor;
 import io.tidelog.metrics.snapshot.TopicStats;
+import io.tidelog.schemas.registry.View;
 import io.tidelog.security.acl.Permission;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -15,6 +17,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /** Writes all metrics of a broker. Thread-safe. */
@@ -69,6 +72,25 @@ final class Scraper {
     }
     if (monitor.features().find(BackupProbe.class).isPresent()) {
       BackupFamilies.write(out, monitor.features().find(BackupProbe.class).get());
+    }
+    Optional<View> schemas =
+        monitor
+            .features()
+            .find(NodeRegistry.class)
+            .flatMap(registry -> registry.store().known(subject -> true));
+    if (schemas.isPresent()) {
+      out.gauge(
+          "tidelog_registry_subjects",
+          "Subjects in the schema registry, with those that are deleted softly.",
+          schemas.get().all().names().size());
+      out.gauge(
+          "tidelog_registry_schemas",
+          "Schema ids in the schema registry.",
+          schemas.get().all().schemaCount());
+      out.gauge(
+          "tidelog_registry_bytes",
+          "About the heap that the schemas take. The limit is a sixth of the heap.",
+          (double) schemas.get().all().weight());
     }
     StorageFamilies.write(out, monitor);
     BudgetFamilies.write(out, monitor);

@@ -30,6 +30,7 @@ public final class Pages {
               new UsersApi(clusters, broker.settings()).register(routes);
               new AclsApi(clusters, broker).register(routes);
               new QuotasApi(clusters).register(routes);
+              new SchemasApi(broker).register(routes);
             });
   }
 }

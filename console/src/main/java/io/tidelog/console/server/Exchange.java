@@ -107,7 +107,7 @@ final class Exchange implements AutoCloseable {
     }
     // An HTML form on another site cannot send this type.
     String type = String.valueOf(header("Content-Type")).split(";", -1)[0].strip();
-    if (!type.toLowerCase(Locale.ROOT).equals("application/json")) {
+    if (!type.toLowerCase(Locale.ROOT).matches("application/([\\w.]+\\+)?json")) {
       throw new HttpException(415, "Send the body with Content-Type: application/json.");
     }
     connection.hold((int) declaredBytes);
@@ -138,7 +138,7 @@ final class Exchange implements AutoCloseable {
     int wanted = Math.min(bytes, MEMORY_BYTES - reservedBytes);
     if (bytes > Connection.CHUNK_BYTES) {
       if (!memory.tryAcquire(wanted)) {
-        throw HttpException.unavailable("The console is busy with large transfers. Try again.");
+        throw HttpException.unavailable("The node is busy with large transfers. Try again.");
       }
       reservedBytes += wanted;
     }

@@ -40,7 +40,9 @@ public final class Site {
   public enum Mode {
     METRICS_ONLY,
     READ_ONLY,
-    WRITABLE
+    WRITABLE,
+    /** Only the routes of the schema registry. */
+    REGISTRY
   }
 
   private final Mode mode;
@@ -51,6 +53,19 @@ public final class Site {
   private final Lane requests = new Lane("requests", 6, 24);
   private final Lane scans = new Lane("reads of records", 2, 14);
   private final Lane scrapes = new Lane("scrapes", 2, 4);
+
+  /**
+   * Checking the largest schema takes a quarter of a small heap. All producers of a site may
+   * register theirs at once.
+   */
+  private final Lane parses =
+      new Lane(
+          "schemas", (int) Math.max(1, Math.min(4, Runtime.getRuntime().maxMemory() >> 29)), 108);
+
+  private final Lane lookups = new Lane("lookups", 8, 104);
+
+  /** Consumers need these, and they do not wait for a leader as the others do. */
+  private final Lane ids = new Lane("lookups of ids", 8, Workers.MAX_THREADS);
 
   /** Each running handler holds a permit, so that {@link #drain} can wait for them. */
   private final Semaphore handlers = new Semaphore(ALL_HANDLERS);
@@ -93,12 +108,12 @@ public final class Site {
    * @throws IOException if the connection must be closed
    */
   void serve(Exchange exchange) throws IOException {
-    Reply error;
+    HttpException error;
     try {
       respond(exchange);
       return;
     } catch (HttpException e) {
-      error = e.reply();
+      error = e;
     } catch (Exception | AssertionError | LinkageError | StackOverflowError e) {
       if (e instanceof IOException lostClient && exchange.hasResponded()) {
         throw lostClient;
@@ -107,12 +122,13 @@ public final class Site {
           exchange.peer(),
           e.getClass().getName(),
           () -> "The console failed to serve " + describe(exchange) + ": " + Utils.stackTrace(e));
-      error = Reply.error(500, "The request failed. The broker's log has the cause.");
+      error = new HttpException(500, "The request failed. The broker's log has the cause.");
     }
     if (exchange.hasResponded()) {
       throw new IOException("The response is incomplete");
     }
-    exchange.send(withAdvice(error, exchange));
+    exchange.send(
+        withAdvice(mode == Mode.REGISTRY ? error.registryReply() : error.reply(), exchange));
   }
 
   private Reply withAdvice(Reply error, Exchange exchange) {
@@ -124,7 +140,7 @@ public final class Site {
           "WWW-Authenticate", (isBasic ? "Basic" : "Bearer") + " realm=\"Tidelog\"");
     }
     if (error.status() == 405) {
-      Set<String> methods = methodsOf(exchange.rawPath());
+      Set<String> methods = methodsOf(pathOf(exchange));
       return error.withHeader("Allow", methods.isEmpty() ? "GET" : String.join(", ", methods));
     }
     return error;
@@ -135,7 +151,10 @@ public final class Site {
     hosts.checkHost(exchange.headers("Host"));
     SiteCheck.checkOrigin(
         exchange.headers("Origin"), exchange.header("Host"), client.tls() != null);
-    Match match = find(exchange.method(), exchange.rawPath());
+    if (mode == Mode.REGISTRY && exchange.header("Origin") != null) {
+      throw HttpException.forbidden("The schema registry does not serve web pages' requests.");
+    }
+    Match match = find(exchange.method(), pathOf(exchange));
     if (match == null) {
       exchange.send(unrouted(exchange));
     } else if (match.route.kind() == Kind.HEALTH) {
@@ -152,6 +171,14 @@ public final class Site {
       byte[] body = exchange.method().equals("GET") ? new byte[0] : read(exchange, match.route);
       runInLane(match, exchange, user, body);
     }
+  }
+
+  /** Some clients of a registry end a path with a slash. */
+  private String pathOf(Exchange exchange) {
+    String path = exchange.rawPath();
+    return mode == Mode.REGISTRY && path.length() > 1 && path.endsWith("/")
+        ? path.substring(0, path.length() - 1)
+        : path;
   }
 
   /** Prometheus links to its targets. The linking site cannot read the response. */
@@ -190,7 +217,16 @@ public final class Site {
       exchange.send(run(match, exchange, user, body));
       return;
     }
-    Lane lane = kind == Kind.SCAN ? scans : kind == Kind.METRICS ? scrapes : requests;
+    Lane lane =
+        switch (kind) {
+          case SCAN -> scans;
+          case METRICS -> scrapes;
+          case REGISTRY ->
+              !exchange.method().equals("GET")
+                  ? parses
+                  : match.route.pattern().startsWith("/schemas/") ? ids : lookups;
+          default -> requests;
+        };
     Reply reply;
     String owner = user.principal() + " " + user.peer().remote().getHostString();
     lane.enter(owner);
@@ -276,13 +312,16 @@ public final class Site {
   }
 
   private Reply unrouted(Exchange exchange) throws IOException {
-    String path = exchange.rawPath();
+    String path = pathOf(exchange);
     Set<String> methods = methodsOf(path);
     if (!methods.isEmpty()) {
       throw new HttpException(405, "This path takes " + String.join(", ", methods) + ".");
     }
     if (mode == Mode.METRICS_ONLY) {
       throw HttpException.notFound("This address serves only /metrics, /healthz and /readyz.");
+    }
+    if (mode == Mode.REGISTRY) {
+      throw HttpException.notFound("HTTP 404 Not Found");
     }
     if (path.startsWith("/api/")) {
       throw HttpException.notFound("The API has no such path. GET /api lists its paths.");

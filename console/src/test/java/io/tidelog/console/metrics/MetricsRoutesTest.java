@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.tidelog.console.testing.ApiClient;
 import io.tidelog.console.testing.FakeProbes;
 import io.tidelog.console.testing.TestConsole;
 import io.tidelog.log.ReadUpTo;
@@ -82,7 +83,11 @@ class MetricsRoutesTest {
     bytes[70] ^= 1;
     Files.write(segment, bytes);
 
-    console = TestConsole.start(data, SETTINGS);
+    console =
+        TestConsole.start(
+            data,
+            Map.of("offsets.topic.num.partitions", "1", "tidelog.registry.address", "127.0.0.1:0"));
+    new ApiClient(console.registryUrl()).send("PUT", "/mode", Map.of("mode", "READWRITE"));
     probes = FakeProbes.in(console);
     var log =
         console

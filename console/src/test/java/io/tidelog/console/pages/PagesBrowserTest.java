@@ -5,9 +5,11 @@ import static io.tidelog.console.pages.Clients.join;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.console.testing.ApiClient;
 import io.tidelog.console.testing.Browser;
 import io.tidelog.console.testing.TestConsole;
 import java.io.IOException;
+import java.net.URLEncoder;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -272,6 +274,36 @@ class PagesBrowserTest {
       BROWSER.find("a[href='/topics/rot/partitions/0/batch?segment=0&position=73']");
       assertThat(BROWSER.text("main")).contains("corrupt").doesNotContain("Produce", "Live tail");
       BROWSER.screenshot("corrupt");
+    }
+  }
+
+  @Test
+  void a_subject_shows_its_versions_and_their_differences_and_markup_stays_text(@TempDir Path data)
+      throws IOException {
+    try (TestConsole node =
+        TestConsole.start(data, Map.of("tidelog.registry.address", "127.0.0.1:0"))) {
+      String path =
+          "/subjects/" + URLEncoder.encode("a/" + MARKUP, UTF_8).replace("+", "%20") + "/versions";
+      for (String doc : List.of("first", MARKUP)) {
+        String schema =
+            "{'type':'record','name':'Order','doc':'%s','fields':[{'name':'id','type':'long','default':9007199254740993}]}"
+                .formatted(doc);
+        new ApiClient(node.registryUrl())
+            .send("POST", path, Map.of("schema", schema.replace('\'', '"')));
+      }
+
+      BROWSER.open(node.url("/schemas"));
+      BROWSER.awaitText("main tbody", "a/" + MARKUP);
+      assertNoMarkup();
+      BROWSER.click("main tbody a");
+
+      BROWSER.awaitText(".schema ins", MARKUP);
+      assertThat(BROWSER.all(".schema del"))
+          .singleElement()
+          .matches(line -> line.getText().contains("first"));
+      BROWSER.awaitText(".schema", "9007199254740993");
+      assertNoMarkup();
+      BROWSER.screenshot("schema");
     }
   }
 }

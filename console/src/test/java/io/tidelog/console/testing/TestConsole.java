@@ -4,6 +4,7 @@ import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.console.Console;
 import io.tidelog.console.ConsoleSettings;
+import io.tidelog.console.RegistryServer;
 import io.tidelog.disk.NioDisk;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -26,6 +27,7 @@ public final class TestConsole implements AutoCloseable {
   private final Broker broker;
   private final Console console;
   private final boolean isSecured;
+  private RegistryServer registry;
   private Admin admin;
   private KafkaProducer<String, String> producer;
 
@@ -76,7 +78,13 @@ public final class TestConsole implements AutoCloseable {
     ConsoleSettings consoleSettings = new ConsoleSettings(settings);
     Broker broker = Broker.start(settings);
     try {
-      return new TestConsole(broker, Console.start(broker.internals(), consoleSettings), isSecured);
+      TestConsole started =
+          new TestConsole(broker, Console.start(broker.internals(), consoleSettings), isSecured);
+      started.registry =
+          consoleSettings.registry() == null
+              ? null
+              : RegistryServer.start(broker.internals(), consoleSettings);
+      return started;
     } catch (IOException | RuntimeException e) {
       broker.close();
       throw e;
@@ -143,6 +151,11 @@ public final class TestConsole implements AutoCloseable {
     return new ApiClient(url(""));
   }
 
+  /** The URL of the schema registry, if the settings have one. */
+  public String registryUrl() {
+    return registry.url();
+  }
+
   public ApiClient as(String user, String password) {
     return anonymous().as(user, password);
   }
@@ -158,12 +171,15 @@ public final class TestConsole implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    Browser.leave(url(""));
+    console.url().ifPresent(Browser::leave);
     if (producer != null) {
       producer.close(Duration.ZERO);
     }
     if (admin != null) {
       admin.close(Duration.ZERO);
+    }
+    if (registry != null) {
+      registry.close();
     }
     try (console) {
       console.drain();

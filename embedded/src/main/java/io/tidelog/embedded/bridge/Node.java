@@ -21,6 +21,9 @@ public interface Node {
   /** Starts the console if it is not running. */
   String consoleUrl();
 
+  /** Starts the schema registry if it is not running. */
+  String schemaRegistryUrl();
+
   void createTopic(TopicSpec topic);
 
   void configureGroup(String name, Map<String, String> configs);

@@ -86,6 +86,9 @@ final class IsolatedCluster implements Node {
           settings
               .keySet()
               .removeAll(Set.of(ConsoleSettings.ADDRESS, ConsoleSettings.METRICS_ADDRESS));
+          settings.computeIfPresent(
+              ConsoleSettings.REGISTRY_ADDRESS,
+              (name, first) -> first.replaceFirst(":[0-9]+$", ":0"));
         }
         if (id < spec.nodes()) { // They start in turn, so only the last one can place all replicas.
           settings.remove("tidelog.create.topics");
@@ -104,6 +107,7 @@ final class IsolatedCluster implements Node {
                     List.of(),
                     1)));
       }
+      brokers.forEach(one -> one.peers = brokers);
     } catch (IOException e) {
       throw new UncheckedIOException(e.getMessage(), e);
     }
@@ -165,6 +169,11 @@ final class IsolatedCluster implements Node {
   @Override
   public String clusterId() {
     return controller.clusterId();
+  }
+
+  @Override
+  public String schemaRegistryUrl() {
+    return brokers.get(0).schemaRegistryUrl();
   }
 
   @Override

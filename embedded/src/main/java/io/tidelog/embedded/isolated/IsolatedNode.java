@@ -5,6 +5,7 @@ import io.tidelog.broker.BrokerHooks;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.console.Console;
 import io.tidelog.console.ConsoleSettings;
+import io.tidelog.console.RegistryServer;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.embedded.bridge.Node;
 import io.tidelog.embedded.bridge.NodeSpec;
@@ -16,6 +17,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.Predicate;
@@ -59,6 +61,12 @@ public final class IsolatedNode implements Node {
   /** Null until the console has run. Later runs serve it there again. */
   private String consoleAddress;
 
+  /** The same for the schema registry. */
+  private String registryAddress;
+
+  /** The brokers of its cluster. Any of them may lead the registry's topic. */
+  volatile List<IsolatedNode> peers = List.of(this);
+
   private boolean isClosed;
 
   /** One run of the broker, from startup to shutdown. */
@@ -70,6 +78,9 @@ public final class IsolatedNode implements Node {
 
     /** Null if there is neither a console nor a metrics address. */
     Console console;
+
+    /** Null without a schema registry. */
+    RegistryServer registry;
 
     @Override
     public Dispatcher beforeListening(Components opened, Dispatcher dispatcher) {
@@ -127,15 +138,44 @@ public final class IsolatedNode implements Node {
     port = next.broker.port();
     clusterId = next.broker.clusterId();
     run = next;
-    if (settings.explicit().containsKey(ConsoleSettings.ADDRESS)
-        || settings.explicit().containsKey(ConsoleSettings.METRICS_ADDRESS)) {
-      try {
+    try {
+      if (settings.explicit().containsKey(ConsoleSettings.ADDRESS)
+          || settings.explicit().containsKey(ConsoleSettings.METRICS_ADDRESS)) {
         startConsole(next, settings);
-      } catch (RuntimeException e) {
-        run = null;
-        shutDown(next);
-        throw e;
       }
+      if (!settings.explicit().getOrDefault(ConsoleSettings.REGISTRY_ADDRESS, "").isEmpty()) {
+        startRegistry(next, settings);
+      }
+    } catch (RuntimeException e) {
+      run = null;
+      shutDown(next);
+      throw e;
+    }
+  }
+
+  private void startRegistry(Run now, BrokerSettings settings) {
+    try {
+      now.registry = RegistryServer.start(now.broker.internals(), new ConsoleSettings(settings));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e.getMessage(), e);
+    }
+    String given = settings.explicit().get(ConsoleSettings.REGISTRY_ADDRESS);
+    registryAddress =
+        given.substring(0, given.lastIndexOf(':') + 1) + URI.create(now.registry.url()).getPort();
+  }
+
+  @Override
+  public String schemaRegistryUrl() {
+    peers.forEach(IsolatedNode::enableRegistry);
+    synchronized (this) {
+      return running().registry.url();
+    }
+  }
+
+  private synchronized void enableRegistry() {
+    registryAddress = registryAddress == null ? HOST + ":0" : registryAddress;
+    if (run != null && run.registry == null) {
+      context.run(() -> startRegistry(run, settings()));
     }
   }
 
@@ -177,6 +217,9 @@ public final class IsolatedNode implements Node {
     values.put("listeners", spec.protocol() + "://" + address());
     if (consoleAddress != null) {
       values.put(ConsoleSettings.ADDRESS, consoleAddress);
+    }
+    if (registryAddress != null) {
+      values.put(ConsoleSettings.REGISTRY_ADDRESS, registryAddress);
     }
     return BrokerSettings.of(values);
   }
@@ -289,6 +332,9 @@ public final class IsolatedNode implements Node {
 
   private void shutDown(Run stopping) {
     try {
+      if (stopping.registry != null) {
+        stopping.registry.close();
+      }
       if (stopping.console != null) {
         stopping.console.close();
       }

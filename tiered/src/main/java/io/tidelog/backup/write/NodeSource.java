@@ -3,6 +3,7 @@ package io.tidelog.backup.write;
 import io.tidelog.backup.format.LogId;
 import io.tidelog.backup.write.Barrier.Step;
 import io.tidelog.config.BackupSettings;
+import io.tidelog.config.FeatureSettings;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.replica.CombinedNode;
@@ -91,6 +92,12 @@ final class NodeSource implements Source {
       stuck.addAll(await(send(attempt, Step.HOLD)));
       for (Step step : List.of(Step.INTERNAL_ENDS, Step.ENDS)) {
         lines.addAll(await(send(attempt, step)));
+      }
+      // A schema is registered before its first record, so its topic must end after all others.
+      if (image.topics().getTopic(FeatureSettings.SCHEMAS_TOPIC) != null) {
+        await(send(attempt, Step.ENDS)).stream()
+            .filter(line -> Barrier.parse(line).id().topic().equals(FeatureSettings.SCHEMAS_TOPIC))
+            .forEach(lines::add);
       }
     } finally {
       released = send(attempt, Step.RELEASE);

@@ -3,6 +3,7 @@ import { BrokerConfigs } from './configs.js'
 import { Group } from './group.js'
 import { Groups } from './groups.js'
 import { Overview } from './overview.js'
+import { Schemas, Subject } from './schemas.js'
 import { Topic } from './topic.js'
 import { Topics } from './topics.js'
 import { Transactions } from './transactions.js'
@@ -18,5 +19,7 @@ export const routes = [
   { path: '/topics/:topic', component: Topic },
   { path: '/groups', component: Groups, nav: { label: 'Groups', icon: 'groups', order: 30 } },
   { path: '/groups/view', component: Group },
+  { path: '/schemas', component: Schemas, live: true, nav: { label: 'Schemas', icon: 'code', order: 35 } },
+  { path: '/schemas/view', component: Subject, live: true },
   { path: '/transactions', component: Transactions, nav: { label: 'Transactions', icon: 'transactions', order: 40 } }
 ]

@@ -1,0 +1,170 @@
+package io.tidelog.cli.schemas;
+
+import io.tidelog.cli.client.BrokerOptions;
+import io.tidelog.cli.terminal.CommandException;
+import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.cli.terminal.StopRequest;
+import io.tidelog.cli.terminal.Streams;
+import io.tidelog.console.ConsoleSettings;
+import io.tidelog.console.RegistryServer;
+import io.tidelog.schemas.registry.ClientLog;
+import io.tidelog.schemas.registry.Level;
+import io.tidelog.schemas.registry.RegistryException;
+import io.tidelog.schemas.registry.SchemaStore;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.utils.Utils;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code tidelog schemas serve}. */
+@Command(
+    name = "serve",
+    description = {
+      "Run a schema registry without a broker, on any Kafka cluster.",
+      "",
+      "It has no TLS and no login, and only one may write a topic. `tidelog serve --registry` has neither limit.",
+      ""
+    },
+    footer = {"", "Example:", "  tidelog schemas serve -b kafka:9092 --listen 0.0.0.0:8081"})
+final class SchemasServeCommand implements Callable<Integer> {
+  private static final String PREFIX = "SCHEMA_REGISTRY_";
+  private static final String STORE = PREFIX + "KAFKASTORE_";
+
+  /** The variables that would protect the registry, or change what it stores. */
+  private static final String UNSUPPORTED =
+      PREFIX + "(AUTHENTICATION_.*|.*RESOURCE_EXTENSION_CLASS|CONFLUENT_.*)";
+
+  private final InstantSource clock;
+  private final Streams streams;
+  private final StopRequest stop;
+
+  @Option(
+      names = "--listen",
+      paramLabel = "HOST:PORT",
+      description = "The address (default: 127.0.0.1:8081).")
+  private String listen = ConsoleSettings.DEFAULT_REGISTRY_ADDRESS;
+
+  @Option(
+      names = "--topic",
+      paramLabel = "NAME",
+      description = "The topic of the schemas (default: _schemas).")
+  private String topic = "_schemas";
+
+  @Option(
+      names = "--compatibility",
+      paramLabel = "LEVEL",
+      description = "The level until a client sets one (default: backward).")
+  private String level = "backward";
+
+  @Option(
+      names = "--env",
+      description =
+          "Take all settings from SCHEMA_REGISTRY_*, as the confluentinc/cp-schema-registry image does.")
+  private boolean env;
+
+  @Mixin private BrokerOptions broker;
+
+  SchemasServeCommand(InstantSource clock, Streams streams, StopRequest stop) {
+    this.clock = clock;
+    this.streams = streams;
+    this.stop = stop;
+  }
+
+  /** Sets the options, and returns the configs of the Kafka clients. */
+  private Map<String, Object> read(Map<String, String> environment) {
+    Map<String, Object> client = new HashMap<>();
+    environment.forEach(
+        (name, value) -> {
+          if (name.matches(UNSUPPORTED) && !value.matches("(?i)|none")) {
+            throw CommandException.usage(
+                name
+                    + " is not supported. For a registry with a login, set KAFKA_TIDELOG_REGISTRY_ADDRESS on the brokers.");
+          } else if (name.matches(STORE + "(BOOTSTRAP_SERVERS|SECURITY_PROTOCOL|SASL_.*|SSL_.*)")) {
+            client.put(
+                name.substring(STORE.length()).toLowerCase(Locale.ROOT).replace('_', '.'), value);
+          }
+        });
+    if (client.computeIfPresent(
+            "bootstrap.servers", (name, servers) -> servers.toString().replaceAll("\\w+://", ""))
+        == null) {
+      throw CommandException.usage(STORE + "BOOTSTRAP_SERVERS is required.");
+    }
+    String listeners =
+        environment.getOrDefault(PREFIX + "LISTENERS", "http://0.0.0.0:8081").strip();
+    if (!listeners.matches("http://[^,]*")) {
+      throw CommandException.usage(
+          PREFIX
+              + "LISTENERS must be one http:// address. For TLS, set KAFKA_TIDELOG_REGISTRY_ADDRESS on the brokers.");
+    }
+    listen = listeners.replaceAll("^http://|/$", "");
+    topic = environment.getOrDefault(STORE + "TOPIC", topic);
+    level =
+        environment.getOrDefault(
+            PREFIX + "SCHEMA_COMPATIBILITY_LEVEL",
+            environment.getOrDefault(PREFIX + "AVRO_COMPATIBILITY_LEVEL", level));
+    return client;
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    CountDownLatch asked = new CountDownLatch(1);
+    stop.whenAsked(asked::countDown);
+    Map<String, Object> client =
+        env
+            ? read(System.getenv())
+            : broker.connect(Map.of(), given -> new HashMap<>(Utils.propsToMap(given)));
+    try {
+      InetSocketAddress address = ConsoleSettings.parseAddress("--listen", listen);
+      Level defaultLevel = Level.of(level);
+      try (ClientLog log = new ClientLog(client, topic)) {
+        SchemaStore store = new SchemaStore(log, defaultLevel, System::nanoTime);
+        if (awaitTopic(store, asked)) {
+          try (RegistryServer server = RegistryServer.start(store, address, clock)) {
+            // Testcontainers' users wait for the second sentence.
+            streams
+                .out()
+                .println(
+                    "The schema registry is ready at "
+                        + server.url()
+                        + (env ? ". Server started, listening for requests..." : ""));
+            streams.out().flush();
+            asked.await();
+          }
+        }
+      }
+      return ExitCode.OK;
+    } catch (IllegalArgumentException | RegistryException e) {
+      throw CommandException.usage(e.getMessage());
+    } catch (IOException | KafkaException e) {
+      throw CommandException.unreachable(
+          e.getMessage()
+              + (e instanceof KafkaException && e.getCause() != null
+                  ? ": " + e.getCause().getMessage()
+                  : ""));
+    }
+  }
+
+  /** A compose file starts the brokers at the same time. Returns false if it is asked to stop. */
+  private boolean awaitTopic(SchemaStore store, CountDownLatch asked) throws InterruptedException {
+    do {
+      try {
+        store.catchUp();
+        return true;
+      } catch (IOException e) {
+        streams.err().println("Waiting for the topic " + topic + ": " + e.getMessage());
+        streams.err().flush();
+      }
+    } while (!asked.await(1, TimeUnit.SECONDS));
+    return false;
+  }
+}

@@ -1,0 +1,14 @@
+/**
+ * Job: {@code tidelog schemas}: a client of any schema registry, and a registry without a broker.
+ *
+ * <p>Start reading at: {@link io.tidelog.cli.schemas.SchemasCommand}.
+ *
+ * <p>Uses: cli.client, cli.terminal, console, protocol, schemas, schemas.format, schemas.registry,
+ * schemas.source.
+ *
+ * <p>Threads: the caller's.
+ */
+@Internal
+package io.tidelog.cli.schemas;
+
+import io.tidelog.disk.Internal;
