@@ -5,9 +5,9 @@ COPY . .
 RUN ./dev dist image && mv dist/target/image /image
 
 FROM debian:13-slim
-# Many compose files check the broker's health with nc.
+# Many compose files check the broker's health with nc, and the registry's with curl.
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends netcat-openbsd \
+    && apt-get install -y --no-install-recommends netcat-openbsd curl \
     && rm -rf /var/lib/apt/lists/*
 COPY --from=build /image/ /
 # The user is that of apache/kafka and confluentinc/cp-kafka. Group 0 can write too, as in

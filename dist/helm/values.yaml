@@ -43,6 +43,10 @@ metrics:
   # Adds Prometheus' annotations and opens port 9404.
   enabled: false
 
+registry:
+  # Serves the schema registry on port 8081 of the Service, with the TLS and the login of the clients.
+  enabled: false
+
 backup:
   # s3://bucket/prefix
   location: ""

@@ -55,6 +55,7 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 {{- with .Values.topics }}{{ $_ := set $own "tidelog.create.topics" (printf "%s;" (join ";" .)) }}{{ end }}
 {{- if .Values.metrics.enabled }}{{ $_ := set $own "tidelog.metrics.address" "0.0.0.0:9404" }}{{ end }}
+{{- if .Values.registry.enabled }}{{ $_ := set $own "tidelog.registry.address" "0.0.0.0:8081" }}{{ $_ := set $own "tidelog.registry.listener.name" "CLIENT" }}{{ end }}
 {{- with .Values.backup.location }}{{ $_ := set $own "tidelog.backup.location" . }}{{ end }}
 {{- if .Values.backup.restoreOnEmptyVolume }}{{ $_ := set $own "tidelog.backup.on.empty.directory" "take-over" }}{{ end }}
 {{- range $name, $value := mergeOverwrite $own .Values.settings }}

@@ -51,6 +51,9 @@ spec:
             capabilities: {drop: [ALL]}
           ports:
             - {name: client, containerPort: 9092}
+            {{- if .Values.registry.enabled }}
+            - {name: registry, containerPort: 8081}
+            {{- end }}
             {{- if .Values.metrics.enabled }}
             - {name: metrics, containerPort: 9404}
             {{- end }}

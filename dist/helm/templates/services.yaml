@@ -8,6 +8,9 @@ spec:
   selector: {{- include "tidelog.selector" . | nindent 4 }}
   ports:
     - {name: client, port: 9092}
+    {{- if .Values.registry.enabled }}
+    - {name: registry, port: 8081}
+    {{- end }}
 ---
 # The pods' names. They must reach each other before they are ready.
 apiVersion: v1

@@ -3,6 +3,7 @@ tlsSecret: kafka-tls
 usersSecret: kafka-users
 topics: ["orders:3"]
 metrics: {enabled: true}
+registry: {enabled: true}
 settings:
   log.retention.bytes: 10000000000
 external:

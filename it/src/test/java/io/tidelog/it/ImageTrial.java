@@ -193,10 +193,13 @@ class ImageTrial {
   }
 
   static Stream<String> composeFiles() {
-    return Stream.of("apache", "confluent", "bitnami")
-        .flatMap(
-            image ->
-                Stream.of("one", "sasl-ssl", "three").map(kind -> image + "-" + kind + ".yml"));
+    return Stream.concat(
+        Stream.of("confluent-registry.yml"),
+        Stream.of("apache", "confluent", "bitnami")
+            .flatMap(
+                image ->
+                    Stream.of("one", "sasl-ssl", "three")
+                        .map(kind -> image + "-" + kind + ".yml")));
   }
 
   @ParameterizedTest
