@@ -95,6 +95,8 @@
             <artifactItem><groupId>org.xerial.snappy</groupId><artifactId>snappy-java</artifactId><version>${snappy.version}</version><outputDirectory>${clients}/java-${kafka.version}</outputDirectory></artifactItem>
             <artifactItem><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId><version>${zstd.version}</version><outputDirectory>${clients}/java-${kafka.version}</outputDirectory></artifactItem>
             <artifactItem><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version><outputDirectory>${clients}/java-${kafka.version}</outputDirectory></artifactItem>
+            <!-- It holds Confluent's Java client for a schema registry, which Maven Central lacks. -->
+            <artifactItem><groupId>org.apache.flink</groupId><artifactId>flink-sql-avro-confluent-registry</artifactId><version>2.2.0</version><outputDirectory>${project.build.directory}/flink</outputDirectory></artifactItem>
             <artifactItem><groupId>io.apicurio</groupId><artifactId>apicurio-registry-app</artifactId><version>2.3.1.Final</version><type>tar.gz</type><classifier>all</classifier><outputDirectory>${project.build.directory}/apicurio</outputDirectory></artifactItem>
               </artifactItems>
             </configuration>

@@ -9,6 +9,7 @@ import io.tidelog.schemas.Decoded;
 import io.tidelog.schemas.SchemaFile;
 import io.tidelog.schemas.Schemas;
 import io.tidelog.schemas.format.SchemaException;
+import io.tidelog.schemas.registry.Nodes;
 import io.tidelog.schemas.source.Registry;
 import io.tidelog.schemas.source.SchemaSource;
 import io.tidelog.testkit.ChildJvm;
@@ -35,8 +36,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Confluent's serializers and a real Apicurio registry. The programs {@code schemas.mjs} and {@code
- * schemas.py} hold the values below in their own languages' types.
+ * Real clients on Tidelog's registry, and on a real Apicurio registry. The programs {@code
+ * schemas.mjs} and {@code schemas.py} hold the values below in their own languages' types.
  */
 @Tag("long")
 class SchemaRegistryIT {
@@ -71,6 +72,7 @@ class SchemaRegistryIT {
   @TempDir static Path directory;
   private static Process registry;
   private static String url;
+  private static RegistryNode own;
 
   @BeforeAll
   static void start() throws Exception {
@@ -117,10 +119,14 @@ class SchemaRegistryIT {
         .pollInSameThread()
         .until(() -> listening.reset(Files.readString(log)).find());
     url = listening.group(1) + "/apis/ccompat/v6";
+    own = RegistryNode.start(directory.resolve("data"));
   }
 
   @AfterAll
-  static void stop() throws InterruptedException {
+  static void stop() throws InterruptedException, IOException {
+    if (own != null) {
+      own.close();
+    }
     if (registry != null) {
       registry.destroyForcibly().waitFor();
     }
@@ -165,8 +171,72 @@ class SchemaRegistryIT {
         "python", List.of("/usr/bin/python3", "-B", program), List.of("avro", "json", "protobuf"));
   }
 
+  @Test
+  void each_client_evolves_its_formats_and_gets_the_documented_errors() throws Exception {
+    Path newPython = Path.of("target/python/bin/python").toAbsolutePath();
+    assumeTrue(
+        Files.exists(newPython),
+        "needs the Python client from conda-forge, which ./dev test long installs");
+    Prerequisite.NODE.require();
+    Prerequisite.PYTHON_CLIENTS.require();
+    String python = Path.of("src/test/python/registry.py").toAbsolutePath().toString();
+    String classPath =
+        Path.of("target/flink").toAbsolutePath() + "/*:" + System.getProperty("java.class.path");
+    for (List<String> program :
+        List.of(
+            List.of(newPython.toString(), "-B", python),
+            List.of("/usr/bin/python3", "-B", python),
+            NodeClients.command("registry.mjs"),
+            List.of(ChildJvm.java().toString(), "-ea", "-cp", classPath, "JavaClient.java"))) {
+      assertThat(run(program, own.server().url(), directory.toString())).endsWith("ok");
+    }
+  }
+
+  @Test
+  void apicurio_differs_only_where_the_table_explains_it() throws IOException {
+    List<String> wrong = new ArrayList<>();
+    int subjects = 0;
+    for (CompatibilityIT.Change change : CompatibilityIT.changes()) {
+      List<Boolean> verdicts = new ArrayList<>();
+      for (String level : List.of("BACKWARD", "FORWARD")) {
+        String subject = "change" + subjects++;
+        RegistryNode.send(
+            url, "POST", "/subjects/" + subject + "/versions", change.request(change.before()));
+        RegistryNode.send(
+            url, "PUT", "/config/" + subject, Nodes.object().put("compatibility", level));
+        try {
+          verdicts.add(
+              RegistryNode.send(
+                      url,
+                      "POST",
+                      "/compatibility/subjects/" + subject + "/versions/latest",
+                      change.request(change.after()))
+                  .body()
+                  .path("is_compatible")
+                  .asBoolean());
+        } catch (IOException serverError) {
+          verdicts.add(null);
+        }
+      }
+      String verdict =
+          verdicts.contains(null)
+              ? "ERROR"
+              : CompatibilityIT.verdictOf(verdicts.get(0), verdicts.get(1));
+      if (!verdict.equals(change.apicurio())) {
+        wrong.add(change + ": " + verdict);
+      }
+    }
+    assertThat(wrong).as(String.join("\n", wrong)).isEmpty();
+  }
+
   private static void exchange(String client, List<String> program, List<String> readable)
       throws Exception {
+    exchange(own.server().url(), client, program, readable);
+    exchange(url, client, program, readable);
+  }
+
+  private static void exchange(
+      String url, String client, List<String> program, List<String> readable) throws Exception {
     Map<String, ByteBuffer> written = new HashMap<>();
     for (String line : run(program, "write", url, directory.toString())) {
       String[] words = line.split(" ", 2);
