@@ -306,6 +306,8 @@ class ImageTrial {
         printf 'retries=1000000\\npartitioner.class=org.apache.kafka.clients.producer.RoundRobinPartitioner\\n' >settings
         # By default the client waits up to 30 s for an address that has gone, and refreshes no metadata meanwhile.
         printf 'socket.connection.setup.timeout%s.ms=1000\\n' '' .max >>settings
+        # Its JVM would remember the old address of a name for 30 s.
+        export KAFKA_OPTS="-Dsun.net.inetaddr.ttl=1 -Dsun.net.inetaddr.negative.ttl=1"
         exec kafka-verifiable-producer --bootstrap-server "$0" --topic orders --throughput 100 --command-config settings
         """,
             servers);
