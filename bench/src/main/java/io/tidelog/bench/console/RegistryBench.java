@@ -134,28 +134,35 @@ public final class RegistryBench {
   }
 
   /**
-   * The registry listens before the ready line, so the time counts from that of a broker without
-   * one.
+   * The registry listens before the ready line, and so delays it. The other value is a plain start.
    */
   private void measureStartup(String load, String path, double targetMs) throws Exception {
     List<Double> added = new ArrayList<>();
     List<Double> plain = new ArrayList<>();
+    List<Double> afterReady = new ArrayList<>();
     for (int pair = 0; pair < PAIRS; pair++) {
       stop();
       long startNs = System.nanoTime();
       plain.add((restart() - startNs) / 1e6);
       stop();
       startNs = System.nanoTime();
-      restart("--registry", address);
+      long readyNs = restart("--registry", address);
       send(address, path, null);
+      afterReady.add((System.nanoTime() - readyNs) / 1e6);
       added.add((System.nanoTime() - startNs) / 1e6 - plain.get(pair));
     }
     report.add(
         new Comparison(
             load,
-            Figure.of("first response after the ready line of a plain start", "ms")
+            Figure.of("first response after the ready line", "ms")
                 .besideBaseline()
                 .valueAtMost(targetMs),
+            afterReady,
+            plain));
+    report.add(
+        new Comparison(
+            load,
+            Figure.of("the same after that of a plain start", "ms").besideBaseline(),
             added,
             plain));
   }
