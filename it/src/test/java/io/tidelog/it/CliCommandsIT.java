@@ -47,6 +47,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Each command that talks to a broker does the same against Tidelog and against Apache Kafka. */
 @ParameterizedClass(name = "{0}")
 @ValueSource(strings = {"Tidelog", "Kafka"})
+@Tag("long")
 class CliCommandsIT {
   /** Recent enough for the default retention. */
   private static final long BASE_MS = System.currentTimeMillis() - 3_600_000;
@@ -149,7 +150,6 @@ class CliCommandsIT {
   }
 
   @Test
-  @Tag("long")
   void a_streams_group_shows_its_tasks_as_partitions(@TempDir Path state) throws Exception {
     String name = "cli-streams";
     fill(name);

@@ -30,6 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The {@code ./tidelog} script, as a user calls it. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
+@Tag("long")
 class LauncherIT {
   private static final long GIVE_UP_MINUTES = 9;
 
@@ -101,7 +102,6 @@ class LauncherIT {
 
   /** The first generated class costs startup about 15 ms; decision 0052 names the usual causes. */
   @Test
-  @Tag("long")
   void with_an_aot_cache_neither_startup_nor_a_restart_generates_a_class() throws Exception {
     String launcher = script("tidelog").toString();
     // Without JAVA_HOME, the launcher takes the newest Java.

@@ -37,12 +37,14 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The topic has nine records in three remote segments, and none on the local disk. */
+@Tag("long")
 class DamagedTierTest {
   private static final List<Integer> ALL = List.of(0, 1, 2, 3, 4, 5, 6, 7, 8);
 
