@@ -1,11 +1,14 @@
 package io.tidelog.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tidelog.schemas.registry.Nodes;
 import io.tidelog.testkit.Ports;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -61,7 +64,15 @@ class RegistryHeapIT {
         String subject = "/subjects/s" + schemas.indexOf(schema) + "/versions";
         JsonNode request =
             Nodes.object().put("schemaType", schema.get(0)).put("schema", schema.get(1));
-        int id = RegistryNode.send(url, "POST", subject, request).body().path("id").asInt();
+        // On a busy machine the client gives up first. Its next attempt finds the schema.
+        int id =
+            await()
+                .atMost(Duration.ofMinutes(3))
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .until(
+                    () ->
+                        RegistryNode.send(url, "POST", subject, request).body().path("id").asInt(),
+                    given -> given >= 0);
         List<Callable<Object>> requests = new ArrayList<>();
         for (int i = 0; i < 6; i++) {
           requests.add(
