@@ -14,27 +14,26 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class BackupGuideIT {
-  private static final String PAGE = "operate/file-copies.md";
+  private static final String PAGE = "operate/backup.md";
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path root;
 
   @Test
   void the_continuous_backup_brings_back_a_node_and_a_deleted_topic() throws Exception {
-    String page = "operate/backup.md";
     try (Guide guide = new Guide(root)) {
       Files.writeString(
           guide.file("server.properties"), "log.dirs=data\nlisteners=PLAINTEXT://node1:9092\n");
       guide.run("export BACKUP=file://" + guide.file("store"));
       guide.run("export TIDELOG_BOOTSTRAP_SERVER=node1:9092");
-      guide.follow(page, "Turn it on");
+      guide.follow(PAGE, "Turn it on");
       guide.run("echo one | tidelog produce orders");
       guide.run("for i in $(seq 30); do tidelog backup status && break; done");
-      guide.follow(page, "Check it");
+      guide.follow(PAGE, "Check it");
       guide.run("# Stop node1.\nrm -r data");
-      guide.follow(page, "Restore a node");
+      guide.follow(PAGE, "Restore a node");
       guide.run("tidelog topics delete orders");
-      guide.follow(page, "Restore a deleted topic");
+      guide.follow(PAGE, "Restore a deleted topic");
       assertThat(guide.run("tidelog consume orders-restored --exit-at-end 2>/dev/null"))
           .isEqualTo("one\n");
     }
