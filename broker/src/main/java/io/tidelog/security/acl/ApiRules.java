@@ -34,7 +34,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
  * The permissions of every API, as Kafka checks them. An API without a rule here cannot be served.
- * {@code docs/secure/authorization.md} has the same table.
+ * {@code docs/reference/permissions.md} has the same table.
  */
 public final class ApiRules {
   private ApiRules() {}

@@ -39,7 +39,7 @@ class ApiRulesTest {
         // The manual must not list it either.
       }
     }
-    String page = Files.readString(Path.of("../docs/secure/authorization.md"));
+    String page = Files.readString(Path.of("../docs/reference/permissions.md"));
     String table = page.substring(page.indexOf("| API |"));
     Map<String, List<Set<String>>> documented = new TreeMap<>();
     for (String row : table.lines().takeWhile(line -> line.startsWith("|")).skip(2).toList()) {

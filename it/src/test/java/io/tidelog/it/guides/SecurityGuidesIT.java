@@ -73,7 +73,7 @@ class SecurityGuidesIT {
       guide.follow(PAGE, "A secured cluster");
       String old = servedBy(guide, "node2");
 
-      guide.follow("secure/certificates.md", "Renew the certificates of a cluster");
+      guide.follow("secure/authentication.md", "Renew the certificates of a cluster");
 
       assertThat(guide.file("cluster/node2/node.pem"))
           .content()
