@@ -216,8 +216,9 @@
             <systemPropertyVariables>
               <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
             </systemPropertyVariables>
+            <!-- The slowest classes of it, cluster and tiered then start early, and no JVM idles at the end. -->
+            <runOrder>reversealphabetical</runOrder>
             <trimStackTrace>false</trimStackTrace>
-            <redirectTestOutputToFile>false</redirectTestOutputToFile>
           </configuration>
         </plugin>
         <plugin>

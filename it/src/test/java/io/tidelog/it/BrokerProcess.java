@@ -80,7 +80,7 @@ public final class BrokerProcess implements AutoCloseable {
       command.addAll(List.of("--set", setting));
     }
     Process process =
-        new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+        ChildJvm.startLogged(command);
     BufferedReader output =
         new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
     String line = output.readLine();
@@ -117,7 +117,7 @@ public final class BrokerProcess implements AutoCloseable {
 
   /** The same for a shutdown that may take this long. */
   public int stop(int seconds) throws InterruptedException {
-    process.destroy();
+    process.toHandle().destroy();
     if (!process.waitFor(seconds, TimeUnit.SECONDS)) {
       process.destroyForcibly();
       throw new IllegalStateException(

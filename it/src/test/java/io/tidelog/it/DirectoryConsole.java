@@ -42,12 +42,12 @@ final class DirectoryConsole {
     command.addAll(List.of("-cp", System.getProperty("java.class.path"), "io.tidelog.cli.Tidelog"));
     command.addAll(List.of("console", "--dir", data.toString(), "--listen", "127.0.0.1:0"));
     Process process =
-        new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+        ChildJvm.startLogged(command);
     try {
       String line = process.inputReader(StandardCharsets.UTF_8).readLine();
       assertThat(line).startsWith("The console is at http://127.0.0.1:");
       new DirectoryConsole(line.split(" ")[4]).compareWith(served, groups);
-      process.destroy();
+      process.toHandle().destroy();
       assertThat(process.waitFor()).isZero();
     } finally {
       process.destroyForcibly();

@@ -2,6 +2,7 @@ package io.tidelog.it;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tidelog.testkit.ChildJvm;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidelog.testkit.Ports;
@@ -43,14 +44,13 @@ final class Prometheus implements AutoCloseable {
     int port = Ports.free();
     Path config = directory.resolve("prometheus.yml");
     Files.writeString(config, CONFIG.formatted(rules.toAbsolutePath(), targetPort));
-    ProcessBuilder command =
-        new ProcessBuilder(
+    List<String> command = List.of(
             "prometheus",
             "--config.file=" + config,
             "--storage.tsdb.path=" + directory.resolve("tsdb"),
             "--web.listen-address=127.0.0.1:" + port,
             "--log.level=warn");
-    return new Prometheus(command.redirectError(ProcessBuilder.Redirect.INHERIT).start(), port);
+    return new Prometheus(ChildJvm.startLogged(command), port);
   }
 
   static Check promtool(Path input, String... arguments) throws IOException, InterruptedException {

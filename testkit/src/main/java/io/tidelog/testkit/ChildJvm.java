@@ -1,5 +1,9 @@
 package io.tidelog.testkit;
 
+import java.nio.charset.StandardCharsets;
+import java.io.UncheckedIOException;
+import java.io.PrintStream;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,5 +36,28 @@ public final class ChildJvm {
     command.addAll(QUICK_STARTUP);
     command.addAll(List.of(arguments));
     return command;
+  }
+
+  /**
+   * Starts a process, and copies its standard error to {@code System.err}, which the test runner
+   * keeps with the test class. An inherited stream would go to the console. {@link Process#destroy}
+   * ends the copying, and {@link ProcessHandle#destroy} does not.
+   */
+  public static Process startLogged(List<String> command) throws IOException {
+    Process process = new ProcessBuilder(command).start();
+    PrintStream log = System.err;
+    Thread copier =
+        new Thread(
+            () -> {
+              try {
+                process.errorReader(StandardCharsets.UTF_8).lines().forEach(log::println);
+              } catch (UncheckedIOException closed) {
+                // The process was destroyed.
+              }
+            },
+            "log-of-" + process.pid());
+    copier.setDaemon(true);
+    copier.start();
+    return process;
   }
 }

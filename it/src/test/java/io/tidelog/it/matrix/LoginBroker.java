@@ -2,6 +2,7 @@ package io.tidelog.it.matrix;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.charset.StandardCharsets;
 import io.tidelog.cli.Tidelog;
 import io.tidelog.it.matrix.LoginMethod.Credential;
 import io.tidelog.testkit.ChildJvm;
@@ -63,7 +64,9 @@ final class LoginBroker implements AutoCloseable {
     Path file = Files.writeString(directory.resolve("server.properties"), node.properties());
     List<String> command = ChildJvm.command("-Xmx384m", kerberosProperty());
     if (isKafka) {
-      assertThat(node.format(file).inheritIO().start().waitFor()).isZero();
+      Process format = node.format(file).redirectErrorStream(true).start();
+String output = new String(format.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+assertThat(format.waitFor()).as(output).isZero();
       command.addAll(List.of(allowedUrlsProperty(), "kafka.Kafka", file.toString()));
     } else {
       command.addAll(List.of(Tidelog.class.getName(), "serve", file.toString()));
