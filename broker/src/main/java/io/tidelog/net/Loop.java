@@ -271,6 +271,10 @@ final class Loop implements EventLoop, Runnable {
     service.events().selected();
   }
 
+  boolean isPaused() {
+    return isPaused;
+  }
+
   /** Sockets do not end the pause, but a task does. */
   private void pause(long nanos) {
     isPaused = true;

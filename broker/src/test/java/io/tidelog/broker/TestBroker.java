@@ -2,6 +2,7 @@ package io.tidelog.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.testkit.LiveThreads;
 import io.tidelog.controller.Controller;
 import io.tidelog.controller.CreatedTopic;
 import io.tidelog.controller.NewTopic;
@@ -148,10 +149,7 @@ final class TestBroker implements Closeable {
 
   /** Threads that are ours by name; those of a test's own tools come and go. */
   static Set<Thread> threads() {
-    return Thread.getAllStackTraces().keySet().stream()
-        .filter(thread -> thread.getName().startsWith("tidelog"))
-        .filter(Thread::isAlive)
-        .collect(Collectors.toSet());
+    return LiveThreads.named(name -> name.startsWith("tidelog"));
   }
 
   /** That none is left; one that its pool no longer counts may be on its last instructions. */

@@ -2,6 +2,7 @@ package io.tidelog.handler;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.testkit.LiveThreads;
 import io.tidelog.replica.Topic;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -34,7 +35,7 @@ class FirstNeedOfGroupsTest {
 
   @BeforeEach
   void start() throws IOException {
-    before = Thread.getAllStackTraces().keySet();
+    before = LiveThreads.all();
     server = GroupServer.start(directory, Map.of("offsets.topic.num.partitions", "50"));
   }
 
@@ -44,7 +45,7 @@ class FirstNeedOfGroupsTest {
   }
 
   private Set<String> newThreads() {
-    return Thread.getAllStackTraces().keySet().stream()
+    return LiveThreads.all().stream()
         .filter(thread -> !before.contains(thread))
         .map(Thread::getName)
         .filter(name -> name.contains("group"))
@@ -94,7 +95,7 @@ class FirstNeedOfGroupsTest {
     ClassicMember.of(server, "group").joinAlone();
     assertThat(newThreads()).isNotEmpty();
     server.close();
-    for (Thread thread : Thread.getAllStackTraces().keySet()) {
+    for (Thread thread : LiveThreads.all()) {
       if (!before.contains(thread) && thread.getName().contains("group")) {
         thread.join(5_000);
       }

@@ -3,6 +3,7 @@ package io.tidelog.net;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tidelog.testkit.LiveThreads;
 import io.tidelog.handler.RequestDispatcher;
 import io.tidelog.net.HeldRequests.Held;
 import io.tidelog.protocol.Dispatcher;
@@ -290,8 +291,6 @@ class ServerLifeTest {
   }
 
   private static long loopThreads() {
-    return Thread.getAllStackTraces().keySet().stream()
-        .filter(thread -> thread.getName().startsWith("tidelog-loop"))
-        .count();
+    return LiveThreads.named(name -> name.startsWith("tidelog-loop")).size();
   }
 }

@@ -72,11 +72,11 @@ class TurnTest {
 
   @Test
   void a_loop_pauses_for_a_pipelining_client_until_another_thread_has_a_task() throws Exception {
-    AtomicReference<Thread> thread = new AtomicReference<>();
+    
     AtomicReference<EventLoop> loop = new AtomicReference<>();
     RequestHandler handler =
         (request, responder) -> {
-          thread.set(Thread.currentThread());
+          
           loop.set(request.loop());
           responder.complete(new MetadataResponseData());
         };
@@ -94,7 +94,7 @@ class TurnTest {
       awaitNextRound(loop.get());
       client.call(request);
       long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-      while (thread.get().getState() != Thread.State.TIMED_WAITING) {
+      while (!((Loop) loop.get()).isPaused()) {
         assertThat(System.nanoTime() - endNanos)
             .as("the time left for the pause to begin")
             .isNegative();

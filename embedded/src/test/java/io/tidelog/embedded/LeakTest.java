@@ -2,6 +2,7 @@ package io.tidelog.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.testkit.LiveThreads;
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.tidelog.testkit.Sample;
 import java.lang.management.ManagementFactory;
@@ -24,7 +25,7 @@ class LeakTest {
     for (int i = 0; i < WARM_UP_CYCLES; i++) {
       cycle(i);
     }
-    Set<Thread> threads = Thread.getAllStackTraces().keySet();
+    Set<Thread> threads = LiveThreads.all();
     long heapBytes = heapBytes();
     long descriptors = descriptors();
 
@@ -34,7 +35,7 @@ class LeakTest {
 
     // Before a collection, which would close the descriptors of lost channels.
     assertThat(descriptors()).isLessThanOrEqualTo(descriptors);
-    Set<Thread> added = new HashSet<>(Thread.getAllStackTraces().keySet());
+    Set<Thread> added = LiveThreads.all();
     added.removeAll(threads);
     for (Thread thread : added) {
       thread.join(10_000); // A pool reports its end just before its last thread exits.

@@ -71,6 +71,17 @@ class SourcesAreTidyTest {
     assertNowhere(project.files(".java"), "Thread\\.sl" + "eep|TimeUnit\\.[A-Z]+\\.sl" + "eep");
   }
 
+  /** Only its state shows that a thread waits for a monitor, or for a task of its pool. */
+  @Test
+  void no_other_test_inspects_the_stack_or_state_of_a_thread() {
+    List<Path> tests =
+        project.files(".java").stream()
+            .filter(file -> !isMain(file))
+            .filter(file -> !file.endsWith("Meanwhile.java") && !file.endsWith("WithHeldWork.java"))
+            .toList();
+    assertNowhere(tests, "getAllStack" + "Traces|[tT]hread(\\(\\))?\\.(getStackTrace|State\\b)|\\bThread" + "Info\\b");
+  }
+
   @Test
   void no_text_has_tabs_or_blanks_at_the_end_of_a_line() {
     assertNowhere(project.texts(), "\\t|[ \\t]+$");

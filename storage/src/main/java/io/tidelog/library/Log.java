@@ -219,4 +219,9 @@ public final class Log {
   public String toString() {
     return log.topicPartition().toString();
   }
+
+  /** Whether a reader waits for a record, or an append for its fsync. */
+  boolean hasWaiter() {
+    return waiter.hasWaiter();
+  }
 }

@@ -51,4 +51,14 @@ final class OffsetWaiter implements LogListener {
     }
     return true;
   }
+
+  /** Whether a thread waits in {@link #awaitBeyond}. */
+  boolean hasWaiter() {
+    lock.lock();
+    try {
+      return lock.hasWaiters(changed);
+    } finally {
+      lock.unlock();
+    }
+  }
 }

@@ -45,12 +45,11 @@ class LogDirectoryTest {
     return new Surroundings(disk, clock, new SplittableRandom(1), scheduler, StoreEvents.SILENT);
   }
 
-  /** Starts a call on another thread and returns when that thread waits. */
-  private static <T> FutureTask<T> blocked(Callable<T> call) {
+  /** Starts a call on another thread and returns when it waits for the log. */
+  private static <T> FutureTask<T> blocked(Log log, Callable<T> call) {
     FutureTask<T> task = new FutureTask<>(call);
-    Thread thread = new Thread(task);
-    thread.start();
-    while (thread.getState() != Thread.State.TIMED_WAITING && !task.isDone()) {
+    new Thread(task).start();
+    while (!log.hasWaiter() && !task.isDone()) {
       Thread.onSpinWait();
     }
     assertThat(task).isNotDone();
@@ -141,10 +140,10 @@ class LogDirectoryTest {
       log = directory.log("orders");
       RecordReader reader = log.readFrom(0);
       assertThat(reader.poll(Duration.ofMillis(1))).isEmpty();
-      FutureTask<LogRecord> first = blocked(reader::take);
+      FutureTask<LogRecord> first = blocked(log, reader::take);
       log.append("k", "v");
       assertThat(first.get().valueAsString()).isEqualTo("v");
-      second = blocked(reader::take);
+      second = blocked(log, reader::take);
     }
     assertThatThrownBy(second::get).hasCauseInstanceOf(IllegalStateException.class);
     assertThatThrownBy(() -> log.append("k", "v")).isInstanceOf(IllegalStateException.class);
@@ -157,7 +156,7 @@ class LogDirectoryTest {
     Surroundings around = around(new SimDisk(1), clock, scheduler);
     try (LogDirectory directory = LogDirectory.open(SIMULATED, Durability.FSYNC, around)) {
       Log log = directory.log("orders");
-      FutureTask<Long> append = blocked(() -> log.append("k", "v"));
+      FutureTask<Long> append = blocked(log, () -> log.append("k", "v"));
       assertThat(values(log.readFrom(0))).isEmpty();
       scheduler.runDue();
       assertThat(append.get()).isZero();

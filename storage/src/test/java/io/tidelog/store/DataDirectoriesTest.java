@@ -3,6 +3,7 @@ package io.tidelog.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tidelog.testkit.LiveThreads;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.DiskLockedException;
@@ -159,8 +160,6 @@ class DataDirectoriesTest {
   }
 
   private static Set<Thread> tidelogThreads() {
-    return Thread.getAllStackTraces().keySet().stream()
-        .filter(thread -> thread.isAlive() && thread.getName().startsWith("tidelog"))
-        .collect(Collectors.toSet());
+    return LiveThreads.named(name -> name.startsWith("tidelog"));
   }
 }

@@ -2,6 +2,7 @@ package io.tidelog.cluster.fetch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.testkit.LiveThreads;
 import io.tidelog.cluster.TestCluster;
 import io.tidelog.replica.Partition;
 import java.nio.file.Path;
@@ -66,8 +67,6 @@ class ManyPartitionsTest {
   }
 
   private static long fetcherThreads() {
-    return Thread.getAllStackTraces().keySet().stream()
-        .filter(thread -> thread.getName().matches("tidelog-node-\\d-fetcher-.*"))
-        .count();
+    return LiveThreads.named(name -> name.matches("tidelog-node-\\d-fetcher-.*")).size();
   }
 }

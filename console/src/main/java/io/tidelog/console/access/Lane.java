@@ -57,6 +57,11 @@ public final class Lane {
     release(client);
   }
 
+  /** Whether a request waits for a place. */
+  boolean hasWaiter() {
+    return running.hasQueuedThreads();
+  }
+
   private synchronized boolean admit(Object client) {
     if (admitted >= places + (admittedByClient.containsKey(client) ? 0 : RESERVED_PLACES)) {
       return false;

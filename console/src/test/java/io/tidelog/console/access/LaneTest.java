@@ -16,11 +16,10 @@ class LaneTest {
     assertThatThrownBy(() -> lane.enter("greedy")).hasMessageContaining("busy");
 
     FutureTask<String> entered = new FutureTask<>(() -> lane.enter("other"), "entered");
-    Thread other = new Thread(entered);
-    other.start();
+    new Thread(entered).start();
     await()
         .pollInterval(Duration.ofMillis(5))
-        .until(() -> entered.isDone() || other.getState() == Thread.State.TIMED_WAITING);
+        .until(() -> entered.isDone() || lane.hasWaiter());
     lane.leave("greedy");
 
     assertThat(entered.get()).isEqualTo("entered");
