@@ -13,6 +13,8 @@
   <description>What tests need: a disk that can crash, clocks, models</description>
   <dependencies>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-disk</artifactId></dependency>
+    <!-- Only for the package testkit.kafka. -->
+    <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><optional>true</optional></dependency>
     <!-- Only for the package testkit.security. -->
     <dependency><groupId>org.bitbucket.b_c</groupId><artifactId>jose4j</artifactId><optional>true</optional></dependency>
     <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId><optional>true</optional></dependency>

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tidelog.log.AppendSource;
 import io.tidelog.replica.Topic;
 import io.tidelog.testkit.CapturedLog;
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -44,7 +45,6 @@ import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.metadata.authorizer.StandardAuthorizer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -166,9 +166,7 @@ class AclsTest {
   void a_removed_acl_stops_a_running_consumer() throws Exception {
     try (TestBroker broker = start();
         Admin admin = Admin.create(client(broker));
-        KafkaConsumer<byte[], byte[]> consumer =
-            new KafkaConsumer<>(
-                client(broker), new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
+        KafkaConsumer<byte[], byte[]> consumer = TestClients.bytesConsumer(client(broker))) {
       Topic topic = broker.create("orders");
       // It may still describe the topic, so that only Fetch can stop it.
       grant(broker, MAY_READ, acl(ResourceType.TOPIC, "orders", ME, AclOperation.DESCRIBE));

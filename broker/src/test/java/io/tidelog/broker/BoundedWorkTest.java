@@ -2,8 +2,8 @@ package io.tidelog.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.net.RawClient;
 import io.tidelog.testkit.CapturedLog;
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -132,7 +132,7 @@ class BrokerLifeTest {
       try (DataClient inside = broker.dataClient();
           DataClient outside =
               new DataClient(
-                  io.tidelog.net.RawClient.connect(broker.broker().addresses().get(1)))) {
+                  io.tidelog.testkit.kafka.RawClient.connect(broker.broker().addresses().get(1)))) {
         inside.produce(topic, 0, Batches.of("a"));
         assertThat(Batches.values(outside.fetch(topic, 0, 0))).containsExactly("a");
       }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.record.RecordBatch;
 import io.tidelog.replica.Topic;
+import io.tidelog.testkit.kafka.TestClients;
 import io.tidelog.verify.FindingKind;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -17,16 +18,12 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -58,8 +55,7 @@ class DamagedPartitionTest extends WithBroker {
   }
 
   private void produce(int from, int to) throws Exception {
-    try (Producer<String, String> producer =
-        new KafkaProducer<>(servers(), new StringSerializer(), new StringSerializer())) {
+    try (Producer<String, String> producer = TestClients.producer(servers())) {
       for (int i = from; i < to; i++) {
         for (int partition = 0; partition < 2; partition++) {
           producer.send(new ProducerRecord<>("orders", partition, null, "value " + i)).get();
@@ -99,8 +95,7 @@ class DamagedPartitionTest extends WithBroker {
   void kafkas_consumer_reads_on_where_it_is_told_to() throws Exception {
     damaged();
     produce(RECORDS, RECORDS + 1);
-    try (Consumer<String, String> consumer =
-        new KafkaConsumer<>(servers(), new StringDeserializer(), new StringDeserializer())) {
+    try (Consumer<String, String> consumer = TestClients.consumer(servers())) {
       consumer.assign(List.of(DAMAGED_PARTITION));
       consumer.seek(DAMAGED_PARTITION, 0);
       List<String> values = new ArrayList<>();

@@ -4,12 +4,12 @@ import static org.apache.kafka.common.acl.AclBindingFilter.ANY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tidelog.net.RawClient;
 import io.tidelog.store.Scheduler;
 import io.tidelog.store.Surroundings;
 import io.tidelog.store.ThreadScheduler;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

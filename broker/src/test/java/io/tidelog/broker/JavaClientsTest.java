@@ -3,6 +3,7 @@ package io.tidelog.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.replica.Topic;
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,17 +15,13 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndTimestamp;
-import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RecordTooLargeException;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -179,11 +176,11 @@ class JavaClientsTest {
   }
 
   private Producer<String, String> producer(Map<String, String> settings) {
-    return new KafkaProducer<>(with(settings), new StringSerializer(), new StringSerializer());
+    return TestClients.producer(with(settings));
   }
 
   private Consumer<String, String> consumer(Map<String, String> settings) {
-    return new KafkaConsumer<>(with(settings), new StringDeserializer(), new StringDeserializer());
+    return TestClients.consumer(with(settings));
   }
 
   private Map<String, Object> with(Map<String, String> settings) {

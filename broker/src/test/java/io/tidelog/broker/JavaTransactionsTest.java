@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.metadata.FeatureLevels;
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,16 +15,12 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InvalidProducerEpochException;
 import org.apache.kafka.common.errors.ProducerFencedException;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -68,16 +65,13 @@ class JavaTransactionsTest {
 
   private Producer<String, String> producer(String transactionalId) {
     Producer<String, String> producer =
-        new KafkaProducer<>(
-            with(Map.of("transactional.id", transactionalId)),
-            new StringSerializer(),
-            new StringSerializer());
+        TestClients.producer(with(Map.of("transactional.id", transactionalId)));
     producer.initTransactions();
     return producer;
   }
 
   private Consumer<String, String> consumer(String isolation) {
-    return new KafkaConsumer<>(
+    return TestClients.consumer(
         with(
             Map.of(
                 "isolation.level",
@@ -89,9 +83,7 @@ class JavaTransactionsTest {
                 "auto.offset.reset",
                 "earliest",
                 "fetch.max.wait.ms",
-                "10")),
-        new StringDeserializer(),
-        new StringDeserializer());
+                "10")));
   }
 
   /** The values of partition 0 up to what a reader may see now. */
@@ -100,10 +92,7 @@ class JavaTransactionsTest {
     try (Consumer<String, String> consumer = consumer(isolation)) {
       consumer.assign(List.of(PARTITION));
       consumer.seekToBeginning(List.of(PARTITION));
-      long end = consumer.endOffsets(List.of(PARTITION)).get(PARTITION);
-      while (consumer.position(PARTITION) < end) {
-        consumer.poll(Duration.ofSeconds(1)).forEach(record -> values.add(record.value()));
-      }
+      TestClients.readToEnd(consumer, PARTITION).forEach(record -> values.add(record.value()));
     }
     return values;
   }
@@ -213,8 +202,7 @@ class JavaTransactionsTest {
     try (Producer<String, String> one = producer("one");
         Producer<String, String> two = producer("two");
         Producer<String, String> three = producer("three");
-        Producer<String, String> plain =
-            new KafkaProducer<>(with(Map.of()), new StringSerializer(), new StringSerializer())) {
+        Producer<String, String> plain = TestClients.producer(with(Map.of()))) {
       one.beginTransaction();
       two.beginTransaction();
       three.beginTransaction();

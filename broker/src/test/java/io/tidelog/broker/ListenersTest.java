@@ -3,11 +3,11 @@ package io.tidelog.broker;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.net.RawClient;
 import io.tidelog.net.SaslRequests;
 import io.tidelog.quota.ConnectionQuotas;
 import io.tidelog.testkit.CapturedLog;
 import io.tidelog.testkit.ChildJvm;
+import io.tidelog.testkit.kafka.RawClient;
 import io.tidelog.testkit.security.TestAuthority;
 import io.tidelog.testkit.security.TestAuthority.Identity;
 import java.nio.file.Path;

@@ -3,8 +3,9 @@ package io.tidelog.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tidelog.net.RawClient;
 import io.tidelog.replica.Topic;
+import io.tidelog.testkit.kafka.RawClient;
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,8 +36,6 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AlterReplicaLogDirsRequest;
 import org.apache.kafka.common.requests.AlterReplicaLogDirsResponse;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -87,7 +86,7 @@ class MovedReplicasTest {
     Map<String, Object> settings = client();
     settings.put("linger.ms", "0");
     settings.put("batch.size", "0");
-    return new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
+    return TestClients.producer(settings);
   }
 
   private KafkaConsumer<String, String> consumer() {
@@ -95,7 +94,7 @@ class MovedReplicasTest {
     settings.put("group.id", "readers");
     settings.put("auto.offset.reset", "earliest");
     settings.put("enable.auto.commit", "false");
-    return new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
+    return TestClients.consumer(settings);
   }
 
   private Path directory(String topic) {

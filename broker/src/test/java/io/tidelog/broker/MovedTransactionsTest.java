@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.log.PartitionLog;
 import io.tidelog.replica.Topic;
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,8 +21,6 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionReplica;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -74,7 +73,7 @@ class MovedTransactionsTest {
     Map<String, Object> settings = client();
     settings.put("linger.ms", "0");
     settings.putAll(more);
-    return new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
+    return TestClients.producer(settings);
   }
 
   private KafkaProducer<String, String> teller() {
@@ -93,14 +92,10 @@ class MovedTransactionsTest {
     Map<String, Object> settings = client();
     settings.put("isolation.level", "read_committed");
     List<String> values = new ArrayList<>();
-    try (KafkaConsumer<String, String> consumer =
-        new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
+    try (KafkaConsumer<String, String> consumer = TestClients.consumer(settings)) {
       consumer.assign(List.of(ORDERS));
       consumer.seekToBeginning(List.of(ORDERS));
-      long end = consumer.endOffsets(List.of(ORDERS)).get(ORDERS);
-      while (consumer.position(ORDERS) < end) {
-        consumer.poll(Duration.ofMillis(100)).forEach(record -> values.add(record.value()));
-      }
+      TestClients.readToEnd(consumer, ORDERS).forEach(record -> values.add(record.value()));
     }
     values.removeIf(value -> value.length() == LARGE_BYTES);
     return values;

@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.disk.DiskFile;
 import io.tidelog.log.LogHealing;
-import io.tidelog.net.RawClient;
 import io.tidelog.replica.Topic;
 import io.tidelog.security.acl.Permission;
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.controller.Controller;
 import io.tidelog.controller.QuotaEdit;
-import io.tidelog.net.RawClient;
 import io.tidelog.quota.QuotaImages;
 import io.tidelog.replica.Topic;
 import io.tidelog.store.Surroundings;
 import io.tidelog.store.ThreadScheduler;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -3,9 +3,10 @@ package io.tidelog.broker;
 import static org.apache.kafka.clients.consumer.AcknowledgeType.ACCEPT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.net.RawClient;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.replica.Topic;
+import io.tidelog.testkit.kafka.RawClient;
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -21,7 +22,6 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.InitializeShareGroupStateRequestData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.InitializeShareGroupStateRequest;
-import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -185,7 +185,7 @@ class ReusedOffsetsTest {
             10,
             "retry.backoff.ms",
             10);
-    var consumer = new KafkaConsumer<>(configs, new StringDeserializer(), new StringDeserializer());
+    var consumer = TestClients.consumer(configs);
     consumer.assign(List.of(JOBS));
     return consumer;
   }

@@ -10,8 +10,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.metrics.ShareProbe;
 import io.tidelog.metrics.ShareWindow;
-import io.tidelog.net.RawClient;
 import io.tidelog.replica.Topic;
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

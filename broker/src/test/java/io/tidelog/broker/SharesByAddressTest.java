@@ -3,22 +3,16 @@ package io.tidelog.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
-import java.io.DataInputStream;
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Map;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupRequestData.JoinGroupRequestProtocol;
-import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.requests.AbstractResponse;
-import org.apache.kafka.common.requests.JoinGroupResponse;
-import org.apache.kafka.common.requests.RequestHeader;
-import org.apache.kafka.common.requests.RequestUtils;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -67,16 +61,10 @@ class SharesByAddressTest {
             .setSessionTimeoutMs(600_000)
             .setRebalanceTimeoutMs(600_000);
     join.protocols().add(new JoinGroupRequestProtocol().setName("p").setMetadata(new byte[25_000]));
-    RequestHeader header = new RequestHeader(ApiKeys.JOIN_GROUP, (short) 5, "test", 1);
-    ByteBuffer frame =
-        RequestUtils.serialize(header.data(), header.headerVersion(), join, header.apiVersion());
-    try (Socket socket =
-        new Socket(InetAddress.getByName("127.0.0.1"), port, InetAddress.getByName(source), 0)) {
-      ByteBuffer whole = ByteBuffer.allocate(Integer.BYTES + frame.remaining());
-      socket.getOutputStream().write(whole.putInt(frame.remaining()).put(frame).array());
-      DataInputStream in = new DataInputStream(socket.getInputStream());
-      ByteBuffer response = ByteBuffer.wrap(in.readNBytes(in.readInt()));
-      return ((JoinGroupResponse) AbstractResponse.parseResponse(response, header)).error();
+    InetAddress host = InetAddress.getByName("127.0.0.1");
+    try (RawClient client =
+        RawClient.over(new Socket(host, port, InetAddress.getByName(source), 0)).as("test")) {
+      return client.errorOf(join, 5);
     } catch (BindException e) {
       return abort("This machine does not have the address " + source);
     }

@@ -2,7 +2,6 @@ package io.tidelog.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.testkit.LiveThreads;
 import io.tidelog.controller.Controller;
 import io.tidelog.controller.CreatedTopic;
 import io.tidelog.controller.NewTopic;
@@ -10,11 +9,12 @@ import io.tidelog.controller.Outcome;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.log.PartitionLog;
-import io.tidelog.net.RawClient;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Topic;
 import io.tidelog.store.Surroundings;
 import io.tidelog.store.ThreadScheduler;
+import io.tidelog.testkit.LiveThreads;
+import io.tidelog.testkit.kafka.RawClient;
 import io.tidelog.verify.FindingKind;
 import java.io.Closeable;
 import java.io.IOException;
@@ -25,7 +25,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import org.slf4j.LoggerFactory;
 
 /**

@@ -1,7 +1,7 @@
 package io.tidelog.broker;
 
-import io.tidelog.net.RawClient;
 import io.tidelog.replica.Topic;
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;

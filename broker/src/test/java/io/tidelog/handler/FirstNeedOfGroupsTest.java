@@ -2,8 +2,8 @@ package io.tidelog.handler;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.testkit.LiveThreads;
 import io.tidelog.replica.Topic;
+import io.tidelog.testkit.LiveThreads;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -2,6 +2,7 @@ package io.tidelog.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.testkit.kafka.RawClient;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;

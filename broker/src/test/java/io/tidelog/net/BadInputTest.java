@@ -3,6 +3,7 @@ package io.tidelog.net;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.testkit.CapturedLog;
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tidelog.net.HeldRequests.Held;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.testkit.CapturedLog;
+import io.tidelog.testkit.kafka.RawClient;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;

@@ -1,5 +1,6 @@
 package io.tidelog.net;
 
+import io.tidelog.testkit.kafka.RawClient;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;

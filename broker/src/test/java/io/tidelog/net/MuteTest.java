@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.Responder;
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

@@ -3,6 +3,7 @@ package io.tidelog.net;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.net.HeldRequests.Held;
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

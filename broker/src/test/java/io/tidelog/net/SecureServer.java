@@ -4,6 +4,7 @@ import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.security.auth.Authentication;
+import io.tidelog.testkit.kafka.RawClient;
 import io.tidelog.testkit.security.TestAuthority;
 import io.tidelog.testkit.security.TestAuthority.Identity;
 import java.io.Closeable;

@@ -3,13 +3,14 @@ package io.tidelog.net;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tidelog.testkit.LiveThreads;
 import io.tidelog.handler.RequestDispatcher;
 import io.tidelog.net.HeldRequests.Held;
 import io.tidelog.protocol.Dispatcher;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.testkit.CapturedLog;
+import io.tidelog.testkit.LiveThreads;
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.net.HeldRequests.Held;
 import io.tidelog.testkit.CapturedLog;
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

@@ -10,6 +10,7 @@ import io.tidelog.protocol.EventLoop;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -2,6 +2,7 @@ package io.tidelog.net;
 
 import io.tidelog.protocol.RecordsSlice;
 import io.tidelog.protocol.SliceRecords;
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

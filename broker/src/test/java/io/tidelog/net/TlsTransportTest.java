@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.testkit.CapturedLog;
+import io.tidelog.testkit.kafka.RawClient;
 import io.tidelog.testkit.security.TestAuthority;
 import io.tidelog.testkit.security.TestAuthority.Identity;
 import java.io.ByteArrayOutputStream;

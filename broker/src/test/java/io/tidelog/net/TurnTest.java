@@ -6,6 +6,7 @@ import io.tidelog.handler.RequestDispatcher;
 import io.tidelog.protocol.EventLoop;
 import io.tidelog.protocol.Frames;
 import io.tidelog.protocol.RequestHandler;
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.ByteArrayOutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -72,11 +73,10 @@ class TurnTest {
 
   @Test
   void a_loop_pauses_for_a_pipelining_client_until_another_thread_has_a_task() throws Exception {
-    
+
     AtomicReference<EventLoop> loop = new AtomicReference<>();
     RequestHandler handler =
         (request, responder) -> {
-          
           loop.set(request.loop());
           responder.complete(new MetadataResponseData());
         };

@@ -14,6 +14,7 @@ import io.tidelog.console.Console;
 import io.tidelog.console.ConsoleSettings;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.testkit.Ports;
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -31,8 +32,6 @@ import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AccessControlEntry;
@@ -44,8 +43,6 @@ import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -115,8 +112,7 @@ class GiveUpTest {
     try (first;
         Broker second = Broker.start(settings(2));
         Admin admin = Admin.create(client("admin"));
-        var producer =
-            new KafkaProducer<>(client("admin"), new StringSerializer(), new StringSerializer())) {
+        var producer = TestClients.producer(client("admin"))) {
       NewTopic topic =
           new NewTopic("orders", Map.of(0, List.of(1, 2)))
               .configs(Map.of("internal.segment.bytes", "600"));
@@ -239,8 +235,7 @@ class GiveUpTest {
 
   private List<Long> consume() {
     List<Long> offsets = new ArrayList<>();
-    try (var consumer =
-        new KafkaConsumer<>(client("admin"), new StringDeserializer(), new StringDeserializer())) {
+    try (var consumer = TestClients.consumer(client("admin"))) {
       TopicPartition partition = new TopicPartition("orders", 0);
       consumer.assign(List.of(partition));
       consumer.seek(partition, 0);

@@ -11,6 +11,7 @@ import io.tidelog.broker.Broker;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.log.PartitionLog;
+import io.tidelog.testkit.kafka.TestClients;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,9 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -37,11 +36,7 @@ class BackupInClusterTest {
             "3600000");
     try (TestCluster cluster = TestCluster.start(root, 3, settings);
         Archive archive = Archive.of(settings, new NioDisk());
-        var producer =
-            new KafkaProducer<>(
-                Map.<String, Object>of("bootstrap.servers", cluster.address(3)),
-                new StringSerializer(),
-                new StringSerializer())) {
+        var producer = TestClients.producer(cluster.address(3))) {
       cluster
           .admin()
           .createTopics(List.of(new NewTopic("orders", Map.of(0, List.of(3)))))
@@ -86,11 +81,7 @@ class BackupInClusterTest {
                       .createTopics(List.of(new NewTopic("orders", Map.of(0, List.of(1, 2)))))
                       .all()
                       .get());
-      try (var producer =
-          new KafkaProducer<>(
-              Map.<String, Object>of("bootstrap.servers", cluster.address(1)),
-              new StringSerializer(),
-              new StringSerializer())) {
+      try (var producer = TestClients.producer(cluster.address(1))) {
         producer.send(new ProducerRecord<>("orders", "in the point")).get();
         writePoint(cluster.broker(1));
         await()

@@ -12,6 +12,7 @@ import io.tidelog.broker.StartupError;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.library.LogDirectory;
 import io.tidelog.metrics.snapshot.BrokerMonitor;
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -34,7 +35,6 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.quota.ClientQuotaAlteration;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.metadata.PartitionRegistration;
 import org.junit.jupiter.api.AfterAll;
@@ -80,11 +80,7 @@ class BrokerInClusterTest {
   }
 
   private static RecordMetadata produce(String topic, int bytes) throws Exception {
-    try (KafkaProducer<byte[], byte[]> producer =
-        new KafkaProducer<>(
-            Map.of("bootstrap.servers", cluster.address(1)),
-            new ByteArraySerializer(),
-            new ByteArraySerializer())) {
+    try (KafkaProducer<byte[], byte[]> producer = TestClients.bytesProducer(cluster.address(1))) {
       return producer.send(new ProducerRecord<>(topic, new byte[bytes])).get();
     }
   }

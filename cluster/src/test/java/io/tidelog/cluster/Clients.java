@@ -1,18 +1,14 @@
 package io.tidelog.cluster;
 
-import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.testkit.kafka.TestClients;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 
@@ -32,9 +28,7 @@ final class Clients {
   }
 
   static KafkaProducer<String, String> producer(String bootstrap, Map<String, Object> settings) {
-    Map<String, Object> all = new HashMap<>(settings);
-    all.put("bootstrap.servers", bootstrap);
-    return new KafkaProducer<>(all, new StringSerializer(), new StringSerializer());
+    return TestClients.producer(bootstrap, settings);
   }
 
   /** All committed records of a partition. */
@@ -49,17 +43,9 @@ final class Clients {
             "earliest",
             "fetch.max.wait.ms",
             10);
-    try (KafkaConsumer<String, String> consumer =
-        new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
+    try (KafkaConsumer<String, String> consumer = TestClients.consumer(settings)) {
       consumer.assign(List.of(partition));
-      long end = consumer.endOffsets(List.of(partition)).get(partition);
-      List<ConsumerRecord<String, String>> records = new ArrayList<>();
-      long deadline = System.nanoTime() + PATIENCE.toNanos();
-      while (consumer.position(partition) < end) {
-        assertThat(deadline - System.nanoTime()).as("time left to read %s", partition).isPositive();
-        consumer.poll(Duration.ofMillis(50)).forEach(records::add);
-      }
-      return records;
+      return TestClients.readToEnd(consumer, partition);
     }
   }
 

@@ -11,6 +11,7 @@ import io.tidelog.metrics.snapshot.GroupLag;
 import io.tidelog.replica.LeaderReplica;
 import io.tidelog.replica.Partition;
 import io.tidelog.testkit.Sample;
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -42,8 +43,6 @@ import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.TimeoutException;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -388,14 +387,13 @@ class CoordinatorFailoverTest {
     all.put("retry.backoff.ms", 20);
     all.put("retry.backoff.max.ms", 100);
     all.put("reconnect.backoff.max.ms", 100);
-    return new KafkaProducer<>(all, new StringSerializer(), new StringSerializer());
+    return TestClients.producer(all);
   }
 
   private static KafkaConsumer<String, String> consumer(String bootstrap, String group) {
-    return new KafkaConsumer<>(
+    return TestClients.consumer(
+        bootstrap,
         Map.of(
-            "bootstrap.servers",
-            bootstrap,
             "group.id",
             group,
             "enable.auto.commit",
@@ -409,9 +407,7 @@ class CoordinatorFailoverTest {
             "retry.backoff.max.ms",
             100,
             "reconnect.backoff.max.ms",
-            100),
-        new StringDeserializer(),
-        new StringDeserializer());
+            100));
   }
 
   private static void await(String what, Callable<Boolean> condition) {

@@ -3,6 +3,7 @@ package io.tidelog.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.replica.Partition;
+import io.tidelog.testkit.kafka.TestClients;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,7 +17,6 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.DirectoryId;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -34,11 +34,7 @@ class LostDirectoryTest {
         new NewTopic("t", Map.of(0, List.of(2, 3), 1, List.of(2, 3)))
             .configs(Map.of("min.insync.replicas", Integer.toString(minIsr)));
     cluster.admin().createTopics(List.of(topic)).all().get();
-    try (KafkaProducer<String, String> producer =
-        new KafkaProducer<>(
-            Map.of("bootstrap.servers", cluster.bootstrap()),
-            new StringSerializer(),
-            new StringSerializer())) {
+    try (KafkaProducer<String, String> producer = TestClients.producer(cluster.bootstrap())) {
       for (int i = 0; i < 2 * RECORDS; i++) {
         producer.send(new ProducerRecord<>("t", i % 2, null, "v")).get();
       }

@@ -4,6 +4,7 @@ import static io.tidelog.cluster.Clients.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.replica.Partition;
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,7 +17,6 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.replica.RackAwareReplicaSelector;
-import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -114,8 +114,7 @@ class RacksAndElectionsTest {
     Map<String, Object> settings =
         Map.of(
             "bootstrap.servers", cluster.address(1), "client.rack", rack, "fetch.max.wait.ms", 10);
-    try (KafkaConsumer<String, String> consumer =
-        new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
+    try (KafkaConsumer<String, String> consumer = TestClients.consumer(settings)) {
       TopicPartition partition = new TopicPartition("racks", 0);
       consumer.assign(List.of(partition));
       consumer.seek(partition, 0);

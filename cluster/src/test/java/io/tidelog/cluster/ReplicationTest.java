@@ -7,8 +7,8 @@ import io.tidelog.metrics.snapshot.ClusterStats;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.ReplicaListener;
 import io.tidelog.replica.ReplicaManager;
+import io.tidelog.testkit.kafka.TestClients;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -31,8 +31,6 @@ import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.NotEnoughReplicasException;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.apache.kafka.image.MetadataImage;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -119,7 +117,7 @@ class ReplicationTest {
   private KafkaProducer<String, String> producer(Map<String, Object> overrides) {
     Map<String, Object> settings = new HashMap<>(overrides);
     settings.putAll(Map.of("bootstrap.servers", cluster.address(1), "acks", "all", "linger.ms", 0));
-    return new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
+    return TestClients.producer(settings);
   }
 
   private void produce(KafkaProducer<String, String> producer) throws Exception {
@@ -133,16 +131,10 @@ class ReplicationTest {
   private List<String> consumeAll() {
     List<String> values = new ArrayList<>();
     try (KafkaConsumer<String, String> consumer =
-        new KafkaConsumer<>(
-            Map.of("bootstrap.servers", cluster.address(1), "fetch.max.wait.ms", 10),
-            new StringDeserializer(),
-            new StringDeserializer())) {
+        TestClients.consumer(cluster.address(1), Map.of("fetch.max.wait.ms", 10))) {
       consumer.assign(List.of(ORDERS));
       consumer.seek(ORDERS, 0);
-      long end = consumer.endOffsets(List.of(ORDERS)).get(ORDERS);
-      while (consumer.position(ORDERS) < end) {
-        consumer.poll(Duration.ofMillis(100)).forEach(record -> values.add(record.value()));
-      }
+      TestClients.readToEnd(consumer, ORDERS).forEach(record -> values.add(record.value()));
     }
     return values;
   }

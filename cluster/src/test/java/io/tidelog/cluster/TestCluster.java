@@ -3,12 +3,10 @@ package io.tidelog.cluster;
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.broker.Parts;
-import io.tidelog.testkit.Ports;
+import io.tidelog.testkit.kafka.ClusterHarness;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,30 +18,24 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.apache.kafka.clients.admin.Admin;
 
-/**
- * Nodes in this JVM, on loopback. Nodes 1 to N are brokers and the voters of a static quorum. A
- * node with a higher id is only a broker. Not thread-safe.
- */
-public final class TestCluster implements AutoCloseable {
-  public static final String CLUSTER_ID = "MkU3OEVBNTcwNTJENDM2Qk";
+/** A cluster whose nodes run in this JVM, on loopback. Not thread-safe. */
+public final class TestCluster extends ClusterHarness implements AutoCloseable {
 
-  private final Path root;
-  private final int voters;
-  private final Map<String, String> common;
-  private final Map<Integer, Integer> ports = new HashMap<>();
   private final Map<Integer, Broker> running = new ConcurrentHashMap<>();
   private final Map<Integer, SplitDisk> disks = new ConcurrentHashMap<>();
-  private Admin admin;
 
   /** Starts no node. */
   public TestCluster(Path root, int voters, Map<String, String> settings) {
-    this.root = root;
-    this.voters = voters;
-    this.common = settings;
+    super(root, voters, withQuickQuorum(settings));
+  }
+
+  private static Map<String, String> withQuickQuorum(Map<String, String> settings) {
+    Map<String, String> all = new HashMap<>(settings);
+    all.putIfAbsent("controller.quorum.election.timeout.ms", "300");
+    all.putIfAbsent("controller.quorum.append.linger.ms", "1");
+    return all;
   }
 
   /** Starts the voters, with these settings over the defaults for tests. */
@@ -57,37 +49,6 @@ public final class TestCluster implements AutoCloseable {
       cluster.close();
       throw e;
     }
-  }
-
-  /** A new map with the settings of a node. */
-  public Map<String, String> settingsOf(int id) {
-    boolean isVoter = id <= voters;
-    String replicas = Integer.toString(Math.min(3, voters));
-    Map<String, String> settings = new HashMap<>();
-    settings.put("tidelog.cluster.enable", "true");
-    settings.put("cluster.id", CLUSTER_ID);
-    settings.put("node.id", Integer.toString(id));
-    settings.put("process.roles", isVoter ? "broker,controller" : "broker");
-    settings.put(
-        "listeners",
-        "PLAINTEXT://" + address(id) + (isVoter ? ",CONTROLLER://" + controllerAddress(id) : ""));
-    settings.put("controller.listener.names", "CONTROLLER");
-    settings.put(
-        "controller.quorum.voters",
-        IntStream.rangeClosed(1, voters)
-            .mapToObj(voter -> voter + "@" + controllerAddress(voter))
-            .collect(Collectors.joining(",")));
-    settings.put("log.dirs", directory(id).toString());
-    settings.put("offsets.topic.replication.factor", replicas);
-    settings.put("offsets.topic.num.partitions", "3");
-    settings.put("transaction.state.log.replication.factor", replicas);
-    settings.put("transaction.state.log.min.isr", voters > 2 ? "2" : "1");
-    settings.put("transaction.state.log.num.partitions", "3");
-    settings.put("group.initial.rebalance.delay.ms", "0");
-    settings.put("controller.quorum.election.timeout.ms", "300");
-    settings.put("controller.quorum.append.linger.ms", "1");
-    settings.putAll(common);
-    return settings;
   }
 
   /** Starts these nodes together, because each waits for the quorum. */
@@ -138,50 +99,9 @@ public final class TestCluster implements AutoCloseable {
     return Objects.requireNonNull(running.get(id), "The node is not running");
   }
 
-  /** The ids of the running nodes, in order. */
+  @Override
   public List<Integer> ids() {
     return running.keySet().stream().sorted().toList();
-  }
-
-  public Path directory(int id) {
-    return root.resolve("node-" + id);
-  }
-
-  /** HOST:PORT of a node's broker listener. */
-  public String address(int id) {
-    return "127.0.0.1:" + port(id);
-  }
-
-  /** HOST:PORT of a voter's controller listener. */
-  public String controllerAddress(int id) {
-    return "127.0.0.1:" + port(-id);
-  }
-
-  private int port(int key) {
-    try {
-      while (!ports.containsKey(key)) {
-        int port = Ports.free();
-        if (!ports.containsValue(port)) {
-          ports.put(key, port);
-        }
-      }
-      return ports.get(key);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  /** The addresses of the running nodes. */
-  public String bootstrap() {
-    return ids().stream().map(this::address).collect(Collectors.joining(","));
-  }
-
-  /** A shared client, which is closed with the cluster. */
-  public Admin admin() {
-    if (admin == null) {
-      admin = Admin.create(Map.of("bootstrap.servers", bootstrap()));
-    }
-    return admin;
   }
 
   /** Stops a node with a controlled shutdown. */
@@ -196,9 +116,7 @@ public final class TestCluster implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    if (admin != null) {
-      admin.close(Duration.ZERO);
-    }
+    closeAdmin();
     try (Parts all = new Parts()) {
       ids().forEach(id -> all.add(running.remove(id)::closeWithoutHandover));
     }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.tidelog.metrics.RemoteProbe;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.replica.Partition;
+import io.tidelog.testkit.kafka.TestClients;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,8 +23,6 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -131,11 +130,7 @@ class TieredReplicationTest {
   }
 
   private void produce(int from, int to) throws Exception {
-    try (KafkaProducer<String, String> producer =
-        new KafkaProducer<>(
-            Map.of("bootstrap.servers", cluster.address(1)),
-            new StringSerializer(),
-            new StringSerializer())) {
+    try (KafkaProducer<String, String> producer = TestClients.producer(cluster.address(1))) {
       for (String value : values(from, to)) {
         producer.send(new ProducerRecord<>(ORDERS.topic(), value)).get();
       }
@@ -145,16 +140,10 @@ class TieredReplicationTest {
   private List<String> consumeAll() {
     List<String> values = new ArrayList<>();
     try (KafkaConsumer<String, String> consumer =
-        new KafkaConsumer<>(
-            Map.of("bootstrap.servers", cluster.address(1), "auto.offset.reset", "none"),
-            new StringDeserializer(),
-            new StringDeserializer())) {
+        TestClients.consumer(cluster.address(1), Map.of("auto.offset.reset", "none"))) {
       consumer.assign(List.of(ORDERS));
       consumer.seek(ORDERS, 0);
-      long end = consumer.endOffsets(List.of(ORDERS)).get(ORDERS);
-      while (consumer.position(ORDERS) < end) {
-        consumer.poll(Duration.ofMillis(100)).forEach(record -> values.add(record.value()));
-      }
+      TestClients.readToEnd(consumer, ORDERS).forEach(record -> values.add(record.value()));
     }
     return values;
   }

@@ -2,7 +2,7 @@ package io.tidelog.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.time.Duration;
+import io.tidelog.testkit.kafka.TestClients;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -13,8 +13,6 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 
 /** Kafka's clients, outside the isolated class loader. Their settings are name, value, name… */
 final class Clients {
@@ -33,14 +31,13 @@ final class Clients {
   }
 
   static KafkaProducer<String, String> producer(Map<String, Object> base, String... settings) {
-    return new KafkaProducer<>(
-        with(base, settings), new StringSerializer(), new StringSerializer());
+    return TestClients.producer(with(base, settings));
   }
 
   static KafkaConsumer<String, String> consumer(EmbeddedTidelog broker, String... settings) {
     Map<String, Object> properties = with(broker.clientProperties(), settings);
     properties.putAll(Map.of("auto.offset.reset", "earliest", "fetch.max.wait.ms", "20"));
-    return new KafkaConsumer<>(properties, new StringDeserializer(), new StringDeserializer());
+    return TestClients.consumer(properties);
   }
 
   static Admin admin(EmbeddedTidelog broker) {
@@ -63,10 +60,7 @@ final class Clients {
     List<String> values = new ArrayList<>();
     try (var consumer = consumer(broker, "isolation.level", "read_committed")) {
       consumer.assign(List.of(partition));
-      long end = consumer.endOffsets(List.of(partition)).get(partition);
-      while (consumer.position(partition) < end) {
-        consumer.poll(Duration.ofMillis(20)).forEach(record -> values.add(record.value()));
-      }
+      TestClients.readToEnd(consumer, partition).forEach(record -> values.add(record.value()));
     }
     return values;
   }

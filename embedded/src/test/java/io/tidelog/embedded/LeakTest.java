@@ -2,12 +2,11 @@ package io.tidelog.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.testkit.LiveThreads;
 import com.sun.management.UnixOperatingSystemMXBean;
+import io.tidelog.testkit.LiveThreads;
 import io.tidelog.testkit.Sample;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.Set;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.producer.ProducerRecord;

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.tidelog.testkit.ChildJvm;
 import io.tidelog.testkit.KafkaNode;
 import io.tidelog.testkit.Ports;
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -25,18 +26,20 @@ import org.apache.kafka.common.message.CreateAclsRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.requests.CreateAclsRequest;
+import org.apache.kafka.network.RequestConvertToJson;
 import org.awaitility.Awaitility;
 
 /**
  * Kafka or Tidelog with an authorizer and SASL users, and the resources that the cases refer to.
  */
 final class AuthorizingBroker implements Closeable {
+  private static final String PASSWORD = "password";
   private static final Uuid UNKNOWN_ID = new Uuid(7, 7);
   private static final int ID_CHARS = 22;
   private static final String LONG_TIMEOUT_MS = "900000";
 
   private final int port;
-  private final Map<String, UserConnection> connections = new HashMap<>();
+  private final Map<String, RawClient> connections = new HashMap<>();
   private final Map<String, String> topicIds = new HashMap<>();
   private String hmac;
 
@@ -52,7 +55,7 @@ final class AuthorizingBroker implements Closeable {
         "PLAINTEXT://127.0.0.1:" + plainPort + ",SASL_PLAINTEXT://127.0.0.1:" + saslPort;
     String passwords =
         users.stream()
-            .map(user -> "user_" + user + "=\"" + UserConnection.PASSWORD + "\"")
+            .map(user -> "user_" + user + "=\"" + PASSWORD + "\"")
             .collect(Collectors.joining(" "));
     Map<String, String> settings = new HashMap<>(KafkaProcess.quick());
     settings.put("listeners", listeners + ",CONTROLLER://127.0.0.1:" + controllerPort);
@@ -82,9 +85,9 @@ final class AuthorizingBroker implements Closeable {
 
   JsonNode call(String user, ApiMessage request, short version) throws IOException {
     if (!connections.containsKey(user)) {
-      connections.put(user, new UserConnection(port, user));
+      connections.put(user, RawClient.connect("127.0.0.1:" + port).logIn(user, PASSWORD));
     }
-    return connections.get(user).call(request, version);
+    return RequestConvertToJson.response(connections.get(user).call(request, version), version);
   }
 
   /** Sends a request at its newest version. It may use $id:NAME and $hmac. */
@@ -296,7 +299,7 @@ final class AuthorizingBroker implements Closeable {
 
   @Override
   public void close() throws IOException {
-    for (UserConnection connection : connections.values()) {
+    for (RawClient connection : connections.values()) {
       connection.close();
     }
   }

@@ -2,6 +2,7 @@ package io.tidelog.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -102,7 +103,7 @@ final class BothBrokers implements AutoCloseable {
   }
 
   private static String answer(Side side, Asked asked) throws IOException {
-    String text = RawCall.ask(side.port(), asked.of(side)).data().toString();
+    String text = RawClient.callOnce(side.port(), asked.of(side)).data().toString();
     for (Map.Entry<String, Uuid> topic : side.ids.entrySet()) {
       text = text.replace(topic.getValue().toString(), "id of " + topic.getKey());
     }

@@ -79,8 +79,7 @@ public final class BrokerProcess implements AutoCloseable {
     for (String setting : options.settings()) {
       command.addAll(List.of("--set", setting));
     }
-    Process process =
-        ChildJvm.startLogged(command);
+    Process process = ChildJvm.startLogged(command);
     BufferedReader output =
         new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
     String line = output.readLine();

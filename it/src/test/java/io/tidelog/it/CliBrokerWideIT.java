@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -121,7 +122,7 @@ class CliBrokerWideIT {
             new TopicProduceData()
                 .setName("ledger")
                 .setPartitionData(List.of(new PartitionProduceData().setRecords(batch))));
-    assertThat(RawCall.ask(port, new ProduceRequest(body, (short) 11)).errorCounts())
+    assertThat(RawClient.callOnce(port, new ProduceRequest(body, (short) 11)).errorCounts())
         .containsOnlyKeys(Errors.NONE);
   }
 }

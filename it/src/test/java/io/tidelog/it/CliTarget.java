@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidelog.cli.Tidelog;
 import io.tidelog.cli.terminal.Streams;
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -22,8 +23,6 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
  * Runs {@code tidelog} commands in this JVM against one broker, Tidelog's or Kafka's.
@@ -134,12 +133,11 @@ record CliTarget(String name, String bootstrap, List<String> options) {
   }
 
   KafkaProducer<byte[], byte[]> producer(Map<String, Object> configs) {
-    return new KafkaProducer<>(with(configs), new ByteArraySerializer(), new ByteArraySerializer());
+    return TestClients.bytesProducer(with(configs));
   }
 
   KafkaConsumer<byte[], byte[]> consumer(Map<String, Object> configs) {
-    return new KafkaConsumer<>(
-        with(configs), new ByteArrayDeserializer(), new ByteArrayDeserializer());
+    return TestClients.bytesConsumer(with(configs));
   }
 
   private Map<String, Object> with(Map<String, Object> configs) {

@@ -3,6 +3,7 @@ package io.tidelog.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.testkit.Sample;
+import io.tidelog.testkit.kafka.TestClients;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,7 +20,6 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -106,7 +106,7 @@ class CommittedReadersIT {
     Map<String, Object> settings = new TreeMap<>(more);
     settings.put("bootstrap.servers", bootstrap);
     settings.put("linger.ms", 60_000);
-    return new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
+    return TestClients.producer(settings);
   }
 
   private static KafkaProducer<String, String> transactional(String bootstrap, String id) {

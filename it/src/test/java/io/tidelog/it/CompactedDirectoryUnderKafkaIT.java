@@ -7,10 +7,10 @@ import io.tidelog.broker.BrokerSettings;
 import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.NioDisk;
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +24,6 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -135,8 +134,7 @@ class CompactedDirectoryUnderKafkaIT {
   private static void transact(String bootstrap, int count) {
     Map<String, Object> settings =
         Map.of("bootstrap.servers", bootstrap, "transactional.id", TELLER);
-    try (KafkaProducer<String, String> producer =
-        new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+    try (KafkaProducer<String, String> producer = TestClients.producer(settings)) {
       producer.initTransactions();
       for (int i = 0; i < count; i++) {
         boolean isCommitted = i % 2 == 0;
@@ -214,13 +212,9 @@ class CompactedDirectoryUnderKafkaIT {
             bootstrap, Map.of("isolation.level", "read_committed", "enable.auto.commit", false))) {
       consumer.assign(List.of(ACCOUNTS));
       consumer.seekToBeginning(List.of(ACCOUNTS));
-      long end = consumer.endOffsets(List.of(ACCOUNTS)).get(ACCOUNTS);
-      while (consumer.position(ACCOUNTS) < end) {
-        consumer
-            .poll(Duration.ofMillis(100))
-            .forEach(
-                record -> records.add(record.offset() + " " + record.key() + " " + record.value()));
-      }
+      TestClients.readToEnd(consumer, ACCOUNTS)
+          .forEach(
+              record -> records.add(record.offset() + " " + record.key() + " " + record.value()));
     }
     return records;
   }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
+import io.tidelog.testkit.kafka.RawClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
@@ -52,7 +53,7 @@ class CompatibilityDocIT {
   private ApiVersionCollection tidelogs() throws Exception {
     try (Broker broker = Broker.start(BrokerSettings.embedded(directory))) {
       ApiVersionsRequest request = new ApiVersionsRequest.Builder().build();
-      return ((ApiVersionsResponse) RawCall.ask(broker.port(), request)).data().apiKeys();
+      return ((ApiVersionsResponse) RawClient.callOnce(broker.port(), request)).data().apiKeys();
     }
   }
 

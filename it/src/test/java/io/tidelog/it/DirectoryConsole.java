@@ -41,8 +41,7 @@ final class DirectoryConsole {
     command.addAll(ChildJvm.QUICK_STARTUP);
     command.addAll(List.of("-cp", System.getProperty("java.class.path"), "io.tidelog.cli.Tidelog"));
     command.addAll(List.of("console", "--dir", data.toString(), "--listen", "127.0.0.1:0"));
-    Process process =
-        ChildJvm.startLogged(command);
+    Process process = ChildJvm.startLogged(command);
     try {
       String line = process.inputReader(StandardCharsets.UTF_8).readLine();
       assertThat(line).startsWith("The console is at http://127.0.0.1:");

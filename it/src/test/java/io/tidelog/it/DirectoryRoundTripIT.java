@@ -2,6 +2,7 @@ package io.tidelog.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.testkit.kafka.TestClients;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -27,7 +28,6 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -169,8 +169,7 @@ class DirectoryRoundTripIT {
       String bootstrap, String topic, int partition, String codec, String prefix) throws Exception {
     Map<String, Object> settings =
         Map.of("bootstrap.servers", bootstrap, "compression.type", codec, "linger.ms", 50);
-    try (KafkaProducer<String, String> producer =
-        new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+    try (KafkaProducer<String, String> producer = TestClients.producer(settings)) {
       List<Future<?>> sent = new ArrayList<>();
       for (int i = 0; i < 20; i++) {
         List<Header> headers =

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.testkit.Ports;
 import io.tidelog.testkit.Sample;
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -25,7 +26,6 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.KafkaStorageException;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
@@ -205,11 +205,7 @@ class FullDiskIT {
     private final AtomicInteger sent = new AtomicInteger();
 
     Load(String bootstrap) {
-      producer =
-          new KafkaProducer<>(
-              Map.of("bootstrap.servers", bootstrap, "delivery.timeout.ms", 120_000),
-              new StringSerializer(),
-              new StringSerializer());
+      producer = TestClients.producer(bootstrap, Map.of("delivery.timeout.ms", 120_000));
       thread = new Thread(this::run, "load");
       thread.start();
     }

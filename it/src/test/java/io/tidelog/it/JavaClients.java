@@ -1,5 +1,6 @@
 package io.tidelog.it;
 
+import io.tidelog.testkit.kafka.TestClients;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -10,8 +11,6 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 
 /** Kafka's Java client with its default settings, and the few sentences that tests say with it. */
 final class JavaClients {
@@ -21,8 +20,7 @@ final class JavaClients {
   private JavaClients() {}
 
   static KafkaProducer<String, String> producer(String bootstrap) {
-    return new KafkaProducer<>(
-        Map.of("bootstrap.servers", bootstrap), new StringSerializer(), new StringSerializer());
+    return TestClients.producer(bootstrap);
   }
 
   static void produce(String bootstrap, String topic, List<String> values) {
@@ -38,7 +36,7 @@ final class JavaClients {
     Map<String, Object> all = new HashMap<>(settings);
     all.put("bootstrap.servers", bootstrap);
     all.put("auto.offset.reset", "earliest");
-    return new KafkaConsumer<>(all, new StringDeserializer(), new StringDeserializer());
+    return TestClients.consumer(all);
   }
 
   /** The values of a topic's first partition from the beginning, by assign. */

@@ -1,5 +1,6 @@
 package io.tidelog.it;
 
+import io.tidelog.testkit.kafka.TestClients;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -14,8 +15,6 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.awaitility.Awaitility;
 
 /** Has a broker write files of all kinds. */
@@ -84,8 +83,7 @@ final class KafkaAtWork {
   private void packed(String codec) throws Exception {
     Map<String, Object> settings =
         Map.of("bootstrap.servers", bootstrap, "compression.type", codec, "linger.ms", 50);
-    try (KafkaProducer<String, String> producer =
-        new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+    try (KafkaProducer<String, String> producer = TestClients.producer(settings)) {
       List<Future<?>> sent = new ArrayList<>();
       for (int i = 0; i < 100; i++) {
         int partition = CODECS.indexOf(codec);
@@ -102,10 +100,7 @@ final class KafkaAtWork {
     byte[] value = new byte[1000];
     Random random = new Random(1);
     try (KafkaProducer<byte[], byte[]> producer =
-        new KafkaProducer<>(
-            Map.of("bootstrap.servers", bootstrap, "linger.ms", 20),
-            new ByteArraySerializer(),
-            new ByteArraySerializer())) {
+        TestClients.bytesProducer(bootstrap, Map.of("linger.ms", 20))) {
       for (int i = 0; i < 5 * MEBIBYTE / value.length; i++) {
         random.nextBytes(value);
         producer.send(new ProducerRecord<>("shrinking", value.clone()));

@@ -4,11 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
+import io.tidelog.testkit.kafka.RawClient;
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -29,8 +30,6 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.ProduceRequest;
 import org.apache.kafka.common.requests.ProduceResponse;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -106,7 +105,7 @@ class KafkaTransactionsToolIT {
                 .setPartitionData(
                     List.of(new PartitionProduceData().setIndex(0).setRecords(batch))));
     ProduceRequest request = new ProduceRequest(body, (short) 11);
-    ProduceResponse answer = (ProduceResponse) RawCall.ask(broker.port(), request);
+    ProduceResponse answer = (ProduceResponse) RawClient.callOnce(broker.port(), request);
     assertThat(answer.errorCounts()).containsOnlyKeys(Errors.NONE);
   }
 
@@ -145,16 +144,10 @@ class KafkaTransactionsToolIT {
   private static List<String> committed(Broker broker) {
     List<String> values = new ArrayList<>();
     try (KafkaConsumer<String, String> consumer =
-        new KafkaConsumer<>(
-            Map.of("bootstrap.servers", bootstrap(broker), "isolation.level", "read_committed"),
-            new StringDeserializer(),
-            new StringDeserializer())) {
+        TestClients.consumer(bootstrap(broker), Map.of("isolation.level", "read_committed"))) {
       consumer.assign(List.of(PARTITION));
       consumer.seekToBeginning(List.of(PARTITION));
-      long end = consumer.endOffsets(List.of(PARTITION)).get(PARTITION);
-      while (consumer.position(PARTITION) < end) {
-        consumer.poll(Duration.ofSeconds(1)).forEach(record -> values.add(record.value()));
-      }
+      TestClients.readToEnd(consumer, PARTITION).forEach(record -> values.add(record.value()));
     }
     return values;
   }
@@ -164,10 +157,7 @@ class KafkaTransactionsToolIT {
   }
 
   private static KafkaProducer<String, String> producer(Broker broker) {
-    return new KafkaProducer<>(
-        Map.of("bootstrap.servers", bootstrap(broker), "transactional.id", "payments"),
-        new StringSerializer(),
-        new StringSerializer());
+    return TestClients.producer(bootstrap(broker), Map.of("transactional.id", "payments"));
   }
 
   private static void createTopic(Broker broker) throws Exception {

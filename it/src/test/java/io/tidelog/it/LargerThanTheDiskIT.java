@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidelog.testkit.S3Server;
+import io.tidelog.testkit.kafka.TestClients;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,8 +24,6 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -90,10 +89,7 @@ class LargerThanTheDiskIT {
             "local.retention.bytes", "1");
     try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap));
         KafkaProducer<byte[], byte[]> producer =
-            new KafkaProducer<>(
-                Map.of("bootstrap.servers", bootstrap, "batch.size", 256 << 10),
-                new ByteArraySerializer(),
-                new ByteArraySerializer())) {
+            TestClients.bytesProducer(bootstrap, Map.of("batch.size", 256 << 10))) {
       NewTopic topic = new NewTopic(TOPIC, PARTITIONS, (short) 1).configs(configs);
       admin.createTopics(List.of(topic)).all().get();
       for (int next = 0; next < records; ) {
@@ -115,10 +111,7 @@ class LargerThanTheDiskIT {
 
   private static void consume(String bootstrap, int records) {
     try (KafkaConsumer<byte[], byte[]> consumer =
-        new KafkaConsumer<>(
-            Map.of("bootstrap.servers", bootstrap, "auto.offset.reset", "none"),
-            new ByteArrayDeserializer(),
-            new ByteArrayDeserializer())) {
+        TestClients.bytesConsumer(bootstrap, Map.of("auto.offset.reset", "none"))) {
       consumer.assign(List.of(new TopicPartition(TOPIC, 0), new TopicPartition(TOPIC, 1)));
       consumer.assignment().forEach(partition -> consumer.seek(partition, 0));
       long[] next = new long[PARTITIONS];

@@ -2,6 +2,7 @@ package io.tidelog.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -18,8 +19,6 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -103,8 +102,7 @@ class LargerThanTheHeapIT {
   private static void produce(String bootstrap) {
     Map<String, Object> settings =
         Map.of("bootstrap.servers", bootstrap, "batch.size", 512 * 1024, "linger.ms", 20);
-    try (KafkaProducer<byte[], byte[]> producer =
-        new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer())) {
+    try (KafkaProducer<byte[], byte[]> producer = TestClients.bytesProducer(settings)) {
       for (int i = 0; i < RECORDS; i++) {
         byte[] value = new byte[RECORD_BYTES];
         value[0] = (byte) i;
@@ -122,8 +120,7 @@ class LargerThanTheHeapIT {
             false,
             "max.partition.fetch.bytes",
             1 << 20);
-    try (KafkaConsumer<byte[], byte[]> consumer =
-        new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
+    try (KafkaConsumer<byte[], byte[]> consumer = TestClients.bytesConsumer(settings)) {
       TopicPartition partition = new TopicPartition("large", 0);
       consumer.assign(List.of(partition));
       consumer.seekToBeginning(List.of(partition));

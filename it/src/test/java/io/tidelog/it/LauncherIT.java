@@ -3,6 +3,7 @@ package io.tidelog.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -19,7 +20,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -128,11 +128,7 @@ class LauncherIT {
             .filteredOn(line -> line.matches(".* source: (java|io|org|__).*"))
             .isEmpty();
 
-        try (KafkaProducer<String, String> producer =
-            new KafkaProducer<>(
-                Map.of("bootstrap.servers", address),
-                new StringSerializer(),
-                new StringSerializer())) {
+        try (KafkaProducer<String, String> producer = TestClients.producer(address)) {
           producer.send(new ProducerRecord<>("t", run)).get();
           if (run.equals("first")) {
             assertThat(Files.readAllLines(loaded))
@@ -260,8 +256,7 @@ class LauncherIT {
       for (String codec : List.of("snappy", "zstd", "lz4")) {
         Map<String, Object> config =
             Map.of("bootstrap.servers", address, "compression.type", codec, "retries", 1);
-        try (KafkaProducer<String, String> producer =
-            new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+        try (KafkaProducer<String, String> producer = TestClients.producer(config)) {
           assertThat(producer.send(new ProducerRecord<>("t", codec)).get().hasOffset()).isTrue();
         }
       }

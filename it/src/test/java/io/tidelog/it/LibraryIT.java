@@ -14,6 +14,7 @@ import io.tidelog.library.LogRecord;
 import io.tidelog.library.NewRecord;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.testkit.ChildJvm;
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,13 +30,10 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -241,7 +239,7 @@ class LibraryIT {
     Map<String, Object> properties =
         new HashMap<>(Map.of("bootstrap.servers", address, "compression.type", codec));
     properties.put("transactional.id", transactionalId);
-    return new KafkaProducer<>(properties, new StringSerializer(), new StringSerializer());
+    return TestClients.producer(properties);
   }
 
   private static List<String> values(String address, String topic) {
@@ -256,16 +254,10 @@ class LibraryIT {
             "allow.auto.create.topics", "false",
             "fetch.max.wait.ms", "10",
             "auto.offset.reset", "earliest");
-    try (var consumer =
-        new KafkaConsumer<>(properties, new StringDeserializer(), new StringDeserializer())) {
+    try (var consumer = TestClients.consumer(properties)) {
       TopicPartition partition = new TopicPartition(topic, 0);
       consumer.assign(List.of(partition));
-      long end = consumer.endOffsets(List.of(partition)).get(partition);
-      List<ConsumerRecord<String, String>> records = new ArrayList<>();
-      while (consumer.position(partition) < end) {
-        consumer.poll(Duration.ofMillis(50)).forEach(records::add);
-      }
-      return records;
+      return TestClients.readToEnd(consumer, partition);
     }
   }
 }

@@ -4,14 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.BufferedReader;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.BindException;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,7 +51,6 @@ import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
-import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -61,8 +59,6 @@ import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.requests.InitProducerIdResponse;
 import org.apache.kafka.common.requests.ProduceResponse;
-import org.apache.kafka.common.requests.RequestHeader;
-import org.apache.kafka.common.requests.RequestUtils;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
@@ -398,7 +394,7 @@ class LimitsIT {
     try {
       for (int i = 0; i < 30; i++) {
         waiting.add(new Client());
-        waiting.get(i).send(fetch("rest", 1_000, 600_000), 11);
+        waiting.get(i).wire.send(fetch("rest", 1_000, 600_000), 11);
       }
       await()
           .until(() -> log().contains("would exceed half of tidelog.max.connection.memory.bytes"));
@@ -549,7 +545,7 @@ class LimitsIT {
 
   /** One connection. */
   private final class Client implements AutoCloseable {
-    private final Socket socket;
+    private final RawClient wire;
 
     Client() throws IOException {
       this(null);
@@ -559,27 +555,15 @@ class LimitsIT {
      * @param source null for the usual address
      */
     Client(InetAddress source) throws IOException {
-      socket = new Socket(InetAddress.getLoopbackAddress(), port, source, 0);
-      socket.setSoTimeout(60_000);
-      socket.setTcpNoDelay(true);
-    }
-
-    RequestHeader send(ApiMessage body, int version) throws IOException {
-      RequestHeader header =
-          new RequestHeader(ApiKeys.forId(body.apiKey()), (short) version, "limits", 1);
-      ByteBuffer frame =
-          RequestUtils.serialize(header.data(), header.headerVersion(), body, (short) version);
-      ByteBuffer whole = ByteBuffer.allocate(Integer.BYTES + frame.remaining());
-      socket.getOutputStream().write(whole.putInt(frame.remaining()).put(frame).array());
-      return header;
+      wire =
+          RawClient.over(new Socket(InetAddress.getLoopbackAddress(), port, source, 0))
+              .as("limits");
     }
 
     AbstractResponse call(ApiMessage body, int version) throws IOException {
       long began = System.nanoTime();
       try {
-        RequestHeader header = send(body, version);
-        DataInputStream in = new DataInputStream(socket.getInputStream());
-        return AbstractResponse.parseResponse(ByteBuffer.wrap(in.readNBytes(in.readInt())), header);
+        return wire.call(body, version);
       } finally {
         lastCallNanos = System.nanoTime() - began;
       }
@@ -668,7 +652,7 @@ class LimitsIT {
 
     @Override
     public void close() throws IOException {
-      socket.close();
+      wire.close();
     }
   }
 }

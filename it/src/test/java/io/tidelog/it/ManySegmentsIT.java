@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.testkit.Sample;
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -148,7 +149,8 @@ class ManySegmentsIT {
       }
       ProduceRequestData body = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(30_000);
       body.topicData().add(topic);
-      assertThat(RawCall.ask(broker.port(), new ProduceRequest(body, (short) 11)).errorCounts())
+      assertThat(
+              RawClient.callOnce(broker.port(), new ProduceRequest(body, (short) 11)).errorCounts())
           .containsOnlyKeys(Errors.NONE);
     }
   }
@@ -174,7 +176,7 @@ class ManySegmentsIT {
         new FetchRequestData()
             .setTopics(List.of(new FetchTopic().setTopic(TOPIC).setPartitions(wanted)));
     FetchResponse response =
-        (FetchResponse) RawCall.ask(broker.port(), new FetchRequest(body, (short) 12));
+        (FetchResponse) RawClient.callOnce(broker.port(), new FetchRequest(body, (short) 12));
     assertThat(response.errorCounts()).containsOnlyKeys(Errors.NONE);
     List<PartitionData> partitions = response.data().responses().get(0).partitions();
     assertThat(partitions).hasSize(PARTITIONS);

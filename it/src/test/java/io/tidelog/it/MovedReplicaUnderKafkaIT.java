@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
+import io.tidelog.testkit.kafka.TestClients;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,8 +20,6 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionReplica;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -107,11 +106,7 @@ class MovedReplicaUnderKafkaIT {
   }
 
   private static void produce(String bootstrap, int from, int to) throws Exception {
-    try (KafkaProducer<String, String> producer =
-        new KafkaProducer<>(
-            Map.of("bootstrap.servers", bootstrap),
-            new StringSerializer(),
-            new StringSerializer())) {
+    try (KafkaProducer<String, String> producer = TestClients.producer(bootstrap)) {
       for (int i = from; i < to; i++) {
         assertThat(producer.send(new ProducerRecord<>("orders", "value " + i)).get().offset())
             .isEqualTo(i);
@@ -120,11 +115,7 @@ class MovedReplicaUnderKafkaIT {
   }
 
   private static void requireRecords(String bootstrap, int count) {
-    try (KafkaConsumer<String, String> consumer =
-        new KafkaConsumer<>(
-            Map.of("bootstrap.servers", bootstrap),
-            new StringDeserializer(),
-            new StringDeserializer())) {
+    try (KafkaConsumer<String, String> consumer = TestClients.consumer(bootstrap)) {
       consumer.assign(List.of(ORDERS));
       consumer.seekToBeginning(List.of(ORDERS));
       List<String> values = new ArrayList<>();

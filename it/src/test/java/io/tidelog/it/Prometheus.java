@@ -2,9 +2,9 @@ package io.tidelog.it;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tidelog.testkit.ChildJvm;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tidelog.testkit.ChildJvm;
 import io.tidelog.testkit.Ports;
 import java.io.IOException;
 import java.io.InputStream;
@@ -44,7 +44,8 @@ final class Prometheus implements AutoCloseable {
     int port = Ports.free();
     Path config = directory.resolve("prometheus.yml");
     Files.writeString(config, CONFIG.formatted(rules.toAbsolutePath(), targetPort));
-    List<String> command = List.of(
+    List<String> command =
+        List.of(
             "prometheus",
             "--config.file=" + config,
             "--storage.tsdb.path=" + directory.resolve("tsdb"),

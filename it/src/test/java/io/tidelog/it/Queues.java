@@ -3,6 +3,7 @@ package io.tidelog.it;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.testkit.kafka.TestClients;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -20,15 +21,12 @@ import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.SharePartitionOffsetInfo;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.consumer.ShareConsumer;
-import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 
 /** Kafka's Java clients at work on share groups. */
 public final class Queues {
@@ -69,11 +67,7 @@ public final class Queues {
 
   /** Writes one batch to partition 0. */
   public static void produce(String bootstrap, String topic, int count) throws Exception {
-    try (var producer =
-        new KafkaProducer<>(
-            Map.<String, Object>of("bootstrap.servers", bootstrap, "linger.ms", 10_000),
-            new StringSerializer(),
-            new StringSerializer())) {
+    try (var producer = TestClients.producer(bootstrap, Map.of("linger.ms", 10_000))) {
       List<Future<?>> sent = new ArrayList<>();
       for (int i = 0; i < count; i++) {
         sent.add(producer.send(new ProducerRecord<>(topic, 0, "key " + i, "job " + i)));
@@ -130,16 +124,9 @@ public final class Queues {
   public static List<ConsumerRecord<String, String>> read(String bootstrap, String topic) {
     TopicPartition partition = new TopicPartition(topic, 0);
     List<ConsumerRecord<String, String>> records = new ArrayList<>();
-    try (var consumer =
-        new KafkaConsumer<>(
-            Map.<String, Object>of("bootstrap.servers", bootstrap, "auto.offset.reset", "earliest"),
-            new StringDeserializer(),
-            new StringDeserializer())) {
+    try (var consumer = TestClients.consumer(bootstrap, Map.of("auto.offset.reset", "earliest"))) {
       consumer.assign(List.of(partition));
-      long end = consumer.endOffsets(List.of(partition)).get(partition);
-      while (consumer.position(partition) < end) {
-        consumer.poll(POLL).forEach(records::add);
-      }
+      TestClients.readToEnd(consumer, partition).forEach(records::add);
     }
     return records;
   }

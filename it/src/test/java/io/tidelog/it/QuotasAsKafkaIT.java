@@ -5,12 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.Socket;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,7 +21,6 @@ import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
-import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.quota.ClientQuotaAlteration;
@@ -34,8 +29,6 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.FetchResponse;
-import org.apache.kafka.common.requests.RequestHeader;
-import org.apache.kafka.common.requests.RequestUtils;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -176,17 +169,8 @@ class QuotasAsKafkaIT {
   /** Each request has its own connection, because a throttled one is muted for minutes. */
   private static AbstractResponse call(int port, String clientId, ApiMessage body, int version)
       throws IOException {
-    RequestHeader header =
-        new RequestHeader(ApiKeys.forId(body.apiKey()), (short) version, clientId, 1);
-    ByteBuffer frame =
-        RequestUtils.serialize(header.data(), header.headerVersion(), body, (short) version);
-    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
-      socket.setSoTimeout(30_000);
-      DataOutputStream out = new DataOutputStream(socket.getOutputStream());
-      out.writeInt(frame.remaining());
-      out.write(frame.array(), frame.arrayOffset() + frame.position(), frame.remaining());
-      DataInputStream in = new DataInputStream(socket.getInputStream());
-      return AbstractResponse.parseResponse(ByteBuffer.wrap(in.readNBytes(in.readInt())), header);
+    try (RawClient client = RawClient.connect("127.0.0.1:" + port).as(clientId)) {
+      return client.call(body, version);
     }
   }
 }

@@ -8,6 +8,7 @@ import io.tidelog.broker.BrokerSettings;
 import io.tidelog.testkit.ChildJvm;
 import io.tidelog.testkit.KafkaNode;
 import io.tidelog.testkit.Ports;
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -35,7 +36,6 @@ import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.token.delegation.DelegationToken;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -196,8 +196,7 @@ class SecurityRoundTripIT {
   /** Sends one record, and returns the throttle time that the broker reported. */
   private static double produce(Map<String, Object> client, String topic, int bytes)
       throws Exception {
-    try (KafkaProducer<byte[], byte[]> producer =
-        new KafkaProducer<>(client, new ByteArraySerializer(), new ByteArraySerializer())) {
+    try (KafkaProducer<byte[], byte[]> producer = TestClients.bytesProducer(client)) {
       producer.send(new ProducerRecord<>(topic, new byte[bytes])).get();
       return producer.metrics().values().stream()
           .filter(metric -> metric.metricName().name().equals("produce-throttle-time-max"))

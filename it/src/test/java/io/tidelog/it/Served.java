@@ -2,6 +2,7 @@ package io.tidelog.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.testkit.kafka.TestClients;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,7 +23,6 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndTimestamp;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /**
  * All that a broker serves, as clients see it, as lines of text that can be compared.
@@ -215,7 +215,7 @@ record Served(
     settings.put("bootstrap.servers", bootstrap);
     settings.put("enable.auto.commit", false);
     settings.put("isolation.level", isolation);
-    return new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+    return TestClients.bytesConsumer(settings);
   }
 
   private static Map<String, String> groupOffsets(Admin admin, List<String> groups)

@@ -4,12 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.Socket;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -25,12 +21,8 @@ import org.apache.kafka.common.message.ShareAcknowledgeResponseData;
 import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.requests.AbstractRequest;
-import org.apache.kafka.common.requests.AbstractResponse;
-import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.ShareAcknowledgeRequest;
 import org.apache.kafka.common.requests.ShareFetchRequest;
-import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -131,13 +123,11 @@ class ShareConsumersAsKafkaIT {
 
   /** Requests that no client sends, on one connection. */
   private static final class Session implements AutoCloseable {
-    private final Socket socket;
+    private final RawClient wire;
     private final List<String> seen = new ArrayList<>();
 
     Session(String bootstrap) throws IOException {
-      int port = Integer.parseInt(bootstrap.substring(bootstrap.indexOf(':') + 1));
-      socket = new Socket(InetAddress.getLoopbackAddress(), port);
-      socket.setSoTimeout(60_000);
+      wire = RawClient.connect(bootstrap);
     }
 
     List<String> sendWrongRequests(Uuid topic) throws IOException {
@@ -230,7 +220,7 @@ class ShareConsumersAsKafkaIT {
 
     private void ask(String subject, ShareFetchRequestData request) throws IOException {
       var response =
-          (ShareFetchResponseData) call(new ShareFetchRequest(request, (short) 2)).data();
+          (ShareFetchResponseData) wire.call(new ShareFetchRequest(request, (short) 2)).data();
       seen.add(
           "%s: %s %s"
               .formatted(
@@ -245,7 +235,7 @@ class ShareConsumersAsKafkaIT {
     private void ask(String subject, ShareAcknowledgeRequestData request) throws IOException {
       var response =
           (ShareAcknowledgeResponseData)
-              call(new ShareAcknowledgeRequest(request, (short) 2)).data();
+              wire.call(new ShareAcknowledgeRequest(request, (short) 2)).data();
       seen.add(
           "%s: %s %s"
               .formatted(
@@ -257,19 +247,9 @@ class ShareConsumersAsKafkaIT {
                       .toList()));
     }
 
-    private AbstractResponse call(AbstractRequest request) throws IOException {
-      RequestHeader header = new RequestHeader(request.apiKey(), request.version(), "raw", 1);
-      byte[] frame = Utils.toArray(request.serializeWithHeader(header));
-      DataOutputStream out = new DataOutputStream(socket.getOutputStream());
-      out.writeInt(frame.length);
-      out.write(frame);
-      DataInputStream in = new DataInputStream(socket.getInputStream());
-      return AbstractResponse.parseResponse(ByteBuffer.wrap(in.readNBytes(in.readInt())), header);
-    }
-
     @Override
     public void close() throws IOException {
-      socket.close();
+      wire.close();
     }
   }
 }

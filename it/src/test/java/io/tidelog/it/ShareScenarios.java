@@ -7,6 +7,7 @@ import static org.apache.kafka.clients.consumer.AcknowledgeType.RELEASE;
 import static org.apache.kafka.clients.consumer.AcknowledgeType.RENEW;
 import static org.awaitility.Awaitility.await;
 
+import io.tidelog.testkit.kafka.TestClients;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -24,14 +25,12 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 
 /** One scenario with the Java client on one broker. Its name is also its group and its topic. */
 final class ShareScenarios implements AutoCloseable {
@@ -220,11 +219,7 @@ final class ShareScenarios implements AutoCloseable {
     configure("share.delivery.count.limit", "2");
     produce(3);
     try (var consumer = consumer();
-        var reader =
-            new KafkaConsumer<>(
-                settings("auto.offset.reset", "earliest"),
-                new StringDeserializer(),
-                new StringDeserializer())) {
+        var reader = TestClients.consumer(settings("auto.offset.reset", "earliest"))) {
       round(consumer, record -> List.of(ACCEPT, REJECT, RELEASE).get((int) record.offset()));
       round(consumer, record -> RELEASE);
       reader.assign(List.of(new TopicPartition(letters, 0)));
@@ -328,7 +323,7 @@ final class ShareScenarios implements AutoCloseable {
   private KafkaProducer<String, String> producer(String... more) {
     Map<String, Object> settings = settings(more);
     settings.put("linger.ms", "60000");
-    return new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
+    return TestClients.producer(settings);
   }
 
   private KafkaShareConsumer<String, String> consumer(String... more) {

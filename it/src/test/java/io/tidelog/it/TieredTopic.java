@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tidelog.testkit.S3Server;
+import io.tidelog.testkit.kafka.TestClients;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,8 +17,6 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 
 /** A tiered topic with one partition and tiny segments, and what was committed to it. */
 public final class TieredTopic {
@@ -90,8 +89,7 @@ public final class TieredTopic {
     Map<String, Object> settings =
         Map.of("bootstrap.servers", bootstrap, "transactional.id", partition.topic());
     long last;
-    try (KafkaProducer<String, String> producer =
-        new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+    try (KafkaProducer<String, String> producer = TestClients.producer(settings)) {
       producer.initTransactions();
       producer.beginTransaction();
       for (int i = 0; i < 5; i++) {
@@ -144,8 +142,7 @@ public final class TieredTopic {
             "fetch.max.wait.ms",
             100);
     List<String> keys = new ArrayList<>();
-    try (KafkaConsumer<String, String> consumer =
-        new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
+    try (KafkaConsumer<String, String> consumer = TestClients.consumer(settings)) {
       consumer.assign(List.of(partition));
       consumer.seek(partition, 0);
       long deadline = System.nanoTime() + LIMIT.toNanos();

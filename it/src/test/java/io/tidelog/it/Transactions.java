@@ -1,5 +1,6 @@
 package io.tidelog.it;
 
+import io.tidelog.testkit.kafka.TestClients;
 import java.time.Duration;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -7,7 +8,6 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.StringSerializer;
 
 /** Transactions that one broker ends, and one that the next broker has to. */
 final class Transactions {
@@ -17,8 +17,7 @@ final class Transactions {
   static void endTwo(String bootstrap) throws Exception {
     Map<String, Object> settings =
         Map.of("bootstrap.servers", bootstrap, "transactional.id", "teller");
-    try (KafkaProducer<String, String> producer =
-            new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
+    try (KafkaProducer<String, String> producer = TestClients.producer(settings);
         KafkaConsumer<String, String> member =
             JavaClients.consumer(bootstrap, Map.of("group.id", "transacting"))) {
       producer.initTransactions();
@@ -48,8 +47,7 @@ final class Transactions {
             "sleeper",
             "transaction.timeout.ms",
             600_000);
-    KafkaProducer<String, String> producer =
-        new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
+    KafkaProducer<String, String> producer = TestClients.producer(settings);
     producer.initTransactions();
     producer.beginTransaction();
     producer.send(new ProducerRecord<>("open", "left open"));

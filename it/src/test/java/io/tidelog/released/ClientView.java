@@ -2,6 +2,7 @@ package io.tidelog.released;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tidelog.testkit.kafka.TestClients;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -26,7 +27,6 @@ import org.apache.kafka.common.quota.ClientQuotaFilter;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.security.token.delegation.DelegationToken;
 import org.apache.kafka.common.security.token.delegation.TokenInformation;
-import org.apache.kafka.common.serialization.StringDeserializer;
 
 /** Lists what Kafka's clients see of a node or a cluster, given the settings of a client. */
 final class ClientView {
@@ -157,8 +157,7 @@ final class ClientView {
     Map<String, Object> configs = new HashMap<>(client);
     configs.put("isolation.level", isolation);
     configs.put("fetch.max.wait.ms", "10");
-    try (KafkaConsumer<String, String> consumer =
-        new KafkaConsumer<>(configs, new StringDeserializer(), new StringDeserializer())) {
+    try (KafkaConsumer<String, String> consumer = TestClients.consumer(configs)) {
       consumer.assign(List.of(partition));
       consumer.seekToBeginning(List.of(partition));
       long end = consumer.endOffsets(List.of(partition)).get(partition);
@@ -179,8 +178,7 @@ final class ClientView {
     configs.put("fetch.max.wait.ms", "10");
     configs.put("max.poll.records", "1");
     List<String> lines = new ArrayList<>();
-    try (var consumer =
-        new KafkaConsumer<>(configs, new StringDeserializer(), new StringDeserializer())) {
+    try (var consumer = TestClients.consumer(configs)) {
       consumer.assign(List.of(partition));
       consumer.seek(partition, offset);
       for (int i = 0; i < count && lines.size() == i; i++) {

@@ -7,6 +7,7 @@ import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.cli.Tidelog;
 import io.tidelog.cli.terminal.Streams;
+import io.tidelog.testkit.kafka.TestClients;
 import io.tidelog.verify.FindingKind;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,14 +29,11 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
  * Records a release. Run it in the directory {@code it} of the release's sources, with the
@@ -222,8 +220,7 @@ public final class RecordRelease implements Facts {
   static void transact(Map<String, Object> client, String plain, String transactional) {
     Map<String, Object> member = new HashMap<>(client);
     member.put("group.id", "readers");
-    try (var consumer =
-            new KafkaConsumer<>(member, new StringDeserializer(), new StringDeserializer());
+    try (var consumer = TestClients.consumer(member);
         var producer = producer(client, Map.of("transactional.id", "writer"))) {
       consumer.commitSync(Map.of(new TopicPartition(plain, 0), new OffsetAndMetadata(5, "plain")));
       ConsumerGroupMetadata group = consumer.groupMetadata();
@@ -268,7 +265,7 @@ public final class RecordRelease implements Facts {
     Map<String, Object> configs = new HashMap<>(client);
     configs.put("linger.ms", "1000");
     configs.putAll(more);
-    return new KafkaProducer<>(configs, new StringSerializer(), new StringSerializer());
+    return TestClients.producer(configs);
   }
 
   /** Sends one batch to partition 0, and returns its base offset. */

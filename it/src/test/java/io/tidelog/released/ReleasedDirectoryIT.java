@@ -3,10 +3,9 @@ package io.tidelog.released;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.broker.Broker;
+import io.tidelog.testkit.kafka.TestClients;
 import java.nio.file.Path;
-import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -29,9 +28,7 @@ class ReleasedDirectoryIT {
     Release release = new Release(commit);
     Path data = release.extract(recorded, directory);
     try (Broker broker = Broker.start(Release.settings(data));
-        var producer =
-            new KafkaProducer<>(
-                Release.client(broker), new StringSerializer(), new StringSerializer())) {
+        var producer = TestClients.producer(Release.client(broker))) {
       assertThat(ClientView.data(Release.client(broker)))
           .containsExactlyElementsOf(release.lines("served.txt"));
       assertThat(producer.send(new ProducerRecord<>("repaired", "next")).get().offset())

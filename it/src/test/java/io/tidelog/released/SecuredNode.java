@@ -2,6 +2,7 @@ package io.tidelog.released;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,12 +11,8 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
  * The recorded single node with SCRAM, ACLs, quotas and a token, and the commands and requests that
@@ -155,10 +152,8 @@ final class SecuredNode {
         Map.of("group.id", "billing", "enable.auto.commit", false, "fetch.max.wait.ms", 10));
     Map<String, Object> writer = node.client();
     writer.put("transactional.id", "payments");
-    try (var consumer =
-            new KafkaConsumer<>(member, new StringDeserializer(), new StringDeserializer());
-        var producer =
-            new KafkaProducer<>(writer, new StringSerializer(), new StringSerializer())) {
+    try (var consumer = TestClients.consumer(member);
+        var producer = TestClients.producer(writer)) {
       consumer.subscribe(List.of("orders"));
       Release.eventually().until(() -> !consumer.poll(Duration.ofMillis(100)).isEmpty());
       producer.initTransactions();
@@ -189,8 +184,7 @@ final class SecuredNode {
     byte[] bytes = Files.readAllBytes(segment);
     bytes[bytes.length - 1] ^= 1;
     Files.write(segment, bytes, StandardOpenOption.WRITE);
-    try (var consumer =
-        new KafkaConsumer<>(node.client(), new StringDeserializer(), new StringDeserializer())) {
+    try (var consumer = TestClients.consumer(node.client())) {
       TopicPartition partition = new TopicPartition("payroll", 0);
       consumer.assign(List.of(partition));
       consumer.seek(partition, 0);

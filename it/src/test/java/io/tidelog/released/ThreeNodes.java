@@ -2,19 +2,17 @@ package io.tidelog.released;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.testkit.kafka.ClusterHarness;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
@@ -23,7 +21,7 @@ import org.apache.kafka.common.TopicPartitionInfo;
  * A recorded cluster of three nodes that are brokers and controllers. Its metadata holds the nodes'
  * addresses, so the ports are fixed. They lie below those that {@code Ports} hands out.
  */
-final class ThreeNodes implements AutoCloseable {
+final class ThreeNodes extends ClusterHarness implements AutoCloseable {
   private static final int BROKER_PORTS = 10_200;
   private static final int CONTROLLER_PORTS = 10_210;
 
@@ -43,13 +41,11 @@ final class ThreeNodes implements AutoCloseable {
           "cluster rebalance --replication-factor 3",
           "topics describe orders");
 
-  private final Path root;
   private final Map<Integer, Node> running = new TreeMap<>();
-  private final Admin admin;
 
   /** Waits until the ports are free, and starts all nodes. */
   ThreeNodes(Path root) throws IOException {
-    this.root = root;
+    super(root, 3, Map.of());
     Release.eventually().untilAsserted(ThreeNodes::requireFreePorts);
     try {
       start(Map.of(), 1, 2, 3);
@@ -57,7 +53,16 @@ final class ThreeNodes implements AutoCloseable {
       running.values().forEach(Node::requestStop);
       throw e;
     }
-    admin = Admin.create(client());
+  }
+
+  @Override
+  protected int port(int id, boolean isController) {
+    return (isController ? CONTROLLER_PORTS : BROKER_PORTS) + id;
+  }
+
+  @Override
+  public List<Integer> ids() {
+    return List.copyOf(running.keySet());
   }
 
   private static void requireFreePorts() throws IOException {
@@ -71,21 +76,8 @@ final class ThreeNodes implements AutoCloseable {
   void start(Map<String, String> more, int... ids) throws IOException {
     for (int id : ids) {
       Map<String, String> settings = new HashMap<>(Release.settings(directory(id)).explicit());
-      settings.put("cluster.id", "MkU3OEVBNTcwNTJENDM2Qk");
-      settings.put("node.id", Integer.toString(id));
-      settings.put("process.roles", "broker,controller");
-      settings.put(
-          "listeners",
-          "PLAINTEXT://%s,CONTROLLER://127.0.0.1:%d".formatted(address(id), CONTROLLER_PORTS + id));
-      settings.put("controller.listener.names", "CONTROLLER");
-      settings.put(
-          "controller.quorum.voters",
-          IntStream.rangeClosed(1, 3)
-              .mapToObj(voter -> voter + "@127.0.0.1:" + (CONTROLLER_PORTS + voter))
-              .collect(Collectors.joining(",")));
+      settings.putAll(membershipOf(id));
       settings.put("controller.quorum.election.timeout.ms", "300");
-      settings.put("offsets.topic.replication.factor", "3");
-      settings.put("transaction.state.log.replication.factor", "3");
       settings.put("auto.leader.rebalance.enable", "false");
       // The last node to stop had no quorum, so its session must end before it can return.
       settings.put("broker.heartbeat.interval.ms", "200");
@@ -100,28 +92,13 @@ final class ThreeNodes implements AutoCloseable {
     running.remove(id).close();
   }
 
-  Path directory(int id) {
-    return root.resolve("node-" + id);
-  }
-
-  private static String address(int id) {
-    return "127.0.0.1:" + (BROKER_PORTS + id);
-  }
-
   /** A new map with the settings of a client. */
   Map<String, Object> client() {
-    return new HashMap<>(
-        Map.of(
-            "bootstrap.servers",
-            running.keySet().stream().map(ThreeNodes::address).collect(Collectors.joining(","))));
-  }
-
-  Admin admin() {
-    return admin;
+    return new HashMap<>(Map.of("bootstrap.servers", bootstrap()));
   }
 
   TopicPartitionInfo describe(String topic) throws Exception {
-    return admin
+    return admin()
         .describeTopics(List.of(topic))
         .allTopicNames()
         .get()
@@ -135,7 +112,7 @@ final class ThreeNodes implements AutoCloseable {
     Release.eventually()
         .untilAsserted(
             () -> {
-              admin
+              admin()
                   .electLeaders(ElectionType.PREFERRED, Set.of(new TopicPartition(topic, 0)))
                   .partitions()
                   .get();
@@ -164,7 +141,7 @@ final class ThreeNodes implements AutoCloseable {
 
   @Override
   public void close() {
-    admin.close(Duration.ZERO);
+    closeAdmin();
     running.values().forEach(Node::requestStop);
     running.values().forEach(Node::close);
     running.clear();

@@ -79,7 +79,11 @@ class SourcesAreTidyTest {
             .filter(file -> !isMain(file))
             .filter(file -> !file.endsWith("Meanwhile.java") && !file.endsWith("WithHeldWork.java"))
             .toList();
-    assertNowhere(tests, "getAllStack" + "Traces|[tT]hread(\\(\\))?\\.(getStackTrace|State\\b)|\\bThread" + "Info\\b");
+    assertNowhere(
+        tests,
+        "getAllStack"
+            + "Traces|[tT]hread(\\(\\))?\\.(getStackTrace|State\\b)|\\bThread"
+            + "Info\\b");
   }
 
   @Test

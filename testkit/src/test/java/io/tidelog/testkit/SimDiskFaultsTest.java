@@ -87,7 +87,8 @@ class SimDiskFaultsTest {
                     .anySatisfy(opened -> assertThat(opened).hasMessageContaining("lock on /.lock"))
                     .allSatisfy(
                         opened ->
-                            assertThat(opened).hasStackTraceContaining("closing_names_who_left_a_file_open")));
+                            assertThat(opened)
+                                .hasStackTraceContaining("closing_names_who_left_a_file_open")));
     file.close();
     lock.close();
     disk.close();

@@ -20,6 +20,7 @@ import io.tidelog.replica.Partition;
 import io.tidelog.store.Compactor;
 import io.tidelog.store.Surroundings;
 import io.tidelog.store.ThreadScheduler;
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,8 +44,6 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.slf4j.LoggerFactory;
 
 /** A single node that tiers to a directory, with Kafka's clients. Its topics have one partition. */
@@ -159,7 +158,7 @@ final class TieredNode implements AutoCloseable {
   KafkaProducer<String, String> producer(Map<String, Object> more) {
     Map<String, Object> configs = client(more);
     configs.put("linger.ms", "0");
-    return new KafkaProducer<>(configs, new StringSerializer(), new StringSerializer());
+    return TestClients.producer(configs);
   }
 
   static String value(long number) {
@@ -183,7 +182,7 @@ final class TieredNode implements AutoCloseable {
 
   KafkaConsumer<String, String> consumer(String topic, long offset) {
     KafkaConsumer<String, String> consumer =
-        new KafkaConsumer<>(
+        TestClients.consumer(
             client(
                 Map.of(
                     "isolation.level",
@@ -191,9 +190,7 @@ final class TieredNode implements AutoCloseable {
                     "auto.offset.reset",
                     "none",
                     "fetch.max.wait.ms",
-                    "10")),
-            new StringDeserializer(),
-            new StringDeserializer());
+                    "10")));
     consumer.assign(List.of(new TopicPartition(topic, 0)));
     consumer.seek(new TopicPartition(topic, 0), offset);
     return consumer;
@@ -219,12 +216,8 @@ final class TieredNode implements AutoCloseable {
     Map<String, String> values = new HashMap<>();
     try (KafkaConsumer<String, String> consumer = consumer(topic, 0)) {
       TopicPartition partition = new TopicPartition(topic, 0);
-      long end = consumer.endOffsets(List.of(partition)).get(partition);
-      while (consumer.position(partition) < end) {
-        consumer
-            .poll(Duration.ofMillis(20))
-            .forEach(one -> values.compute(one.key(), (key, old) -> one.value()));
-      }
+      TestClients.readToEnd(consumer, partition)
+          .forEach(one -> values.compute(one.key(), (key, old) -> one.value()));
     }
     return values;
   }

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
-import io.tidelog.net.RawClient;
 import io.tidelog.testkit.CapturedLog;
+import io.tidelog.testkit.kafka.RawClient;
 import io.tidelog.testkit.security.TestAuthority;
 import io.tidelog.testkit.security.TestAuthority.Identity;
 import java.io.IOException;

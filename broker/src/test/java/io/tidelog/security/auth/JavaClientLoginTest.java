@@ -6,9 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
-import io.tidelog.net.RawClient;
 import io.tidelog.net.SaslRequests;
 import io.tidelog.testkit.CapturedLog;
+import io.tidelog.testkit.kafka.RawClient;
+import io.tidelog.testkit.kafka.TestClients;
 import io.tidelog.testkit.security.KeyServer;
 import io.tidelog.testkit.security.TestAuthority;
 import io.tidelog.testkit.security.TestAuthority.Identity;
@@ -31,8 +32,6 @@ import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.clients.admin.UserScramCredentialDeletion;
 import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.Node;
@@ -43,8 +42,6 @@ import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.SaslAuthenticateResponse;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -145,8 +142,7 @@ class JavaClientLoginTest {
 
     RecordMetadata written = produce(config, value);
 
-    try (var consumer =
-        new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
+    try (var consumer = TestClients.bytesConsumer(config)) {
       TopicPartition partition = new TopicPartition(written.topic(), written.partition());
       consumer.assign(List.of(partition));
       consumer.seek(partition, written.offset());
@@ -306,8 +302,7 @@ class JavaClientLoginTest {
   private static RecordMetadata produce(Map<String, Object> config, byte[] value) throws Exception {
     Map<String, Object> plain = new HashMap<>(config);
     plain.put("enable.idempotence", "false");
-    try (var producer =
-        new KafkaProducer<>(plain, new ByteArraySerializer(), new ByteArraySerializer())) {
+    try (var producer = TestClients.bytesProducer(plain)) {
       return producer.send(new ProducerRecord<>("events", value)).get();
     }
   }

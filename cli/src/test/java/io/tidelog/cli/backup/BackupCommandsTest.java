@@ -13,6 +13,7 @@ import io.tidelog.metrics.RemoteProbe;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.testkit.KafkaNode;
 import io.tidelog.testkit.Ports;
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -26,13 +27,10 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.LogTruncationException;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -126,7 +124,7 @@ class BackupCommandsTest {
   }
 
   private KafkaProducer<String, String> withThreeTransactions() throws Exception {
-    var producer = new KafkaProducer<>(client(), new StringSerializer(), new StringSerializer());
+    var producer = TestClients.producer(client());
     producer.initTransactions();
     for (String value : List.of("aborted", "committed", "open")) {
       producer.beginTransaction();
@@ -205,8 +203,7 @@ class BackupCommandsTest {
     String listener = "PLAINTEXT://127.0.0.1:" + Ports.free();
     start("old", "listeners", listener);
     try (var producer = withThreeTransactions();
-        var consumer =
-            new KafkaConsumer<>(client(), new StringDeserializer(), new StringDeserializer())) {
+        var consumer = TestClients.consumer(client())) {
       long point = point(broker);
       ok("lost\n", "produce orders @");
       consumer.assign(List.of(ORDERS));
@@ -385,8 +382,7 @@ class BackupCommandsTest {
   @Test
   void an_abort_that_is_lost_with_its_pack_exposes_no_record() throws Exception {
     start("old");
-    try (var producer =
-        new KafkaProducer<>(client(), new StringSerializer(), new StringSerializer())) {
+    try (var producer = TestClients.producer(client())) {
       producer.initTransactions();
       producer.beginTransaction();
       producer.send(new ProducerRecord<>("orders", "aborted")).get();

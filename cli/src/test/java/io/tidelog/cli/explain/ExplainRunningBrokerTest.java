@@ -6,6 +6,7 @@ import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.cli.CommandRun;
 import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.testkit.kafka.TestClients;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -13,7 +14,6 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -41,13 +41,9 @@ class ExplainRunningBrokerTest {
           .get();
     }
     producer =
-        new KafkaProducer<>(
-            Map.of(
-                "bootstrap.servers", bootstrap(),
-                "transactional.id", "till 1 producerId=0",
-                "transaction.timeout.ms", "600000"),
-            new StringSerializer(),
-            new StringSerializer());
+        TestClients.producer(
+            bootstrap(),
+            Map.of("transactional.id", "till 1 producerId=0", "transaction.timeout.ms", "600000"));
     producer.initTransactions();
     producer.beginTransaction();
     producer.send(new ProducerRecord<>("paid", "k", "settled")).get();

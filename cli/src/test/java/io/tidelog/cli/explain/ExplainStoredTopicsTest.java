@@ -8,6 +8,7 @@ import io.tidelog.checkpoint.LossTimes;
 import io.tidelog.cli.CommandRun;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.disk.NioDisk;
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -20,9 +21,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -42,8 +41,7 @@ class ExplainStoredTopicsTest {
     try (Broker broker = Broker.start(BrokerSettings.embedded(data))) {
       Map<String, Object> client = Map.of("bootstrap.servers", "127.0.0.1:" + broker.port());
       try (Admin admin = Admin.create(client);
-          var producer =
-              new KafkaProducer<>(client, new StringSerializer(), new StringSerializer())) {
+          var producer = TestClients.producer(client)) {
         NewTopic topic =
             new NewTopic("t", 1, (short) 1).configs(Map.of("segment.bytes", "1048576"));
         admin.createTopics(List.of(topic)).all().get();

@@ -8,6 +8,7 @@ import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.cli.CommandRun;
 import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.testkit.kafka.TestClients;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,10 +17,8 @@ import java.util.Map;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
-import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -66,8 +65,7 @@ class ShareGroupCommandsTest {
     ok("topics create " + name);
     ok("configs set --group " + name + " share.auto.offset.reset=earliest" + moreConfigs);
     Map<String, Object> settings = Map.of("bootstrap.servers", address(), "linger.ms", 60_000);
-    try (var producer =
-        new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+    try (var producer = TestClients.producer(settings)) {
       for (int i = 0; i < records; i++) {
         var record = new ProducerRecord<>(name, "key", "job-" + i);
         record.headers().add("trace", "abc".getBytes(UTF_8));

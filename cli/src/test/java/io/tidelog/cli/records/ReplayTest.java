@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidelog.cli.CommandRun;
 import io.tidelog.cli.RunningCommand;
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.InputStream;
 import java.net.Proxy;
 import java.net.URI;
@@ -16,7 +17,6 @@ import java.util.Map;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.header.internals.RecordHeader;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -49,10 +49,7 @@ class ReplayTest {
 
   private static void fill(String address) {
     try (KafkaProducer<byte[], byte[]> producer =
-        new KafkaProducer<>(
-            Map.of("bootstrap.servers", address, "transactional.id", "fill"),
-            new ByteArraySerializer(),
-            new ByteArraySerializer())) {
+        TestClients.bytesProducer(address, Map.of("transactional.id", "fill"))) {
       producer.initTransactions();
       producer.beginTransaction();
       for (byte[] bytes :

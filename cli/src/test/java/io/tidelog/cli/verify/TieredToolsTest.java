@@ -9,6 +9,7 @@ import io.tidelog.checkpoint.TieredMarker;
 import io.tidelog.cli.CommandRun;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.config.TierSettings;
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,7 +24,6 @@ import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -58,10 +58,7 @@ class TieredToolsTest {
     try (Broker broker = Broker.start(settings);
         Admin admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + broker.port()));
         KafkaProducer<String, String> producer =
-            new KafkaProducer<>(
-                Map.of("bootstrap.servers", "127.0.0.1:" + broker.port(), "transactional.id", "t"),
-                new StringSerializer(),
-                new StringSerializer())) {
+            TestClients.producer("127.0.0.1:" + broker.port(), Map.of("transactional.id", "t"))) {
       admin
           .createTopics(List.of(new NewTopic("orders", 1, (short) 1).configs(configs)))
           .all()

@@ -23,6 +23,7 @@ import static org.apache.kafka.common.protocol.Errors.TOPIC_AUTHORIZATION_FAILED
 import static org.apache.kafka.common.protocol.Errors.UNACCEPTABLE_CREDENTIAL;
 import static org.apache.kafka.common.protocol.Errors.UNKNOWN_TOPIC_OR_PARTITION;
 
+import io.tidelog.testkit.kafka.RawClient;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -143,8 +144,7 @@ final class AdminTable {
   }
 
   private void given(ApiMessage request) {
-    rows.add(
-        new Row("preparation", "admin", request, Wire.header(request).apiVersion(), List.of()));
+    rows.add(new Row("preparation", "admin", request, RawClient.latestVersion(request), List.of()));
   }
 
   private static CreatableTopic topic(String name, int partitions) {

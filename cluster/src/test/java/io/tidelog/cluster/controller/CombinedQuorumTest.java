@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.cluster.TestCluster;
 import io.tidelog.config.ConfigLookup;
+import io.tidelog.testkit.kafka.RawClient;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -162,13 +163,14 @@ class CombinedQuorumTest {
     inner.topics().add(new DeleteTopicsRequestData.DeleteTopicState().setName("missing"));
     EnvelopeRequestData envelope =
         new EnvelopeRequestData()
-            .setRequestData(Wire.serialize(inner))
+            .setRequestData(RawClient.serialize(inner))
             .setClientHostAddress(new byte[] {127, 0, 0, 1})
             .setRequestPrincipal(
                 new DefaultKafkaPrincipalBuilder(null, null).serialize(KafkaPrincipal.ANONYMOUS));
 
-    try (Wire standby = new Wire(cluster.controllerAddress(activeController() % 3 + 1))) {
-      assertThat(standby.send(envelope).errorCounts()).containsOnlyKeys(Errors.NOT_CONTROLLER);
+    try (RawClient standby =
+        RawClient.connect(cluster.controllerAddress(activeController() % 3 + 1))) {
+      assertThat(standby.call(envelope).errorCounts()).containsOnlyKeys(Errors.NOT_CONTROLLER);
     }
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.cluster.TestCluster;
 import io.tidelog.testkit.CapturedLog;
+import io.tidelog.testkit.kafka.RawClient;
 import io.tidelog.testkit.security.TestAuthority;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -55,21 +56,21 @@ class ControllerListenerTest {
     cluster.close();
   }
 
-  private static Wire toController() throws IOException {
-    return new Wire(cluster.controllerAddress(1), sockets);
+  private static RawClient toController() throws IOException {
+    return RawClient.connect(cluster.controllerAddress(1), sockets);
   }
 
-  private static Set<Errors> set(Wire wire, String node, String name, String value)
+  private static Set<Errors> set(RawClient wire, String node, String name, String value)
       throws IOException {
-    return wire.send(AdminTable.step(0, BROKER, node, name, value)).errorCounts().keySet();
+    return wire.call(AdminTable.step(0, BROKER, node, name, value)).errorCounts().keySet();
   }
 
   @Test
   void only_usable_stores_can_be_set_through_either_listener() throws IOException {
     String prefix = "listener.name.controller.";
-    try (Wire broker = new Wire(cluster.address(1));
-        Wire controller = toController()) {
-      for (Wire wire : List.of(broker, controller)) {
+    try (RawClient broker = RawClient.connect(cluster.address(1));
+        RawClient controller = toController()) {
+      for (RawClient wire : List.of(broker, controller)) {
         assertThat(set(wire, "1", prefix + "ssl.client.auth", "none"))
             .containsExactly(Errors.INVALID_REQUEST);
         assertThat(set(wire, "1", prefix + "ssl.keystore.key", "no key"))
@@ -83,27 +84,27 @@ class ControllerListenerTest {
   @Test
   void a_node_does_not_apply_a_change_that_was_stored_without_validation() throws IOException {
     String name = "listener.name.controller.ssl.client.auth";
-    try (Wire controller = toController();
+    try (RawClient controller = toController();
         CapturedLog log = CapturedLog.start()) {
       // The controller trusts a broker that forwards, and an older one does not check this.
       EnvelopeRequestData envelope =
           new EnvelopeRequestData()
-              .setRequestData(Wire.serialize(AdminTable.step(0, BROKER, "1", name, "none")))
+              .setRequestData(RawClient.serialize(AdminTable.step(0, BROKER, "1", name, "none")))
               .setClientHostAddress(new byte[] {127, 0, 0, 1})
               .setRequestPrincipal(
                   new DefaultKafkaPrincipalBuilder(null, null).serialize(KafkaPrincipal.ANONYMOUS));
-      assertThat(controller.send(envelope).errorCounts()).containsOnlyKeys(Errors.NONE);
+      assertThat(controller.call(envelope).errorCounts()).containsOnlyKeys(Errors.NONE);
 
       assertThat(log.linesWith("The previous security settings stay in use")).isNotEmpty();
       assertThat(log.linesWith("reloaded its TLS certificates")).isEmpty();
-      assertThat(controller.send(AdminTable.step(1, BROKER, "1", name, null)).errorCounts())
+      assertThat(controller.call(AdminTable.step(1, BROKER, "1", name, null)).errorCounts())
           .containsOnlyKeys(Errors.NONE);
     }
   }
 
   @Test
   void only_the_stores_of_another_node_can_be_set() throws IOException {
-    try (Wire controller = toController()) {
+    try (RawClient controller = toController()) {
       assertThat(set(controller, "2", "listener.name.controller.ssl.client.auth", "none"))
           .containsExactly(Errors.INVALID_REQUEST);
       assertThat(set(controller, "2", "listener.name.controller.ssl.keystore.type", "PEM"))
@@ -115,17 +116,17 @@ class ControllerListenerTest {
   @Test
   void the_limit_of_an_address_applies() throws IOException {
     String name = "max.connections.per.ip.overrides";
-    try (Wire open = toController()) {
+    try (RawClient open = toController()) {
       assertThat(set(open, "1", name, "127.0.0.1:0")).containsExactly(Errors.NONE);
 
       assertThatThrownBy(
               () -> {
-                try (Wire blocked = toController()) {
-                  blocked.send(new ApiVersionsRequestData(), (short) 0);
+                try (RawClient blocked = toController()) {
+                  blocked.call(new ApiVersionsRequestData(), (short) 0);
                 }
               })
           .isInstanceOf(IOException.class);
-      assertThat(open.send(AdminTable.step(1, BROKER, "1", name, null)).errorCounts())
+      assertThat(open.call(AdminTable.step(1, BROKER, "1", name, null)).errorCounts())
           .containsOnlyKeys(Errors.NONE);
     }
   }

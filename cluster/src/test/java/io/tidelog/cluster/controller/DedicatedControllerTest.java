@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tidelog.cluster.TestCluster;
 import io.tidelog.security.acl.ControllerRules;
 import io.tidelog.testkit.Ports;
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -100,8 +101,8 @@ class DedicatedControllerTest {
     cluster.close();
   }
 
-  private static Wire loggedIn(String user) throws IOException {
-    Wire wire = new Wire(forUsers);
+  private static RawClient loggedIn(String user) throws IOException {
+    RawClient wire = RawClient.connect(forUsers);
     wire.logIn(user, "secret");
     return wire;
   }
@@ -119,9 +120,9 @@ class DedicatedControllerTest {
   private static EnvelopeResponse forward(String user, ByteBuffer request) throws IOException {
     byte[] principal =
         new DefaultKafkaPrincipalBuilder(null, null).serialize(new KafkaPrincipal("User", user));
-    try (Wire broker = new Wire(cluster.controllerAddress(1))) {
+    try (RawClient broker = RawClient.connect(cluster.controllerAddress(1))) {
       return (EnvelopeResponse)
-          broker.send(
+          broker.call(
               new EnvelopeRequestData()
                   .setRequestData(request)
                   .setRequestPrincipal(principal)
@@ -130,17 +131,18 @@ class DedicatedControllerTest {
   }
 
   private static AbstractResponse forwarded(String user, ApiMessage request) throws IOException {
-    EnvelopeResponse envelope = forward(user, Wire.serialize(request));
+    EnvelopeResponse envelope = forward(user, RawClient.serialize(request));
     assertThat(envelope.error()).isEqualTo(Errors.NONE);
-    return AbstractResponse.parseResponse(envelope.responseData(), Wire.header(request));
+    return AbstractResponse.parseResponse(
+        envelope.responseData(), RawClient.header(request, RawClient.latestVersion(request)));
   }
 
   @Test
   void the_listener_serves_the_apis_of_a_kafka_controller_and_no_others() throws Exception {
-    try (Wire wire = new Wire(cluster.controllerAddress(1))) {
+    try (RawClient wire = RawClient.connect(cluster.controllerAddress(1))) {
       ApiVersionsResponse response =
           (ApiVersionsResponse)
-              wire.send(
+              wire.call(
                   new ApiVersionsRequestData()
                       .setClientSoftwareName("test")
                       .setClientSoftwareVersion("1"));
@@ -160,24 +162,24 @@ class DedicatedControllerTest {
   void the_apis_between_nodes_need_cluster_action() throws Exception {
     AclBinding acl =
         grant("node", AclOperation.CLUSTER_ACTION, ResourceType.CLUSTER, "kafka-cluster");
-    try (Wire nobody = loggedIn("nobody");
-        Wire node = loggedIn("node")) {
+    try (RawClient nobody = loggedIn("nobody");
+        RawClient node = loggedIn("node")) {
       for (ApiKeys api : BETWEEN_NODES) {
         ApiMessage empty = api.messageType.newRequest();
-        assertThat(nobody.send(empty).errorCounts()).as(api.name).containsOnlyKeys(DENIED);
+        assertThat(nobody.call(empty).errorCounts()).as(api.name).containsOnlyKeys(DENIED);
         if (api != ApiKeys.CONTROLLER_REGISTRATION) { // It would register node 0.
-          assertThat(node.send(empty).errorCounts()).as(api.name).doesNotContainKey(DENIED);
+          assertThat(node.call(empty).errorCounts()).as(api.name).doesNotContainKey(DENIED);
         }
       }
 
       superUser.deleteAcls(List.of(acl.toFilter())).all().get();
-      assertThat(node.send(new VoteRequestData()).errorCounts()).containsOnlyKeys(DENIED);
+      assertThat(node.call(new VoteRequestData()).errorCounts()).containsOnlyKeys(DENIED);
     }
   }
 
   @Test
   void admin_apis_are_denied_without_a_permission() throws Exception {
-    try (Wire nobody = loggedIn("nobody")) {
+    try (RawClient nobody = loggedIn("nobody")) {
       for (ApiKeys api :
           List.of(
               ApiKeys.DESCRIBE_CLUSTER,
@@ -190,7 +192,7 @@ class DedicatedControllerTest {
               ApiKeys.ELECT_LEADERS,
               ApiKeys.ALTER_PARTITION_REASSIGNMENTS,
               ApiKeys.LIST_PARTITION_REASSIGNMENTS)) {
-        assertThat(nobody.send(api.messageType.newRequest()).errorCounts())
+        assertThat(nobody.call(api.messageType.newRequest()).errorCounts())
             .as(api.name)
             .containsOnlyKeys(DENIED);
       }
@@ -216,7 +218,7 @@ class DedicatedControllerTest {
 
   @Test
   void an_envelope_holds_only_a_valid_admin_request() throws Exception {
-    assertThat(forward("ANONYMOUS", Wire.serialize(new VoteRequestData())).error())
+    assertThat(forward("ANONYMOUS", RawClient.serialize(new VoteRequestData())).error())
         .isEqualTo(Errors.INVALID_REQUEST);
     assertThat(forward("ANONYMOUS", ByteBuffer.wrap(new byte[3])).error())
         .isEqualTo(Errors.UNSUPPORTED_VERSION);
@@ -234,8 +236,8 @@ class DedicatedControllerTest {
     assertThat(forwarded("bob", expire).errorCounts())
         .containsOnlyKeys(Errors.DELEGATION_TOKEN_OWNER_MISMATCH);
     assertThat(forwarded("alice", expire).errorCounts()).containsOnlyKeys(Errors.NONE);
-    try (Wire anonymous = new Wire(cluster.controllerAddress(1))) {
-      assertThat(anonymous.send(new CreateDelegationTokenRequestData()).errorCounts())
+    try (RawClient anonymous = RawClient.connect(cluster.controllerAddress(1))) {
+      assertThat(anonymous.call(new CreateDelegationTokenRequestData()).errorCounts())
           .containsOnlyKeys(Errors.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED);
     }
   }

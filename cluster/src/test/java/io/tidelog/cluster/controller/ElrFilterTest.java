@@ -4,6 +4,7 @@ import static io.tidelog.cluster.controller.Quorums.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.cluster.TestCluster;
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -205,8 +206,8 @@ class ElrFilterTest {
   }
 
   private AbstractResponse send(ApiMessage request) throws IOException {
-    try (Wire wire = new Wire(cluster.controllerAddress(1))) {
-      AbstractResponse response = wire.send(request);
+    try (RawClient wire = RawClient.connect(cluster.controllerAddress(1))) {
+      AbstractResponse response = wire.call(request);
       assertThat(response.errorCounts().keySet())
           .isSubsetOf(Errors.NONE, Errors.NEW_LEADER_ELECTED);
       return response;

@@ -6,6 +6,7 @@ import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.broker.Parts;
 import io.tidelog.cluster.TestCluster;
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -44,8 +45,8 @@ class OversizedChangesTest {
 
   @TempDir static Path root;
   private static final Parts PARTS = new Parts();
-  private static Wire forwarding;
-  private static Wire single;
+  private static RawClient forwarding;
+  private static RawClient single;
   private static int epoch;
 
   @BeforeAll
@@ -59,12 +60,12 @@ class OversizedChangesTest {
     settings.put("super.users", "User:ANONYMOUS");
     TestCluster cluster = TestCluster.start(root, 1, Map.copyOf(settings));
     PARTS.add(cluster::close);
-    forwarding = PARTS.add(new Wire(cluster.address(1)));
+    forwarding = PARTS.add(RawClient.connect(cluster.address(1)));
     settings.put("listeners", "PLAINTEXT://127.0.0.1:0");
     settings.put("log.dirs", root.resolve("single").toString());
     Broker node = Broker.start(BrokerSettings.of(settings));
     PARTS.add(node::close);
-    single = PARTS.add(new Wire("127.0.0.1:" + node.port()));
+    single = PARTS.add(RawClient.connect("127.0.0.1:" + node.port()));
     epoch = leaderEpoch();
   }
 
@@ -88,13 +89,13 @@ class OversizedChangesTest {
         .containsExactly(Errors.NONE);
     var response =
         (DescribeQuorumResponse)
-            forwarding.send(
+            forwarding.call(
                 DescribeQuorumRequest.singletonRequest(Topic.CLUSTER_METADATA_TOPIC_PARTITION));
     return response.data().topics().get(0).partitions().get(0).leaderEpoch();
   }
 
-  private static Set<Errors> errorsOf(Wire wire, ApiMessage request) throws IOException {
-    return wire.send(request).errorCounts().keySet();
+  private static Set<Errors> errorsOf(RawClient wire, ApiMessage request) throws IOException {
+    return wire.call(request).errorCounts().keySet();
   }
 
   private static void assertBothReturn(ApiMessage request, Errors error) throws IOException {
@@ -179,10 +180,10 @@ class OversizedChangesTest {
 
   @Test
   void a_request_whose_envelope_does_not_fit_is_rejected_by_the_broker() throws IOException {
-    int otherBytes = Wire.serialize(credentials(1, 1 << 22)).remaining() - (1 << 22);
+    int otherBytes = RawClient.serialize(credentials(1, 1 << 22)).remaining() - (1 << 22);
     var response =
         (AlterUserScramCredentialsResponse)
-            forwarding.send(credentials(1, MAX_REQUEST_BYTES - otherBytes));
+            forwarding.call(credentials(1, MAX_REQUEST_BYTES - otherBytes));
 
     assertThat(response.errorCounts()).containsOnlyKeys(Errors.INVALID_REQUEST);
     assertThat(response.data().results().get(0).errorMessage())

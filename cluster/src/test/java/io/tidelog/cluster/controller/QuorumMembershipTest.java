@@ -11,6 +11,7 @@ import io.tidelog.broker.Parts;
 import io.tidelog.cluster.TestCluster;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.net.Server;
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,10 +52,10 @@ class QuorumMembershipTest {
   /** The quorum as the leader among these nodes sees it; null if none of them leads. */
   private static PartitionData quorum(TestCluster cluster, List<Integer> ids) throws IOException {
     for (int id : ids) {
-      try (Wire wire = new Wire(cluster.controllerAddress(id))) {
+      try (RawClient wire = RawClient.connect(cluster.controllerAddress(id))) {
         DescribeQuorumResponse response =
             (DescribeQuorumResponse)
-                wire.send(
+                wire.call(
                     DescribeQuorumRequest.singletonRequest(Topic.CLUSTER_METADATA_TOPIC_PARTITION));
         PartitionData partition = response.data().topics().get(0).partitions().get(0);
         if (partition.errorCode() == Errors.NONE.code()) {

@@ -8,6 +8,7 @@ import io.tidelog.broker.BrokerSettings;
 import io.tidelog.broker.Parts;
 import io.tidelog.cluster.TestCluster;
 import io.tidelog.config.ConfigLookup;
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,7 +37,7 @@ class SameAdminResultsTest {
   @TempDir Path root;
   private final Parts parts = new Parts();
 
-  private record Target(String name, Broker node, Map<String, Wire> wires) {}
+  private record Target(String name, Broker node, Map<String, RawClient> wires) {}
 
   @AfterEach
   void stop() throws IOException {
@@ -80,9 +81,9 @@ class SameAdminResultsTest {
   }
 
   private Target connect(String name, Broker node, String address) throws IOException {
-    Map<String, Wire> wires = new HashMap<>();
+    Map<String, RawClient> wires = new HashMap<>();
     for (String user : List.of("admin", "guest")) {
-      wires.put(user, parts.add(new Wire(address)));
+      wires.put(user, parts.add(RawClient.connect(address)));
       wires.get(user).logIn(user, "secret");
     }
     return new Target(name, node, wires);
@@ -113,7 +114,7 @@ class SameAdminResultsTest {
       target
           .wires()
           .get(row.user())
-          .send(row.request(), row.version())
+          .call(row.request(), row.version())
           .errorCounts()
           .forEach(
               (error, count) ->

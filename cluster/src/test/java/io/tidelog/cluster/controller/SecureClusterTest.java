@@ -4,6 +4,8 @@ import static io.tidelog.cluster.controller.Quorums.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.cluster.TestCluster;
+import io.tidelog.testkit.kafka.RawClient;
+import io.tidelog.testkit.kafka.TestClients;
 import io.tidelog.testkit.security.TestAuthority;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -32,8 +34,6 @@ import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.apache.kafka.image.MetadataImage;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -128,8 +128,8 @@ class SecureClusterTest {
     return cluster.broker(id).internals().node().cache().image();
   }
 
-  private static Wire loggedIn(String address, String user) throws IOException {
-    Wire wire = new Wire(address, sockets);
+  private static RawClient loggedIn(String address, String user) throws IOException {
+    RawClient wire = RawClient.connect(address, sockets);
     wire.logIn(user, "secret");
     return wire;
   }
@@ -147,8 +147,7 @@ class SecureClusterTest {
     create("orders", Map.of(0, List.of(1, 2, 3), 1, List.of(2, 3, 1), 2, List.of(3, 1, 2)));
     Map<String, Object> settings = clientOf("alice");
     settings.put("transactional.id", "writer");
-    try (KafkaProducer<String, String> producer =
-        new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+    try (KafkaProducer<String, String> producer = TestClients.producer(settings)) {
       producer.initTransactions();
       commit(producer, "before");
       int active =
@@ -184,8 +183,7 @@ class SecureClusterTest {
     settings.put("auto.offset.reset", "earliest");
     settings.put("fetch.max.wait.ms", 20);
     List<String> values = new ArrayList<>();
-    try (KafkaConsumer<String, String> consumer =
-        new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
+    try (KafkaConsumer<String, String> consumer = TestClients.consumer(settings)) {
       consumer.subscribe(List.of(topic));
       while (values.size() < count) {
         consumer.poll(Duration.ofMillis(100)).forEach(record -> values.add(record.value()));
@@ -198,22 +196,22 @@ class SecureClusterTest {
   @Test
   void a_user_who_may_read_a_topic_cannot_fetch_it_as_a_replica() throws Exception {
     create("guarded", Map.of(0, List.of(1, 2, 3)));
-    try (Wire user = loggedIn(cluster.address(1), "alice");
-        Wire node = loggedIn(cluster.address(1), "node")) {
+    try (RawClient user = loggedIn(cluster.address(1), "alice");
+        RawClient node = loggedIn(cluster.address(1), "node")) {
       assertThat(fetchAs(user, -1)).isEqualTo(Errors.NONE);
       assertThat(fetchAs(user, 2)).isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
       assertThat(fetchAs(node, 2)).isEqualTo(Errors.NONE);
     }
   }
 
-  private static Errors fetchAs(Wire wire, int replicaId) throws IOException {
+  private static Errors fetchAs(RawClient wire, int replicaId) throws IOException {
     FetchRequestData.FetchTopic topic =
         new FetchRequestData.FetchTopic()
             .setTopicId(imageOf(1).topics().getTopic("guarded").id())
             .setPartitions(List.of(new FetchRequestData.FetchPartition().setCurrentLeaderEpoch(0)));
     FetchRequestData request = new FetchRequestData().setTopics(List.of(topic));
     request.replicaState().setReplicaId(replicaId);
-    FetchResponse response = (FetchResponse) wire.send(request);
+    FetchResponse response = (FetchResponse) wire.call(request);
     return Errors.forCode(response.data().responses().get(0).partitions().get(0).errorCode());
   }
 
@@ -228,11 +226,11 @@ class SecureClusterTest {
             .setMarkers(
                 List.of(
                     new WriteTxnMarkersRequestData.WritableTxnMarker().setTopics(List.of(topic))));
-    try (Wire user = loggedIn(cluster.address(1), "alice");
-        Wire node = loggedIn(cluster.address(1), "node")) {
+    try (RawClient user = loggedIn(cluster.address(1), "alice");
+        RawClient node = loggedIn(cluster.address(1), "node")) {
       for (var request : List.of(markers, new AddPartitionsToTxnRequestData())) {
-        assertThat(user.send(request).errorCounts()).containsOnlyKeys(DENIED);
-        assertThat(node.send(request).errorCounts()).doesNotContainKey(DENIED);
+        assertThat(user.call(request).errorCounts()).containsOnlyKeys(DENIED);
+        assertThat(node.call(request).errorCounts()).doesNotContainKey(DENIED);
       }
     }
   }
@@ -240,9 +238,9 @@ class SecureClusterTest {
   @Test
   void no_controller_serves_the_apis_between_nodes_to_a_user() throws Exception {
     for (int id : cluster.ids()) {
-      try (Wire user = loggedIn(cluster.controllerAddress(id), "alice")) {
+      try (RawClient user = loggedIn(cluster.controllerAddress(id), "alice")) {
         for (ApiKeys api : DedicatedControllerTest.BETWEEN_NODES) {
-          assertThat(user.send(api.messageType.newRequest()).errorCounts())
+          assertThat(user.call(api.messageType.newRequest()).errorCounts())
               .as("%s on node %d", api.name, id)
               .containsOnlyKeys(DENIED);
         }

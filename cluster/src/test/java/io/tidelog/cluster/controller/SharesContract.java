@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 import io.tidelog.broker.Broker;
 import io.tidelog.config.Limits;
 import io.tidelog.limit.Limit;
+import io.tidelog.testkit.kafka.RawClient;
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -51,7 +53,6 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
@@ -74,7 +75,7 @@ abstract class SharesContract {
   private static final int BYTES = 1_000_000;
   private static final int PARTITIONS = 4;
 
-  private final Map<String, Wire> wires = new HashMap<>();
+  private final Map<String, RawClient> wires = new HashMap<>();
   private final Map<String, InitProducerIdResponseData> grants = new HashMap<>();
   private final Map<String, Integer> groups = new HashMap<>();
   private final Map<String, Integer> offsets = new HashMap<>();
@@ -177,7 +178,7 @@ abstract class SharesContract {
   }
 
   private void disconnect() throws IOException {
-    for (Wire wire : wires.values()) {
+    for (RawClient wire : wires.values()) {
       wire.close();
     }
     wires.clear();
@@ -302,8 +303,7 @@ abstract class SharesContract {
     settings.put("retry.backoff.ms", 10);
     Limit states = leader().internals().node().cache().limits().producerStates();
     long before = states.used();
-    try (KafkaProducer<String, String> producer =
-        new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+    try (KafkaProducer<String, String> producer = TestClients.producer(settings)) {
       producer.initTransactions();
       producer.beginTransaction();
       var unused = producer.send(new ProducerRecord<>("t", 1, "key", "value"));
@@ -355,9 +355,9 @@ abstract class SharesContract {
     throw new AssertionError("Nothing was rejected");
   }
 
-  private Wire wireOf(String user) throws IOException {
+  private RawClient wireOf(String user) throws IOException {
     if (!wires.containsKey(user)) {
-      wires.put(user, new Wire("127.0.0.1:" + leader().port()));
+      wires.put(user, RawClient.connect("127.0.0.1:" + leader().port()));
       wires.get(user).logIn(user, "secret");
     }
     return wires.get(user);
@@ -418,7 +418,7 @@ abstract class SharesContract {
   private InitProducerIdResponseData init(String user, String id) throws IOException {
     ApiMessage request =
         new InitProducerIdRequestData().setTransactionalId(id).setTransactionTimeoutMs(600_000);
-    return (InitProducerIdResponseData) wireOf(user).send(request, (short) 4).data();
+    return (InitProducerIdResponseData) wireOf(user).call(request, (short) 4).data();
   }
 
   private Errors addId(String user) throws IOException {
@@ -460,7 +460,7 @@ abstract class SharesContract {
     ProduceRequestData request = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(60_000);
     request.topicData().add(topic);
     ProduceResponseData response =
-        (ProduceResponseData) wireOf(user).send(request, (short) 9).data();
+        (ProduceResponseData) wireOf(user).call(request, (short) 9).data();
     return response.responses().iterator().next().partitionResponses().get(0);
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -45,7 +46,7 @@ class SharesOnOneNodeTest extends SharesContract {
             "transaction.state.log.num.partitions", "1",
             "tidelog.max.producer.states", "4");
     try (Broker broker = Broker.start(BrokerSettings.of(small));
-        Wire wire = new Wire("127.0.0.1:" + broker.port())) {
+        RawClient wire = RawClient.connect("127.0.0.1:" + broker.port())) {
       CreateTopicsRequestData create = new CreateTopicsRequestData().setTimeoutMs(60_000);
       create
           .topics()
@@ -60,14 +61,14 @@ class SharesOnOneNodeTest extends SharesContract {
     }
   }
 
-  private static Errors begin(Wire wire, String id, int partitions) throws IOException {
+  private static Errors begin(RawClient wire, String id, int partitions) throws IOException {
     var find = new FindCoordinatorRequestData().setKeyType((byte) 1).setKey(id);
     var init =
         new InitProducerIdRequestData().setTransactionalId(id).setTransactionTimeoutMs(60_000);
     Quorums.await(
         "the coordinator is loaded",
         () -> wire.errorOf(find, 3) == Errors.NONE && wire.errorOf(init, 4) == Errors.NONE);
-    var grant = (InitProducerIdResponseData) wire.send(init, (short) 4).data();
+    var grant = (InitProducerIdResponseData) wire.call(init, (short) 4).data();
     AddPartitionsToTxnRequestData add =
         new AddPartitionsToTxnRequestData()
             .setV3AndBelowTransactionalId(id)

@@ -2,9 +2,10 @@ package io.tidelog.cluster.fetch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.testkit.LiveThreads;
 import io.tidelog.cluster.TestCluster;
 import io.tidelog.replica.Partition;
+import io.tidelog.testkit.LiveThreads;
+import io.tidelog.testkit.kafka.TestClients;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,7 +16,6 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,10 +43,7 @@ class ManyPartitionsTest {
           .all()
           .get();
       try (KafkaProducer<String, String> producer =
-          new KafkaProducer<>(
-              Map.of("bootstrap.servers", cluster.bootstrap(), "batch.size", 100),
-              new StringSerializer(),
-              new StringSerializer())) {
+          TestClients.producer(cluster.bootstrap(), Map.of("batch.size", 100))) {
         List<Future<RecordMetadata>> sent = new ArrayList<>();
         for (int i = 0; i < PARTITIONS; i++) {
           sent.add(producer.send(new ProducerRecord<>("wide", i, null, "v")));

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.tidelog.cluster.TestCluster;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.replica.Healer;
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,8 +32,6 @@ import org.apache.kafka.common.DirectoryId;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.apache.kafka.metadata.PartitionRegistration;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterAll;
@@ -77,11 +76,7 @@ class SelfHealingTest {
   }
 
   private static void produce(String topic, List<String> values) throws Exception {
-    try (KafkaProducer<String, String> producer =
-        new KafkaProducer<>(
-            Map.of("bootstrap.servers", cluster.bootstrap()),
-            new StringSerializer(),
-            new StringSerializer())) {
+    try (KafkaProducer<String, String> producer = TestClients.producer(cluster.bootstrap())) {
       for (String value : values) {
         producer.send(new ProducerRecord<>(topic, value)).get();
       }
@@ -198,8 +193,7 @@ class SelfHealingTest {
   private static List<String> consume(String topic, int end) {
     Map<String, Object> settings =
         Map.of("bootstrap.servers", cluster.bootstrap(), "auto.offset.reset", "none");
-    KafkaConsumer<String, String> consumer =
-        new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
+    KafkaConsumer<String, String> consumer = TestClients.consumer(settings);
     try (consumer) {
       TopicPartition partition = new TopicPartition(topic, 0);
       consumer.assign(List.of(partition));

@@ -17,9 +17,7 @@ class LaneTest {
 
     FutureTask<String> entered = new FutureTask<>(() -> lane.enter("other"), "entered");
     new Thread(entered).start();
-    await()
-        .pollInterval(Duration.ofMillis(5))
-        .until(() -> entered.isDone() || lane.hasWaiter());
+    await().pollInterval(Duration.ofMillis(5)).until(() -> entered.isDone() || lane.hasWaiter());
     lane.leave("greedy");
 
     assertThat(entered.get()).isEqualTo("entered");

@@ -22,6 +22,7 @@ import io.tidelog.log.LogSlice;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.testkit.Sample;
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -43,7 +44,6 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -165,8 +165,7 @@ class LiveLogTest {
     Logs.appendBatches(Logs.create(console, "payments", Map.of()), 1);
     Map<String, Object> properties = console.clientProperties();
     properties.put("transactional.id", "payments");
-    try (KafkaProducer<String, String> producer =
-        new KafkaProducer<>(properties, new StringSerializer(), new StringSerializer())) {
+    try (KafkaProducer<String, String> producer = TestClients.producer(properties)) {
       producer.initTransactions();
       producer.beginTransaction();
       producer.send(new ProducerRecord<>("payments", "value")).get();

@@ -13,10 +13,8 @@ import io.tidelog.console.bytes.Playground.Draft;
 import io.tidelog.console.bytes.Playground.DraftRecord;
 import io.tidelog.console.testing.Response;
 import io.tidelog.console.testing.TestConsole;
-import java.io.DataInputStream;
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -32,13 +30,10 @@ import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
-import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
-import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.ProduceRequest;
 import org.apache.kafka.common.requests.ProduceResponse;
-import org.apache.kafka.common.requests.RequestHeader;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -130,14 +125,14 @@ class PlaygroundTest {
     String topic = "flips-" + codec + "-" + fixCrc;
     Logs.create(console, topic, Map.of());
     Set<String> errors = new HashSet<>();
-    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), console.broker().port())) {
+    try (RawClient client = RawClient.connect("127.0.0.1:" + console.broker().port())) {
       int bits = 8 * flipped(codec, 0, false).view().stored().size();
       for (int bit = 0; bit < bits; bit++) {
         Playground.Result result = flipped(codec, bit, fixCrc);
         assertFieldsCover(result.view().stored());
         Playground.Verdict verdict = result.verdict();
         if (!verdict.dependsOnProducer()) {
-          PartitionProduceResponse response = produce(socket, topic, result.view().stored().hex());
+          PartitionProduceResponse response = produce(client, topic, result.view().stored().hex());
           assertThat(verdict.code()).as("bit %d: %s", bit, verdict).isEqualTo(response.errorCode());
           if (!verdict.error().equals("INVALID_TIMESTAMP")) { // that message quotes the clock
             assertThat(verdict.message()).as("bit %d", bit).isEqualTo(response.errorMessage());
@@ -165,7 +160,7 @@ class PlaygroundTest {
     assertThat(next).isEqualTo(window.size());
   }
 
-  private static PartitionProduceResponse produce(Socket socket, String topic, String hex)
+  private static PartitionProduceResponse produce(RawClient client, String topic, String hex)
       throws IOException {
     short version = 9;
     MemoryRecords batch =
@@ -176,13 +171,8 @@ class PlaygroundTest {
             new TopicProduceData()
                 .setName(topic)
                 .setPartitionData(List.of(new PartitionProduceData().setRecords(batch))));
-    RequestHeader header = new RequestHeader(ApiKeys.PRODUCE, version, "test", 1);
-    ByteBuffer body = new ProduceRequest(data, version).serializeWithHeader(header);
-    ByteBuffer frame = ByteBuffer.allocate(4 + body.remaining()).putInt(body.remaining()).put(body);
-    socket.getOutputStream().write(frame.array());
-    DataInputStream in = new DataInputStream(socket.getInputStream());
-    ByteBuffer reply = ByteBuffer.wrap(in.readNBytes(in.readInt()));
-    ProduceResponse response = (ProduceResponse) AbstractResponse.parseResponse(reply, header);
+    ProduceResponse response =
+        client.call(new ProduceRequest(data, version), ProduceResponse.class);
     return response.data().responses().iterator().next().partitionResponses().get(0);
   }
 

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tidelog.console.testing.Response;
 import io.tidelog.console.testing.TestConsole;
+import io.tidelog.testkit.kafka.TestClients;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -19,8 +20,6 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 
 /** Fills a broker through Kafka's Java clients, and reads the API's responses. */
 record Clients(TestConsole console) {
@@ -45,7 +44,7 @@ record Clients(TestConsole console) {
     Map<String, Object> all = console.clientProperties();
     all.put("retry.backoff.ms", 5);
     all.putAll(settings);
-    return new KafkaProducer<>(all, new StringSerializer(), new StringSerializer());
+    return TestClients.producer(all);
   }
 
   /** Sends the records and waits for their acknowledgements. */
@@ -111,8 +110,7 @@ record Clients(TestConsole console) {
             20,
             "retry.backoff.ms",
             5));
-    KafkaConsumer<String, String> consumer =
-        new KafkaConsumer<>(all, new StringDeserializer(), new StringDeserializer());
+    KafkaConsumer<String, String> consumer = TestClients.consumer(all);
     consumer.subscribe(List.of(topic));
     await()
         .pollInSameThread()

@@ -15,6 +15,7 @@ import io.tidelog.console.testing.ApiClient;
 import io.tidelog.console.testing.Browser;
 import io.tidelog.console.testing.TestConsole;
 import io.tidelog.testkit.Ports;
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URLEncoder;
@@ -34,7 +35,6 @@ import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -107,8 +107,7 @@ class DecodedRecordsTest {
   }
 
   private static KafkaProducer<byte[], byte[]> producer(TestConsole target) {
-    return new KafkaProducer<>(
-        target.clientProperties(), new ByteArraySerializer(), new ByteArraySerializer());
+    return TestClients.bytesProducer(target.clientProperties());
   }
 
   private static void send(TestConsole target, String topic, List<String> values) {

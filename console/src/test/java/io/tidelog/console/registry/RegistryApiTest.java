@@ -15,6 +15,7 @@ import io.tidelog.producer.OffsetRange;
 import io.tidelog.replica.UnavailableConfigs;
 import io.tidelog.schemas.registry.Nodes;
 import io.tidelog.schemas.source.Registry;
+import io.tidelog.testkit.kafka.TestClients;
 import io.tidelog.testkit.security.TestAuthority;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -38,7 +39,6 @@ import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.acl.AccessControlEntry;
@@ -49,7 +49,6 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -438,8 +437,7 @@ class RegistryApiTest {
     UUID guid = UUID.fromString(value.get("guid").asText());
     Map<String, Object> properties = node.clientProperties();
     properties.put("compression.type", "lz4");
-    try (var producer =
-        new KafkaProducer<>(properties, new ByteArraySerializer(), new ByteArraySerializer())) {
+    try (var producer = TestClients.bytesProducer(properties)) {
       ProducerRecord<byte[], byte[]> withHeader = new ProducerRecord<>("strict", new byte[1]);
       withHeader
           .headers()

@@ -6,6 +6,7 @@ import io.tidelog.console.Console;
 import io.tidelog.console.ConsoleSettings;
 import io.tidelog.console.RegistryServer;
 import io.tidelog.disk.NioDisk;
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -16,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.common.serialization.StringSerializer;
 
 /** A console on a free port, with its broker or on a directory. */
 public final class TestConsole implements AutoCloseable {
@@ -136,8 +136,7 @@ public final class TestConsole implements AutoCloseable {
   /** Shared, and closed with the console. */
   public KafkaProducer<String, String> producer() {
     if (producer == null) {
-      producer =
-          new KafkaProducer<>(clientProperties(), new StringSerializer(), new StringSerializer());
+      producer = TestClients.producer(clientProperties());
     }
     return producer;
   }

@@ -7,6 +7,7 @@ import io.tidelog.backup.format.Archive;
 import io.tidelog.backup.format.LogCopy;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.it.BrokerProcess;
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,12 +24,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.apache.kafka.common.utils.Utils;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Tag;
@@ -114,8 +111,7 @@ class BackupHealingIT {
   }
 
   private void produce(Map<String, Object> client) {
-    try (var producer =
-        new KafkaProducer<>(client, new StringSerializer(), new StringSerializer())) {
+    try (var producer = TestClients.producer(client)) {
       for (int number = 0; isRunning.get(); number++) {
         String value = number + "x".repeat(100);
         Future<?> unused =
@@ -160,8 +156,7 @@ class BackupHealingIT {
   /** With the consumer's defaults, so that any error but a retriable one fails the test. */
   private Map<Long, String> readTo(long end) {
     Map<Long, String> values = new HashMap<>();
-    try (var consumer =
-        new KafkaConsumer<>(client(), new StringDeserializer(), new StringDeserializer())) {
+    try (var consumer = TestClients.consumer(client())) {
       consumer.assign(List.of(ORDERS));
       consumer.seek(ORDERS, 0);
       while (consumer.position(ORDERS) < end) {

@@ -3,6 +3,7 @@ package io.tidelog.it.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,7 +23,6 @@ import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
-import org.apache.kafka.common.serialization.StringDeserializer;
 import org.awaitility.core.ConditionFactory;
 
 /** A partition of a cluster of processes, as clients and the disks show it. */
@@ -126,17 +126,11 @@ record ClusterPartition(ProcessCluster cluster, String topic, int index) {
             "none",
             "fetch.max.wait.ms",
             50);
-    try (KafkaConsumer<String, String> consumer =
-        new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
+    try (KafkaConsumer<String, String> consumer = TestClients.consumer(settings)) {
       consumer.assign(List.of(id()));
       consumer.seekToBeginning(List.of(id()));
-      long end = consumer.endOffsets(List.of(id())).get(id());
       List<String> values = new ArrayList<>();
-      long deadline = System.nanoTime() + Duration.ofSeconds(120).toNanos();
-      while (consumer.position(id()) < end) {
-        assertThat(deadline - System.nanoTime()).as("time left to read %s", id()).isPositive();
-        consumer.poll(Duration.ofMillis(100)).forEach(record -> values.add(record.value()));
-      }
+      TestClients.readToEnd(consumer, id()).forEach(record -> values.add(record.value()));
       return values;
     }
   }

@@ -3,6 +3,7 @@ package io.tidelog.it.cluster;
 import static io.tidelog.it.cluster.ClusterPartition.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.testkit.kafka.TestClients;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -23,8 +24,6 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
  * Two clients with default timeouts. One writes 0, 1, 2 and so on to each partition of a topic,
@@ -158,24 +157,13 @@ final class CopyLoad implements AutoCloseable {
   }
 
   private KafkaProducer<String, String> producer(Map<String, Object> settings) {
-    Map<String, Object> all = new HashMap<>(settings);
-    all.put("bootstrap.servers", bootstrap);
-    return new KafkaProducer<>(all, new StringSerializer(), new StringSerializer());
+    return TestClients.producer(bootstrap, settings);
   }
 
   private KafkaConsumer<String, String> consumer() {
-    return new KafkaConsumer<>(
-        Map.of(
-            "bootstrap.servers",
-            bootstrap,
-            "group.id",
-            ID,
-            "enable.auto.commit",
-            false,
-            "auto.offset.reset",
-            "earliest"),
-        new StringDeserializer(),
-        new StringDeserializer());
+    return TestClients.consumer(
+        bootstrap,
+        Map.of("group.id", ID, "enable.auto.commit", false, "auto.offset.reset", "earliest"));
   }
 
   /** Waits until both clients have made several steps. */

@@ -3,6 +3,7 @@ package io.tidelog.it.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,8 +27,6 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.Serdes;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.StreamsBuilder;
 import org.apache.kafka.streams.errors.StreamsUncaughtExceptionHandler.StreamThreadExceptionResponse;
@@ -141,16 +140,8 @@ final class CountingLoad implements AutoCloseable {
         });
     streams.start();
     producer =
-        new KafkaProducer<>(
-            Map.of(
-                "bootstrap.servers",
-                bootstrap,
-                "transactional.id",
-                "numbers",
-                "retry.backoff.ms",
-                20),
-            new StringSerializer(),
-            new StringSerializer());
+        TestClients.producer(
+            bootstrap, Map.of("transactional.id", "numbers", "retry.backoff.ms", 20));
   }
 
   /** Runs until it is closed. Every fifth transaction is aborted first. */
@@ -260,18 +251,15 @@ final class CountingLoad implements AutoCloseable {
   }
 
   private static KafkaConsumer<String, String> consumer(String bootstrap) {
-    return new KafkaConsumer<>(
+    return TestClients.consumer(
+        bootstrap,
         Map.of(
-            "bootstrap.servers",
-            bootstrap,
             "isolation.level",
             "read_committed",
             "fetch.max.wait.ms",
             10,
             "allow.auto.create.topics",
-            false),
-        new StringDeserializer(),
-        new StringDeserializer());
+            false));
   }
 
   private static List<ConsumerRecord<String, String>> read(

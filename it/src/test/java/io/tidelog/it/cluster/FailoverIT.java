@@ -3,6 +3,7 @@ package io.tidelog.it.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.it.cluster.ProcessCluster.Program;
+import io.tidelog.testkit.kafka.TestClients;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,7 +12,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -37,11 +37,7 @@ class FailoverIT {
         ClusterPartition partition =
             ClusterPartition.create(
                 cluster, "round" + round, Map.of(), victim, victim % 3 + 1, (victim + 1) % 3 + 1);
-        try (KafkaProducer<String, String> producer =
-            new KafkaProducer<>(
-                Map.of("bootstrap.servers", cluster.bootstrap()),
-                new StringSerializer(),
-                new StringSerializer())) {
+        try (KafkaProducer<String, String> producer = TestClients.producer(cluster.bootstrap())) {
           producer.send(new ProducerRecord<>(partition.topic(), "before")).get();
           long start = System.nanoTime();
           cluster.kill(victim);

@@ -6,14 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.it.cluster.HealthWatch.Finding;
 import io.tidelog.it.cluster.ProcessCluster.Program;
+import io.tidelog.testkit.kafka.TestClients;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -56,11 +55,7 @@ class HealthWatchIT {
 
   @Test
   void health_names_a_node_that_is_down_and_the_records_that_it_has_lost() throws Exception {
-    try (var producer =
-        new KafkaProducer<>(
-            Map.<String, Object>of("bootstrap.servers", node.bootstrap()),
-            new StringSerializer(),
-            new StringSerializer())) {
+    try (var producer = TestClients.producer(node.bootstrap())) {
       for (int i = 0; i < RECORDS; i++) {
         producer.send(new ProducerRecord<>("t", "x".repeat(200))).get();
       }

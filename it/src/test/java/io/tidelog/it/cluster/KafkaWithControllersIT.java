@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.it.cluster.ProcessCluster.Program;
 import io.tidelog.testkit.ChildJvm;
+import io.tidelog.testkit.kafka.TestClients;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +21,6 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.config.ConfigResource;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -82,10 +82,7 @@ class KafkaWithControllersIT {
                   "--bootstrap-controller " + cluster.controllerAddress(1) + " describe"))
           .containsPattern("eligible.leader.replicas.version.*FinalizedVersionLevel: 1");
       try (KafkaProducer<String, String> producer =
-          new KafkaProducer<>(
-              Map.of("bootstrap.servers", cluster.address(2), "transactional.id", "writer"),
-              new StringSerializer(),
-              new StringSerializer())) {
+          TestClients.producer(cluster.address(2), Map.of("transactional.id", "writer"))) {
         producer.initTransactions();
         producer.beginTransaction();
         producer.send(new ProducerRecord<>("orders", "first")).get();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
 import io.tidelog.it.cluster.Ledger.Entry;
+import io.tidelog.testkit.kafka.TestClients;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -24,7 +25,6 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
-import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
  * Clients that never give up, and a {@link Ledger} of each topic. An idempotent and a transactional
@@ -102,7 +102,7 @@ final class LedgerLoad implements AutoCloseable {
     all.put("request.timeout.ms", 10_000);
     all.put("delivery.timeout.ms", Integer.MAX_VALUE);
     all.put("max.block.ms", TRANSACTION_TIMEOUT_MS);
-    return new KafkaProducer<>(all, new StringSerializer(), new StringSerializer());
+    return TestClients.producer(all);
   }
 
   Map<LoadTopic, Ledger> ledgers() {

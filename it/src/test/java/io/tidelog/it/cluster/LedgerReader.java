@@ -3,6 +3,7 @@ package io.tidelog.it.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.it.cluster.Ledger.Entry;
+import io.tidelog.testkit.kafka.TestClients;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -13,7 +14,6 @@ import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.StringDeserializer;
 
 /**
  * A read_committed consumer from offset 0, and all that it got. It throws if its position is
@@ -25,10 +25,9 @@ final class LedgerReader implements AutoCloseable {
 
   LedgerReader(String bootstrap, Collection<LoadTopic> topics) {
     consumer =
-        new KafkaConsumer<>(
+        TestClients.consumer(
+            bootstrap,
             Map.of(
-                "bootstrap.servers",
-                bootstrap,
                 "isolation.level",
                 "read_committed",
                 "auto.offset.reset",
@@ -36,9 +35,7 @@ final class LedgerReader implements AutoCloseable {
                 "request.timeout.ms",
                 10_000,
                 "fetch.max.wait.ms",
-                200),
-            new StringDeserializer(),
-            new StringDeserializer());
+                200));
     topics.forEach(topic -> records.put(topic.id(), new ConcurrentSkipListMap<>()));
     consumer.assign(records.keySet());
     records.keySet().forEach(partition -> consumer.seek(partition, 0));

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidelog.it.cluster.ProcessCluster.Program;
 import io.tidelog.testkit.Ports;
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -24,7 +25,6 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -127,7 +127,7 @@ class MixedConsoleIT {
   }
 
   private static KafkaProducer<String, String> producer(Map<String, Object> settings) {
-    return new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
+    return TestClients.producer(settings);
   }
 
   private void assertRecordsAndTransactions() throws IOException, InterruptedException {

@@ -4,6 +4,7 @@ import static io.tidelog.it.cluster.ClusterPartition.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.it.cluster.ProcessCluster.Program;
+import io.tidelog.testkit.kafka.TestClients;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +20,6 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.ElectionType;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -87,8 +87,7 @@ class MixedRollingIT {
   private void produce(String bootstrap) {
     Map<String, Object> settings =
         Map.of("bootstrap.servers", bootstrap, "compression.type", "lz4", "linger.ms", 50);
-    try (KafkaProducer<String, String> producer =
-        new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+    try (KafkaProducer<String, String> producer = TestClients.producer(settings)) {
       while (!isDone.get()) {
         List<Future<RecordMetadata>> sent = new ArrayList<>();
         for (int i = 0; i < 10 * PARTITIONS; i++) {

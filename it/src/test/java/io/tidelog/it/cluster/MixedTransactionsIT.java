@@ -6,6 +6,7 @@ import static org.apache.kafka.common.internals.Topic.TRANSACTION_STATE_TOPIC_NA
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.it.cluster.ProcessCluster.Program;
+import io.tidelog.testkit.kafka.TestClients;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,8 +20,6 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -73,16 +72,8 @@ class MixedTransactionsIT {
 
   private void moveCoordinatorsDuringTransactions(String id) throws Exception {
     TopicPartition input = outputs.get(0).id();
-    try (var producer =
-            new KafkaProducer<>(
-                Map.of("bootstrap.servers", cluster.bootstrap(), "transactional.id", id),
-                new StringSerializer(),
-                new StringSerializer());
-        var consumer =
-            new KafkaConsumer<>(
-                Map.of("bootstrap.servers", cluster.bootstrap(), "group.id", id),
-                new StringDeserializer(),
-                new StringDeserializer())) {
+    try (var producer = TestClients.producer(cluster.bootstrap(), Map.of("transactional.id", id));
+        var consumer = TestClients.consumer(cluster.bootstrap(), Map.of("group.id", id))) {
       producer.initTransactions();
       for (int ofTransaction : List.of(TIDELOG, KAFKA, TIDELOG)) {
         for (int ofGroup : List.of(KAFKA, TIDELOG)) {

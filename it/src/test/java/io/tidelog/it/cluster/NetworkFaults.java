@@ -6,6 +6,7 @@ import static io.tidelog.it.cluster.WatchedPartition.ACKS_ALL;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.it.cluster.ProcessCluster.Program;
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
@@ -19,7 +20,6 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.apache.kafka.common.utils.Utils;
 
 /**
@@ -129,8 +129,7 @@ final class NetworkFaults {
             1000);
     String role = leader == cluster.activeController() ? "active" : "standby";
     try (WatchedPartition watched = ledBy(leader, "lost-" + role + "-" + leader);
-        KafkaProducer<String, String> producer =
-            new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+        KafkaProducer<String, String> producer = TestClients.producer(settings)) {
       String topic = watched.partition().topic();
       producer.send(new ProducerRecord<>(topic, "before")).get();
       watched.expect("before");

@@ -3,11 +3,9 @@ package io.tidelog.it.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.Closeable;
-import java.io.DataInputStream;
 import java.io.IOException;
-import java.net.Socket;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.compress.Compression;
@@ -17,15 +15,10 @@ import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceResponseData;
-import org.apache.kafka.common.protocol.ApiKeys;
-import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
-import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.FetchResponse;
-import org.apache.kafka.common.requests.RequestHeader;
-import org.apache.kafka.common.requests.RequestUtils;
 import org.apache.kafka.common.utils.Utils;
 
 /**
@@ -38,27 +31,29 @@ final class NodeConnection implements Closeable {
   /** The last version of Produce and Fetch with topic names; Metadata has it too. */
   private static final short VERSION = 12;
 
-  private final Socket socket;
+  private final RawClient wire;
   private final String topic;
-  private RequestHeader header;
 
   NodeConnection(ClusterPartition partition, int id) throws IOException {
-    String address = partition.cluster().address(id);
     topic = partition.topic();
-    socket = new Socket(Utils.getHost(address), Utils.getPort(address));
-    socket.setSoTimeout(2 * PATIENT_MS);
+    wire = RawClient.connect(partition.cluster().address(id));
   }
 
   /** The partition as this node's metadata shows it. */
   static MetadataResponseData.MetadataResponsePartition stateOn(ClusterPartition partition, int id)
       throws IOException {
     try (NodeConnection node = new NodeConnection(partition, id)) {
-      node.send(
+      node.wire.send(
           new MetadataRequestData()
               .setAllowAutoTopicCreation(false)
               .setTopics(
-                  List.of(new MetadataRequestData.MetadataRequestTopic().setName(node.topic))));
-      return ((MetadataResponseData) node.receive()).topics().find(node.topic).partitions().get(0);
+                  List.of(new MetadataRequestData.MetadataRequestTopic().setName(node.topic))),
+          VERSION);
+      return ((MetadataResponseData) node.wire.receive().data())
+          .topics()
+          .find(node.topic)
+          .partitions()
+          .get(0);
     }
   }
 
@@ -81,11 +76,11 @@ final class NodeConnection implements Closeable {
                 .setName(topic)
                 .setPartitionData(
                     List.of(new ProduceRequestData.PartitionProduceData().setRecords(records))));
-    send(request);
+    wire.send(request, VERSION);
   }
 
   Errors endProduce() throws IOException {
-    ProduceResponseData response = (ProduceResponseData) receive();
+    ProduceResponseData response = (ProduceResponseData) wire.receive().data();
     return Errors.forCode(
         response.responses().iterator().next().partitionResponses().get(0).errorCode());
   }
@@ -94,15 +89,16 @@ final class NodeConnection implements Closeable {
   List<String> fetch() throws IOException {
     FetchRequestData.FetchPartition first =
         new FetchRequestData.FetchPartition().setPartitionMaxBytes(1 << 20);
-    send(
+    wire.send(
         new FetchRequestData()
             .setTopics(
                 List.of(
                     new FetchRequestData.FetchTopic()
                         .setTopic(topic)
-                        .setPartitions(List.of(first)))));
+                        .setPartitions(List.of(first)))),
+        VERSION);
     FetchResponseData.PartitionData data =
-        ((FetchResponseData) receive()).responses().get(0).partitions().get(0);
+        ((FetchResponseData) wire.receive().data()).responses().get(0).partitions().get(0);
     assertThat(Errors.forCode(data.errorCode())).isEqualTo(Errors.NONE);
     List<String> values = new ArrayList<>();
     FetchResponse.recordsOrFail(data)
@@ -111,24 +107,8 @@ final class NodeConnection implements Closeable {
     return values;
   }
 
-  private void send(ApiMessage body) throws IOException {
-    header = new RequestHeader(ApiKeys.forId(body.apiKey()), VERSION, "test", 1);
-    ByteBuffer request =
-        RequestUtils.serialize(header.data(), header.headerVersion(), body, VERSION);
-    int size = request.remaining();
-    socket
-        .getOutputStream()
-        .write(ByteBuffer.allocate(Integer.BYTES + size).putInt(size).put(request).array());
-  }
-
-  private ApiMessage receive() throws IOException {
-    DataInputStream in = new DataInputStream(socket.getInputStream());
-    return AbstractResponse.parseResponse(ByteBuffer.wrap(in.readNBytes(in.readInt())), header)
-        .data();
-  }
-
   @Override
   public void close() throws IOException {
-    socket.close();
+    wire.close();
   }
 }

@@ -4,6 +4,7 @@ import static io.tidelog.it.cluster.NumberProducer.PARTITIONS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,7 +22,6 @@ import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.StringDeserializer;
 import org.awaitility.core.ConditionTimeoutException;
 
 /**
@@ -130,10 +130,9 @@ final class NumberLoad implements AutoCloseable {
   /** It throws if its position is truncated or deleted. */
   private KafkaConsumer<String, String> consumer() {
     KafkaConsumer<String, String> consumer =
-        new KafkaConsumer<>(
+        TestClients.consumer(
+            bootstrap,
             Map.of(
-                "bootstrap.servers",
-                bootstrap,
                 "isolation.level",
                 "read_committed",
                 "auto.offset.reset",
@@ -141,9 +140,7 @@ final class NumberLoad implements AutoCloseable {
                 "fetch.min.bytes",
                 1 << 20,
                 "fetch.max.wait.ms",
-                100),
-            new StringDeserializer(),
-            new StringDeserializer());
+                100));
     consumer.assign(TOPICS.stream().flatMap(topic -> partitionsOf(topic).stream()).toList());
     consumer.assignment().forEach(partition -> consumer.seek(partition, 0));
     return consumer;
@@ -258,11 +255,7 @@ final class NumberLoad implements AutoCloseable {
   private Sequences readAll() {
     Sequences all = new Sequences();
     try (KafkaConsumer<String, String> consumer = consumer();
-        var uncommitted =
-            new KafkaConsumer<>(
-                Map.<String, Object>of("bootstrap.servers", bootstrap),
-                new StringDeserializer(),
-                new StringDeserializer())) {
+        var uncommitted = TestClients.consumer(bootstrap)) {
       Map<TopicPartition, Long> ends =
           new LinkedHashMap<>(uncommitted.endOffsets(consumer.assignment()));
       awaitOrFail(

@@ -2,6 +2,7 @@ package io.tidelog.it.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,7 +21,6 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.TimeoutException;
-import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
  * A producer with its default configs, which writes 0, 1, 2 and so on to each partition of its own
@@ -67,7 +67,7 @@ abstract class NumberProducer implements AutoCloseable {
       if (isTransactional) {
         configs.put("transactional.id", topic);
       }
-      producer = new KafkaProducer<>(configs, new StringSerializer(), new StringSerializer());
+      producer = TestClients.producer(configs);
     }
 
     /** To all brokers together. */

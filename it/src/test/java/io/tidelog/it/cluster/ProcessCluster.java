@@ -5,24 +5,20 @@ import static org.awaitility.Awaitility.await;
 
 import io.tidelog.testkit.ChildJvm;
 import io.tidelog.testkit.KafkaNode;
-import io.tidelog.testkit.Ports;
+import io.tidelog.testkit.kafka.ClusterHarness;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import kafka.tools.StorageTool;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
@@ -30,12 +26,9 @@ import org.awaitility.core.ConditionTimeoutException;
 
 /**
  * Tidelog and Kafka nodes as child processes, by default on loopback. Both get the same settings
- * file, so a node can stop as one and start as the other. Nodes 1 to N are brokers and the voters
- * of a static quorum; a node with a higher id is only a broker. Not thread-safe.
+ * file, so a node can stop as one and start as the other. Not thread-safe.
  */
-final class ProcessCluster implements AutoCloseable {
-  /** The one with which {@link KafkaNode} formats a directory. */
-  private static final String CLUSTER_ID = "MkU3OEVBNTcwNTJENDM2Qk";
+final class ProcessCluster extends ClusterHarness implements AutoCloseable {
 
   private static final Duration SLOW_START = Duration.ofSeconds(40);
   private static final Duration START_LIMIT = Duration.ofSeconds(180);
@@ -61,13 +54,8 @@ final class ProcessCluster implements AutoCloseable {
     }
   }
 
-  private final Path root;
   private final Hosts hosts;
-  private final int voters;
-  private final Map<String, String> common;
-  private final Map<Integer, Integer> ports = new HashMap<>();
   private final Map<Integer, Process> running = new TreeMap<>();
-  private Admin admin;
 
   /** Starts no node. The settings go over the defaults for tests. */
   ProcessCluster(Path root, int voters, Map<String, String> settings) {
@@ -75,39 +63,8 @@ final class ProcessCluster implements AutoCloseable {
   }
 
   ProcessCluster(Path root, int voters, Map<String, String> settings, Hosts hosts) {
-    this.root = root;
+    super(root, voters, settings);
     this.hosts = hosts;
-    this.voters = voters;
-    this.common = settings;
-  }
-
-  /** A new map with the settings of a node. */
-  Map<String, String> settingsOf(int id) {
-    boolean isVoter = id <= voters;
-    String replicas = Integer.toString(Math.min(3, voters));
-    Map<String, String> settings = new HashMap<>();
-    settings.put("tidelog.cluster.enable", "true");
-    settings.put("cluster.id", CLUSTER_ID);
-    settings.put("node.id", Integer.toString(id));
-    settings.put("process.roles", isVoter ? "broker,controller" : "broker");
-    settings.put(
-        "listeners",
-        "PLAINTEXT://" + address(id) + (isVoter ? ",CONTROLLER://" + controllerAddress(id) : ""));
-    settings.put("controller.listener.names", "CONTROLLER");
-    settings.put(
-        "controller.quorum.voters",
-        IntStream.rangeClosed(1, voters)
-            .mapToObj(voter -> voter + "@" + controllerAddress(voter))
-            .collect(Collectors.joining(",")));
-    settings.put("log.dirs", directory(id).toString());
-    settings.put("offsets.topic.replication.factor", replicas);
-    settings.put("offsets.topic.num.partitions", "3");
-    settings.put("transaction.state.log.replication.factor", replicas);
-    settings.put("transaction.state.log.min.isr", voters > 2 ? "2" : "1");
-    settings.put("transaction.state.log.num.partitions", "3");
-    settings.put("group.initial.rebalance.delay.ms", "0");
-    settings.putAll(common);
-    return settings;
   }
 
   /** Starts these nodes together, because each may wait for the quorum, and waits for them. */
@@ -132,7 +89,7 @@ final class ProcessCluster implements AutoCloseable {
     }
     KafkaNode node =
         new KafkaNode(ChildJvm.java(), System.getProperty("java.class.path"), settings);
-    Path properties = Files.writeString(root.resolve(id + ".properties"), node.properties());
+    Path properties = Files.writeString(fileOf(id, "properties"), node.properties());
     List<String> command = new ArrayList<>(hosts.wrapper(id));
     command.addAll(wrapper);
     if (program == Program.KAFKA) {
@@ -247,8 +204,8 @@ final class ProcessCluster implements AutoCloseable {
     return admin().describeMetadataQuorum().quorumInfo().get().leaderId();
   }
 
-  /** The ids of the running nodes, in order. */
-  List<Integer> ids() {
+  @Override
+  public List<Integer> ids() {
     return List.copyOf(running.keySet());
   }
 
@@ -260,66 +217,23 @@ final class ProcessCluster implements AutoCloseable {
     return running.get(id).pid();
   }
 
-  Path directory(int id) {
-    return root.resolve("node-" + id);
-  }
-
   /** What all runs of a node have printed. */
   String log(int id) throws IOException {
     return Files.readString(logFile(id));
   }
 
   private Path logFile(int id) {
-    return root.resolve(id + ".log");
+    return fileOf(id, "log");
   }
 
-  /** HOST:PORT of a node's broker listener. */
-  String address(int id) {
-    return hosts.address(id) + ":" + port(id);
-  }
-
-  /** HOST:PORT of a voter's controller listener. */
-  String controllerAddress(int id) {
-    return hosts.address(id) + ":" + port(-id);
-  }
-
-  private int port(int key) {
-    try {
-      while (!ports.containsKey(key)) {
-        int port = Ports.free();
-        if (!ports.containsValue(port)) {
-          ports.put(key, port);
-        }
-      }
-      return ports.get(key);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  /** The addresses of the running nodes. */
-  String bootstrap() {
-    return ids().stream().map(this::address).collect(Collectors.joining(","));
-  }
-
-  /** The addresses of these nodes, which need not run yet. */
-  String addresses(int... ids) {
-    return IntStream.of(ids).mapToObj(this::address).collect(Collectors.joining(","));
-  }
-
-  /** A shared client, which is closed with the cluster. */
-  Admin admin() {
-    if (admin == null) {
-      admin = Admin.create(Map.of("bootstrap.servers", bootstrap()));
-    }
-    return admin;
+  @Override
+  protected String host(int id) {
+    return hosts.address(id);
   }
 
   @Override
   public void close() {
-    if (admin != null) {
-      admin.close(Duration.ZERO);
-    }
+    closeAdmin();
     killAll();
   }
 }

@@ -5,6 +5,7 @@ import static io.tidelog.it.cluster.NodeConnection.PATIENT_MS;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,7 +14,6 @@ import java.util.Map;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.serialization.StringDeserializer;
 
 /**
  * A new partition during a fault. It knows which records must survive, and has a consumer that
@@ -37,11 +37,7 @@ final class WatchedPartition implements AutoCloseable {
     this.replicas = replicas;
     partition = ClusterPartition.create(cluster, topic, Map.of(), replicas.toArray(Integer[]::new));
     writeTo(awaitLeaderAmong(replicas));
-    consumer =
-        new KafkaConsumer<>(
-            Map.of("bootstrap.servers", cluster.bootstrap(), "auto.offset.reset", "none"),
-            new StringDeserializer(),
-            new StringDeserializer());
+    consumer = TestClients.consumer(cluster.bootstrap(), Map.of("auto.offset.reset", "none"));
     consumer.assign(List.of(partition.id()));
     consumer.seek(partition.id(), 0);
     consumeAll();

@@ -1,5 +1,6 @@
 package io.tidelog.it.exactlyonce;
 
+import io.tidelog.testkit.kafka.TestClients;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -10,7 +11,6 @@ import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.StringDeserializer;
 
 /** Reads the output all the time, as one that sees only what is committed. */
 final class CommittedReader implements AutoCloseable {
@@ -34,18 +34,15 @@ final class CommittedReader implements AutoCloseable {
 
   static CommittedReader start(String bootstrap, int partitions) {
     KafkaConsumer<String, String> consumer =
-        new KafkaConsumer<>(
+        TestClients.consumer(
+            bootstrap,
             Map.of(
-                "bootstrap.servers",
-                bootstrap,
                 "isolation.level",
                 "read_committed",
                 "enable.auto.commit",
                 false,
                 "auto.offset.reset",
-                "none"),
-            new StringDeserializer(),
-            new StringDeserializer());
+                "none"));
     List<TopicPartition> all =
         IntStream.range(0, partitions)
             .mapToObj(partition -> new TopicPartition(LoopWorker.OUTPUT, partition))

@@ -1,5 +1,6 @@
 package io.tidelog.it.exactlyonce;
 
+import io.tidelog.testkit.kafka.TestClients;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -13,8 +14,6 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
  * A program that copies records from one topic to another, in transactions that carry the offsets
@@ -107,7 +106,7 @@ public final class LoopWorker {
     settings.put("transactional.id", name);
     settings.put("transaction.timeout.ms", 5_000);
     settings.put("max.block.ms", 20_000);
-    return new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
+    return TestClients.producer(settings);
   }
 
   private KafkaConsumer<String, String> consumer() {
@@ -123,6 +122,6 @@ public final class LoopWorker {
       settings.put("session.timeout.ms", 1_500);
       settings.put("heartbeat.interval.ms", 200);
     }
-    return new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
+    return TestClients.consumer(settings);
   }
 }

@@ -1,12 +1,12 @@
 package io.tidelog.it.exactlyonce;
 
+import io.tidelog.testkit.kafka.TestClients;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.serialization.StringSerializer;
 
 /** Writes the numbers from 0 on to the partitions in turn, not far ahead of who reads them. */
 final class NumberSource implements AutoCloseable {
@@ -29,11 +29,7 @@ final class NumberSource implements AutoCloseable {
 
   static NumberSource start(String bootstrap, int partitions, CommittedReader reader) {
     Map<String, Object> settings = Map.of("bootstrap.servers", bootstrap);
-    NumberSource source =
-        new NumberSource(
-            new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer()),
-            partitions,
-            reader);
+    NumberSource source = new NumberSource(TestClients.producer(settings), partitions, reader);
     source.thread.start();
     return source;
   }

@@ -3,6 +3,7 @@ package io.tidelog.it.hostile;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.Proxy;
@@ -32,8 +33,6 @@ import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
  * The well-behaved clients. Each method is one round of one client, and throws if a node does not
@@ -97,8 +96,7 @@ final class Bystanders implements AutoCloseable {
   }
 
   private KafkaProducer<String, String> newProducer() {
-    return new KafkaProducer<>(
-        nodes.client(Nodes.BYSTANDER), new StringSerializer(), new StringSerializer());
+    return TestClients.producer(nodes.client(Nodes.BYSTANDER));
   }
 
   private KafkaConsumer<String, String> newConsumer(String topic, String group, String protocol) {
@@ -106,8 +104,7 @@ final class Bystanders implements AutoCloseable {
     settings.put("group.id", group);
     settings.put("group.protocol", protocol);
     settings.put("auto.offset.reset", "earliest");
-    KafkaConsumer<String, String> created =
-        new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
+    KafkaConsumer<String, String> created = TestClients.consumer(settings);
     created.subscribe(List.of(topic));
     return created;
   }
@@ -169,7 +166,7 @@ final class Bystanders implements AutoCloseable {
   /** Asks one node, on a new connection. */
   void healthCheck(int round) throws IOException {
     int port = nodes.all().get(round % nodes.all().size()).metrics();
-    URI uri = URI.create("http://" + Nodes.address(port) + "/healthz");
+    URI uri = URI.create("http://" + Nodes.loopback(port) + "/healthz");
     for (int probe = 1; ; probe++) {
       HttpURLConnection http = (HttpURLConnection) uri.toURL().openConnection(Proxy.NO_PROXY);
       http.setConnectTimeout(PROBE_MS);

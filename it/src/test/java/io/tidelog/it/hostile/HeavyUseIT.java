@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tidelog.testkit.Ports;
+import io.tidelog.testkit.kafka.RawClient;
+import io.tidelog.testkit.kafka.TestClients;
 import io.tidelog.testkit.security.TestAuthority;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -43,8 +45,6 @@ import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.serialization.Serdes;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.StreamsBuilder;
@@ -106,8 +106,7 @@ class HeavyUseIT {
   }
 
   private KafkaProducer<String, String> producer() {
-    return new KafkaProducer<>(
-        nodes.client(Nodes.USER), new StringSerializer(), new StringSerializer());
+    return TestClients.producer(nodes.client(Nodes.USER));
   }
 
   /** No connection is retried, so the test fails if the node closes one. */
@@ -137,7 +136,7 @@ class HeavyUseIT {
         1_024,
         Map.of(
             "listeners",
-            "CLIENTS://" + Nodes.address(port) + ",SASL_SSL://" + Nodes.address(tlsPort),
+            "CLIENTS://" + Nodes.loopback(port) + ",SASL_SSL://" + Nodes.loopback(tlsPort),
             "listener.security.protocol.map",
             "CLIENTS:SASL_PLAINTEXT,SASL_SSL:SASL_SSL",
             "listener.name.sasl_ssl.plain.sasl.jaas.config",
@@ -160,14 +159,14 @@ class HeavyUseIT {
       socket.connect(
           new InetSocketAddress(InetAddress.getLoopbackAddress(), usesTls ? tlsPort : port));
       DataInputStream in = new DataInputStream(socket.getInputStream());
-      for (ApiMessage step : Wire.loginOf(Nodes.USER)) {
-        socket.getOutputStream().write(Utils.toArray(Wire.frame(step, 1)));
+      for (ApiMessage step : RawClient.plainLogin(Nodes.USER, Nodes.PASSWORD)) {
+        socket.getOutputStream().write(Utils.toArray(RawClient.framed(step, 1)));
         in.skipNBytes(in.readInt());
       }
       FetchRequestData.FetchTopic topic = new FetchRequestData.FetchTopic().setTopic(IN);
       topic.partitions().add(new FetchRequestData.FetchPartition().setPartitionMaxBytes(50 << 20));
       FetchRequestData fetch = new FetchRequestData().setTopics(List.of(topic));
-      socket.getOutputStream().write(Utils.toArray(Wire.frame(fetch, 12)));
+      socket.getOutputStream().write(Utils.toArray(RawClient.framed(fetch, 12)));
 
       ByteBuffer response = ByteBuffer.allocate(in.readInt());
       await()
@@ -184,7 +183,7 @@ class HeavyUseIT {
 
       FetchResponseData data =
           (FetchResponseData)
-              AbstractResponse.parseResponse(response.flip(), Wire.header(fetch, 12)).data();
+              AbstractResponse.parseResponse(response.flip(), RawClient.header(fetch, 12)).data();
       assertThat(FetchResponse.recordsOrFail(data.responses().get(0).partitions().get(0)).batches())
           .hasSize(30)
           .allMatch(batch -> batch.isValid());
@@ -203,7 +202,8 @@ class HeavyUseIT {
             .toList();
     Wire wire = logIn(Nodes.GUEST, 4_096);
     try {
-      wire.write(Wire.frame(new DescribeConfigsRequestData().setResources(topics), 4), PATIENT_MS);
+      wire.write(
+          RawClient.framed(new DescribeConfigsRequestData().setResources(topics), 4), PATIENT_MS);
     } catch (IOException closed) {
       wire.close();
     }
@@ -237,8 +237,7 @@ class HeavyUseIT {
     reading.put("auto.offset.reset", "earliest");
     List<String> copied = new ArrayList<>();
     try (KafkaStreams streams = new KafkaStreams(builder.build(), settings);
-        KafkaConsumer<String, String> reader =
-            new KafkaConsumer<>(reading, new StringDeserializer(), new StringDeserializer())) {
+        KafkaConsumer<String, String> reader = TestClients.consumer(reading)) {
       streams.start();
       reader.subscribe(List.of(OUT));
       await()

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.tidelog.testkit.ChildJvm;
 import io.tidelog.testkit.Ports;
 import io.tidelog.testkit.Sample;
+import io.tidelog.testkit.kafka.ClusterHarness;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,7 +23,7 @@ import java.util.stream.Collectors;
  * A single node or a cluster, started by the launcher on loopback: 256 MiB of heap, the default
  * limits, SASL PLAIN and ACLs. {@code -Dtidelog.launcher=FILE} tests another build.
  */
-final class Nodes implements AutoCloseable {
+final class Nodes extends ClusterHarness implements AutoCloseable {
   static final String ADMIN = "admin";
   static final String BYSTANDER = "bystander";
 
@@ -42,26 +43,30 @@ final class Nodes implements AutoCloseable {
   /** The id and the ports of a node. A single node does not listen on its controller port. */
   record Node(int id, int broker, int controller, int metrics) {}
 
-  private final Path root;
   private final boolean isCluster;
   private final List<Node> nodes = new ArrayList<>();
   private final List<Process> processes = new ArrayList<>();
 
   /** Starts no node. One node is a single node, and more are a cluster of combined nodes. */
   Nodes(Path root, int count) throws IOException {
-    this.root = root;
+    super(root, count, Map.of());
     this.isCluster = count > 1;
     for (int id = 1; id <= count; id++) {
-      nodes.add(new Node(id, Ports.free(), Ports.free(), Ports.free()));
+      nodes.add(
+          new Node(
+              id,
+              port(id, /* isController= */ false),
+              port(id, /* isController= */ true),
+              Ports.free()));
     }
   }
 
   /** Starts all nodes under this {@code ulimit -n}, with these further settings. */
   void start(int descriptors, Map<String, String> more) throws IOException {
     for (Node node : nodes) {
-      Map<String, String> settings = settingsOf(node);
+      Map<String, String> settings = securedSettingsOf(node);
       settings.putAll(more);
-      Path file = root.resolve(node.id() + ".properties");
+      Path file = fileOf(node.id(), "properties");
       Files.write(file, settings.entrySet().stream().map(Object::toString).toList());
       String script = "ulimit -n " + descriptors + " && exec \"$0\" serve \"$1\"";
       ProcessBuilder builder =
@@ -94,12 +99,12 @@ final class Nodes implements AutoCloseable {
                 .collect(Collectors.joining("", "", ";")));
   }
 
-  private Map<String, String> settingsOf(Node node) {
+  private Map<String, String> securedSettingsOf(Node node) {
     String jaas = serverJaas();
-    Map<String, String> settings = new HashMap<>();
+    Map<String, String> settings = isCluster ? membershipOf(node.id()) : new HashMap<>();
     settings.put("node.id", Integer.toString(node.id()));
-    settings.put("log.dirs", root.resolve("data-" + node.id()).toString());
-    settings.put("listeners", "CLIENTS://" + address(node.broker()));
+    settings.put("log.dirs", directory(node.id()).toString());
+    settings.put("listeners", "CLIENTS://" + loopback(node.broker()));
     settings.put(
         "listener.security.protocol.map", "CLIENTS:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT");
     settings.put("sasl.enabled.mechanisms", "PLAIN");
@@ -108,7 +113,7 @@ final class Nodes implements AutoCloseable {
         "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
     settings.put("super.users", "User:" + ADMIN);
     settings.put("delegation.token.secret.key", "only-for-tests");
-    settings.put("tidelog.metrics.address", address(node.metrics()));
+    settings.put("tidelog.metrics.address", loopback(node.metrics()));
     settings.put("offsets.topic.num.partitions", "3");
     settings.put("transaction.state.log.num.partitions", "3");
     settings.put("share.coordinator.state.topic.num.partitions", "3");
@@ -118,22 +123,13 @@ final class Nodes implements AutoCloseable {
     settings.put("group.consumer.min.heartbeat.interval.ms", "500");
     if (isCluster) {
       settings.put("tidelog.cluster.enable", "true");
-      settings.put("cluster.id", "MkU3OEVBNTcwNTJENDM2Qk");
-      settings.put("process.roles", "broker,controller");
-      settings.merge("listeners", ",CONTROLLER://" + address(node.controller()), String::concat);
-      settings.put("controller.listener.names", "CONTROLLER");
+      settings.merge("listeners", ",CONTROLLER://" + loopback(node.controller()), String::concat);
       settings.put("inter.broker.listener.name", "CLIENTS");
       settings.put("sasl.mechanism.inter.broker.protocol", "PLAIN");
       settings.put("sasl.mechanism.controller.protocol", "PLAIN");
       settings.put("listener.name.controller.plain.sasl.jaas.config", jaas);
-      settings.put(
-          "controller.quorum.voters",
-          nodes.stream()
-              .map(voter -> voter.id() + "@" + address(voter.controller()))
-              .collect(Collectors.joining(",")));
+
       String replicas = Integer.toString(nodes.size());
-      settings.put("offsets.topic.replication.factor", replicas);
-      settings.put("transaction.state.log.replication.factor", replicas);
       settings.put("share.coordinator.state.topic.replication.factor", replicas);
       // An overloaded test machine must not cause an election.
       settings.put("controller.quorum.fetch.timeout.ms", "30000");
@@ -147,7 +143,7 @@ final class Nodes implements AutoCloseable {
         + " username=\"%s\" password=\"%s\";".formatted(user, PASSWORD);
   }
 
-  static String address(int port) {
+  static String loopback(int port) {
     return "127.0.0.1:" + port;
   }
 
@@ -156,13 +152,18 @@ final class Nodes implements AutoCloseable {
     return new HashMap<>(
         Map.of(
             "bootstrap.servers",
-            nodes.stream().map(node -> address(node.broker())).collect(Collectors.joining(",")),
+            bootstrap(),
             "security.protocol",
             "SASL_PLAINTEXT",
             "sasl.mechanism",
             "PLAIN",
             "sasl.jaas.config",
             jaas(user)));
+  }
+
+  @Override
+  public List<Integer> ids() {
+    return nodes.stream().map(Node::id).toList();
   }
 
   List<Node> all() {
@@ -192,7 +193,7 @@ final class Nodes implements AutoCloseable {
                   ChildJvm.java().resolveSibling("jstack").toString(),
                   Long.toString(processes.get(node.id() - 1).pid()))
               .redirectErrorStream(true)
-              .redirectOutput(root.resolve(node.id() + ".threads").toFile())
+              .redirectOutput(fileOf(node.id(), "threads").toFile())
               .start();
       dump.waitFor(30, TimeUnit.SECONDS);
       dump.destroyForcibly();
@@ -200,7 +201,7 @@ final class Nodes implements AutoCloseable {
   }
 
   Path logFile(Node node) {
-    return root.resolve(node.id() + ".log");
+    return fileOf(node.id(), "log");
   }
 
   /** Read as Latin-1, because the file may end inside a character. */

@@ -1,7 +1,7 @@
 package io.tidelog.it.hostile;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -12,17 +12,14 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
-import java.util.List;
-import org.apache.kafka.common.message.SaslAuthenticateRequestData;
-import org.apache.kafka.common.message.SaslHandshakeRequestData;
-import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractResponse;
-import org.apache.kafka.common.requests.RequestHeader;
-import org.apache.kafka.common.requests.RequestUtils;
 
-/** A connection to a port on loopback. Every wait has a timeout, also that of a write. */
+/**
+ * The non-blocking socket of a hostile client, which may stall. Every wait has a timeout, also that
+ * of a write.
+ */
 final class Wire implements AutoCloseable {
   static final int PATIENT_MS = 60_000;
 
@@ -49,29 +46,8 @@ final class Wire implements AutoCloseable {
     }
   }
 
-  /** The two requests of a login with SASL PLAIN. */
-  static List<ApiMessage> loginOf(String user) {
-    byte[] token = String.join("\0", "", user, Nodes.PASSWORD).getBytes(UTF_8);
-    return List.of(
-        new SaslHandshakeRequestData().setMechanism("PLAIN"),
-        new SaslAuthenticateRequestData().setAuthBytes(token));
-  }
-
-  static RequestHeader header(ApiMessage request, int version) {
-    return new RequestHeader(ApiKeys.forId(request.apiKey()), (short) version, "test", 1);
-  }
-
-  /** The request with its size and header. */
-  static ByteBuffer frame(ApiMessage request, int version) {
-    RequestHeader header = header(request, version);
-    ByteBuffer bytes =
-        RequestUtils.serialize(header.data(), header.headerVersion(), request, (short) version);
-    int size = bytes.remaining();
-    return ByteBuffer.allocate(Integer.BYTES + size).putInt(size).put(bytes).flip();
-  }
-
   void logIn(String user, int timeoutMs) throws IOException {
-    for (ApiMessage step : loginOf(user)) {
+    for (ApiMessage step : RawClient.plainLogin(user, Nodes.PASSWORD)) {
       if (!call(step, 1, timeoutMs).errorCounts().containsKey(Errors.NONE)) {
         throw new IOException("The login of " + user + " was rejected");
       }
@@ -79,8 +55,8 @@ final class Wire implements AutoCloseable {
   }
 
   AbstractResponse call(ApiMessage request, int version, int timeoutMs) throws IOException {
-    write(frame(request, version), timeoutMs);
-    return AbstractResponse.parseResponse(readFrame(timeoutMs), header(request, version));
+    write(RawClient.framed(request, version), timeoutMs);
+    return AbstractResponse.parseResponse(readFrame(timeoutMs), RawClient.header(request, version));
   }
 
   /** Leaves the buffer's position as it is. The timeout starts again with each progress. */

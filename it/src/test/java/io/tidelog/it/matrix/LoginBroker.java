@@ -2,7 +2,6 @@ package io.tidelog.it.matrix;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.charset.StandardCharsets;
 import io.tidelog.cli.Tidelog;
 import io.tidelog.it.matrix.LoginMethod.Credential;
 import io.tidelog.testkit.ChildJvm;
@@ -12,6 +11,7 @@ import io.tidelog.testkit.security.KeyServer;
 import io.tidelog.testkit.security.TestAuthority;
 import io.tidelog.testkit.security.TestKdc;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -65,8 +65,8 @@ final class LoginBroker implements AutoCloseable {
     List<String> command = ChildJvm.command("-Xmx384m", kerberosProperty());
     if (isKafka) {
       Process format = node.format(file).redirectErrorStream(true).start();
-String output = new String(format.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-assertThat(format.waitFor()).as(output).isZero();
+      String output = new String(format.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      assertThat(format.waitFor()).as(output).isZero();
       command.addAll(List.of(allowedUrlsProperty(), "kafka.Kafka", file.toString()));
     } else {
       command.addAll(List.of(Tidelog.class.getName(), "serve", file.toString()));

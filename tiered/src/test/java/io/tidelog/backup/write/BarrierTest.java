@@ -7,6 +7,7 @@ import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerInternals;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.store.Platform;
+import io.tidelog.testkit.kafka.TestClients;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -16,13 +17,9 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -82,10 +79,8 @@ class BarrierTest {
             1,
             "linger.ms",
             0);
-    try (var producer =
-            new KafkaProducer<>(configs, new StringSerializer(), new StringSerializer());
-        var consumer =
-            new KafkaConsumer<>(configs, new StringDeserializer(), new StringDeserializer())) {
+    try (var producer = TestClients.producer(configs);
+        var consumer = TestClients.consumer(configs)) {
       producer.initTransactions();
       while (isRunning.get()) {
         producer.beginTransaction();

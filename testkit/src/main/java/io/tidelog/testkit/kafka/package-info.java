@@ -1,0 +1,13 @@
+/**
+ * Job: what the tests of all modules use to reach a broker: Kafka's Java clients, a client that
+ * writes requests by hand, and the base of a cluster's harness. A module that uses them declares
+ * kafka-clients, which is optional here.
+ *
+ * <p>Start reading at: {@link io.tidelog.testkit.kafka.TestClients}.
+ *
+ * <p>Uses: testkit, Kafka's clients.
+ *
+ * <p>Threads: Kafka's clients have threads of their own until they are closed. Everything else
+ * belongs to the thread that uses it.
+ */
+package io.tidelog.testkit.kafka;
