@@ -11,6 +11,10 @@
   <artifactId>tidelog-broker</artifactId>
   <name>Tidelog broker</name>
   <description>The Kafka protocol over the log engine</description>
+  <properties>
+    <!-- Many of these tests wait for timers and for Kafka's clients. -->
+    <test.forks>3</test.forks>
+  </properties>
   <dependencies>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-storage</artifactId></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-disk</artifactId></dependency>

@@ -11,6 +11,10 @@
   <artifactId>tidelog-cli</artifactId>
   <name>Tidelog cli</name>
   <description>The tidelog program</description>
+  <properties>
+    <!-- Many of these tests wait for timers and for Kafka's clients. -->
+    <test.forks>3</test.forks>
+  </properties>
   <dependencies>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-broker</artifactId></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-cluster</artifactId></dependency>

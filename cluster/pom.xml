@@ -11,6 +11,10 @@
   <artifactId>tidelog-cluster</artifactId>
   <name>Tidelog cluster</name>
   <description>Membership and replication in a KRaft cluster</description>
+  <properties>
+    <!-- Many of these tests wait for timers and for Kafka's clients. -->
+    <test.forks>3</test.forks>
+  </properties>
   <dependencies>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-broker</artifactId></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-storage</artifactId></dependency>

@@ -40,7 +40,7 @@ class JavaClientsTest {
 
   @BeforeEach
   void start() throws IOException {
-    broker = TestBroker.start(BrokerSettings.embedded(directory).with("num.partitions", "3"));
+    broker = TestBroker.start(BrokerSettings.embedded(directory).with("num.partitions", "3").with("group.initial.rebalance.delay.ms", "0"));
   }
 
   @AfterEach

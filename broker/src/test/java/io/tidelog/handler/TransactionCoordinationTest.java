@@ -136,7 +136,9 @@ class TransactionCoordinationTest {
     producer.write(topic, 0, "a");
     producer.end(TransactionResult.COMMIT);
     awaitState("CompleteCommit");
-    server.time.advanceMs(TimeUnit.DAYS.toMillis(7) - TimeUnit.HOURS.toMillis(1));
+    // A jump, because a week of the broker's periodic tasks is slow. The next hour has a check.
+    server.time.setForwardMs(TimeUnit.DAYS.toMillis(7) - TimeUnit.HOURS.toMillis(2));
+    server.time.advanceMs(TimeUnit.HOURS.toMillis(1));
     assertThat(producer.state()).isEqualTo("CompleteCommit");
     server.time.advanceMs(TimeUnit.HOURS.toMillis(2));
     awaitState("TRANSACTIONAL_ID_NOT_FOUND");

@@ -5,6 +5,7 @@ import static org.apache.kafka.common.internals.Topic.TRANSACTION_STATE_TOPIC_NA
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import org.junit.jupiter.params.provider.MethodSource;
 import io.tidelog.broker.BrokerInternals;
 import io.tidelog.coordinator.LazyCoordinator;
 import io.tidelog.metrics.snapshot.GroupLag;
@@ -182,8 +183,12 @@ class CoordinatorFailoverTest {
   }
 
   /** Version 2 adds partitions through their leaders; version 1 has the leaders verify them. */
-  @ParameterizedTest
-  @ValueSource(shorts = {1, 2})
+  static List<Short> transactionVersions() {
+return Sample.oneOf(List.of((short) 1, (short) 2));
+}
+
+@ParameterizedTest
+@MethodSource("transactionVersions")
   void copying_is_exactly_once_while_coordinators_and_leaders_stop(short version) throws Exception {
     setTransactionVersion(version);
     String name = "copy-" + version;

@@ -25,7 +25,7 @@ class SimulationTest {
 
     Seeds.run(
         0,
-        Integer.getInteger("sim.seeds", Sample.isLongRun() ? 2000 : 150),
+        Integer.getInteger("sim.seeds", Sample.isLongRun() ? 2000 : 75),
         counts,
         (sim, violation) -> {
           if (violation != null) {

@@ -204,6 +204,7 @@ class MixedClusterIT {
   }
 
   @Test
+  @Tag("long")
   void a_leader_with_a_corrupt_batch_fetches_it_from_kafka_and_consumers_see_no_error()
       throws Exception {
     ClusterPartition partition =

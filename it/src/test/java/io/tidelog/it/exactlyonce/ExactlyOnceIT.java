@@ -2,6 +2,7 @@ package io.tidelog.it.exactlyonce;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import io.tidelog.it.BrokerProcess;
 import io.tidelog.testkit.Ports;
 import io.tidelog.testkit.Sample;
@@ -22,10 +23,11 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Workers copy a topic in transactions while broker and workers are killed with SIGKILL, round
- * after round. {@code ./dev soak} runs more rounds than {@code ./dev test}.
+ * after round. {@code ./dev soak} runs more rounds. The gate has {@code CrashLoopIT} and {@code KafkaStreamsIT} instead.
  */
+@Tag("long")
 class ExactlyOnceIT {
-  private static final int ROUNDS = Integer.getInteger("soak.rounds", Sample.isLongRun() ? 5 : 3);
+  private static final int ROUNDS = Integer.getInteger("soak.rounds", 5);
   private static final long SEED = Long.getLong("soak.seed", 20_261_130);
   private static final int PARTITIONS = 3;
   private static final int WORKERS = 2;

@@ -2,6 +2,7 @@ package io.tidelog.it.matrix;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.testkit.Sample;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -15,6 +16,9 @@ import org.junit.jupiter.params.provider.MethodSource;
  * MATRIX client version: rows} is printed for each.
  */
 class ClientMatrixIT {
+  /** Only a long run has these: Java between its oldest and newest release, and librdkafka again. */
+  private static final List<String> REPEATS = List.of("java 2.8.2", "java 1.1.1", "kcat");
+
   @TempDir static Path directory;
   private static MatrixBroker broker;
 
@@ -31,7 +35,7 @@ class ClientMatrixIT {
   }
 
   static List<ClientProgram> clients() {
-    return MatrixClients.all().toList();
+    return MatrixClients.all().filter(client -> Sample.isLongRun() || !REPEATS.contains(client.title())).toList();
   }
 
   @ParameterizedTest(name = "{0}")

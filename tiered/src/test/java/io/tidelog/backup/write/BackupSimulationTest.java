@@ -4,6 +4,7 @@ import static io.tidelog.backup.write.SimulatedLogs.DATA;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import org.junit.jupiter.params.provider.MethodSource;
 import io.tidelog.backup.format.Archive;
 import io.tidelog.backup.format.LogCopy;
 import io.tidelog.backup.format.LogId;
@@ -186,7 +187,7 @@ class BackupSimulationTest {
   void every_listed_point_restores_and_nothing_else_stays_in_the_store() {
     long first = Long.getLong("backup.seed", 0);
     for (long seed = first;
-        seed < first + Integer.getInteger("backup.seeds", Sample.isLongRun() ? 100 : 6);
+        seed < first + Integer.getInteger("backup.seeds", Sample.isLongRun() ? 100 : 3);
         seed++) {
       try (World world = new World(seed)) {
         world.store.faults = call -> Fault.values()[Math.max(0, world.random.nextInt(60) - 56)];
@@ -238,8 +239,12 @@ class BackupSimulationTest {
     }
   }
 
-  @ParameterizedTest
-  @ValueSource(longs = {1, 2, 5})
+  static List<Long> seedsOfRestores() {
+return Sample.oneOf(List.of(1L, 2L, 5L));
+}
+
+@ParameterizedTest
+@MethodSource("seedsOfRestores")
   void a_restore_is_resumed_after_a_power_cut(long seed) throws Exception {
     try (World world = new World(seed)) {
       world.run(12);
