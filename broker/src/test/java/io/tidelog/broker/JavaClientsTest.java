@@ -40,7 +40,11 @@ class JavaClientsTest {
 
   @BeforeEach
   void start() throws IOException {
-    broker = TestBroker.start(BrokerSettings.embedded(directory).with("num.partitions", "3").with("group.initial.rebalance.delay.ms", "0"));
+    broker =
+        TestBroker.start(
+            BrokerSettings.embedded(directory)
+                .with("num.partitions", "3")
+                .with("group.initial.rebalance.delay.ms", "0"));
   }
 
   @AfterEach

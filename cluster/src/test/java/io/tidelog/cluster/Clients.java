@@ -1,6 +1,5 @@
 package io.tidelog.cluster;
 
-
 import io.tidelog.testkit.kafka.TestClients;
 import java.time.Duration;
 import java.util.List;

@@ -5,7 +5,6 @@ import static org.apache.kafka.common.internals.Topic.TRANSACTION_STATE_TOPIC_NA
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import org.junit.jupiter.params.provider.MethodSource;
 import io.tidelog.broker.BrokerInternals;
 import io.tidelog.coordinator.LazyCoordinator;
 import io.tidelog.metrics.snapshot.GroupLag;
@@ -51,7 +50,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Groups and transactions on three nodes, while the nodes stop and start. */
 class CoordinatorFailoverTest {
@@ -184,11 +183,11 @@ class CoordinatorFailoverTest {
 
   /** Version 2 adds partitions through their leaders; version 1 has the leaders verify them. */
   static List<Short> transactionVersions() {
-return Sample.oneOf(List.of((short) 1, (short) 2));
-}
+    return Sample.oneOf(List.of((short) 1, (short) 2));
+  }
 
-@ParameterizedTest
-@MethodSource("transactionVersions")
+  @ParameterizedTest
+  @MethodSource("transactionVersions")
   void copying_is_exactly_once_while_coordinators_and_leaders_stop(short version) throws Exception {
     setTransactionVersion(version);
     String name = "copy-" + version;

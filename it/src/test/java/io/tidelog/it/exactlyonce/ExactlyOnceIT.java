@@ -2,7 +2,6 @@ package io.tidelog.it.exactlyonce;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.Tag;
 import io.tidelog.it.BrokerProcess;
 import io.tidelog.testkit.Ports;
 import io.tidelog.testkit.Sample;
@@ -17,13 +16,15 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Workers copy a topic in transactions while broker and workers are killed with SIGKILL, round
- * after round. {@code ./dev soak} runs more rounds. The gate has {@code CrashLoopIT} and {@code KafkaStreamsIT} instead.
+ * after round. {@code ./dev soak} runs more rounds. The gate has {@code CrashLoopIT} and {@code
+ * KafkaStreamsIT} instead.
  */
 @Tag("long")
 class ExactlyOnceIT {

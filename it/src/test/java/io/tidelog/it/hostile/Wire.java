@@ -1,6 +1,5 @@
 package io.tidelog.it.hostile;
 
-
 import io.tidelog.testkit.kafka.RawClient;
 import java.io.EOFException;
 import java.io.IOException;

@@ -16,7 +16,9 @@ import org.junit.jupiter.params.provider.MethodSource;
  * MATRIX client version: rows} is printed for each.
  */
 class ClientMatrixIT {
-  /** Only a long run has these: Java between its oldest and newest release, and librdkafka again. */
+  /**
+   * Only a long run has these: Java between its oldest and newest release, and librdkafka again.
+   */
   private static final List<String> REPEATS = List.of("java 2.8.2", "java 1.1.1", "kcat");
 
   @TempDir static Path directory;
@@ -35,7 +37,9 @@ class ClientMatrixIT {
   }
 
   static List<ClientProgram> clients() {
-    return MatrixClients.all().filter(client -> Sample.isLongRun() || !REPEATS.contains(client.title())).toList();
+    return MatrixClients.all()
+        .filter(client -> Sample.isLongRun() || !REPEATS.contains(client.title()))
+        .toList();
   }
 
   @ParameterizedTest(name = "{0}")

@@ -4,7 +4,6 @@ import static io.tidelog.backup.write.SimulatedLogs.DATA;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import org.junit.jupiter.params.provider.MethodSource;
 import io.tidelog.backup.format.Archive;
 import io.tidelog.backup.format.LogCopy;
 import io.tidelog.backup.format.LogId;
@@ -47,6 +46,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Every listed point restores to the state of its cut, whatever the logs and the store do. */
@@ -240,11 +240,11 @@ class BackupSimulationTest {
   }
 
   static List<Long> seedsOfRestores() {
-return Sample.oneOf(List.of(1L, 2L, 5L));
-}
+    return Sample.oneOf(List.of(1L, 2L, 5L));
+  }
 
-@ParameterizedTest
-@MethodSource("seedsOfRestores")
+  @ParameterizedTest
+  @MethodSource("seedsOfRestores")
   void a_restore_is_resumed_after_a_power_cut(long seed) throws Exception {
     try (World world = new World(seed)) {
       world.run(12);
