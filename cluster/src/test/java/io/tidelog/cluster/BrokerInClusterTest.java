@@ -66,10 +66,6 @@ class BrokerInClusterTest {
     return imageOf(1).topics().getTopic(topic).partitions().get(0);
   }
 
-  private static Admin adminOf(int id) {
-    return Admin.create(Map.of("bootstrap.servers", cluster.address(id)));
-  }
-
   private static void create(String topic, Integer... replicas) throws Exception {
     cluster
         .admin()
