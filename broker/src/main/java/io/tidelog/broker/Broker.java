@@ -223,7 +223,7 @@ public final class Broker implements AutoCloseable {
         new BrokerInternals(
             settings, around, components, routing, quotas, listeners.byName(), connections);
     startup.serve(node);
-    // Some tools take an open port for readiness. A cluster can create topics only once it listens.
+    // Some tools treat an open port as readiness. A cluster can create topics only once it listens.
     String topics = server.explicit().get(StartupTopics.SETTING);
     if (topics != null && node.cluster().isEmpty()) {
       StartupTopics.create(topics, node, around.platform(), hooks);
@@ -242,7 +242,8 @@ public final class Broker implements AutoCloseable {
 
   /**
    * No quota applies to another node, because its console has already charged the user. The client
-   * id tells a node from a client with the same principal; only the permission proves anything.
+   * id distinguishes a node from a client with the same principal; only the permission proves
+   * anything.
    */
   private static boolean isFromNode(
       Request request, ClusterSettings cluster, AccessControl access) {

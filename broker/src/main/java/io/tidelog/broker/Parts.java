@@ -10,8 +10,8 @@ import java.util.EnumMap;
 import java.util.Map;
 
 /**
- * The components that startup has opened. They are closed by phase, and within one in reverse
- * order.
+ * The components that startup has opened. They are closed by phase, and in reverse order within a
+ * phase.
  */
 @Internal
 public final class Parts implements Closeable {

@@ -10,6 +10,6 @@
  *
  * <p>Threads: one thread calls start and close; any thread may call the getters. A broker runs its
  * event loops, the background threads of its store, one thread each for metadata changes, groups
- * and transactions, and the threads of Kafka's coordinator runtime. None is left after close.
+ * and transactions, and the threads of Kafka's coordinator runtime. No thread is left after close.
  */
 package io.tidelog.broker;

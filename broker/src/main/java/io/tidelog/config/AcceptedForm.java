@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Words the accepted form of a value for an error message. */
+/** Describes the accepted form of a value for an error message. */
 final class AcceptedForm {
   private static final Pattern WITH_UNIT =
       Pattern.compile("([0-9]{1,15}(?:\\.[0-9]{1,6})?) ?([a-z]+)");

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 
 /**
  * The variables of the image {@code bitnami/kafka} that stand for several settings: users,
- * passwords and certificates. They fill in only what no setting gives.
+ * passwords and certificates. They apply only where no explicit setting exists.
  */
 public final class BitnamiVariables {
   static final String PREFIX = "KAFKA_CFG_";
@@ -50,7 +50,9 @@ public final class BitnamiVariables {
           Map.entry("KAFKA_ENABLE_KRAFT", ""),
           Map.entry("KAFKA_SKIP_KRAFT_STORAGE_INIT", ""));
 
-  /** A file for another image sometimes has a stray variable with the prefix, but none of these. */
+  /**
+   * These identify Bitnami's image. A file for another image may have a stray prefixed variable.
+   */
   private static final Set<String> OF_THE_DIALECT =
       Set.of("LISTENERS", "ADVERTISED_LISTENERS", "PROCESS_ROLES", "NODE_ID", "ZOOKEEPER_CONNECT");
 
@@ -182,7 +184,10 @@ public final class BitnamiVariables {
     }
   }
 
-  /** A single node opens no listener for controllers, and a mere broker connects to one. */
+  /**
+   * A single node opens no listener for controllers, and a broker-only node connects to such a
+   * listener.
+   */
   private void findProtocols(boolean isCluster) {
     Map<String, String> mapped = new HashMap<>();
     for (String item : upperItems("listener.security.protocol.map")) {
@@ -265,7 +270,7 @@ public final class BitnamiVariables {
         .orElse(null);
   }
 
-  /** With such a file, the default users would be a way in that its author does not know of. */
+  /** The default users would give access that the author of such a file does not expect. */
   private boolean hasJaasFile() {
     Path file = mounted("kafka_jaas.conf");
     if (file != null && System.getProperty(JAAS_FILE) == null) {

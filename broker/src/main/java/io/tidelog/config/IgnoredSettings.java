@@ -77,7 +77,7 @@ public final class IgnoredSettings {
   }
 
   /**
-   * Whether a setting that nothing knows seems to ask for TLS, logins, authorization or replicas.
+   * Whether an unknown setting seems to ask for TLS, logins, authorization or replicas.
    *
    * @param all the given settings; a plugin among them may read names of its own
    */

@@ -94,9 +94,7 @@ public final class ImageEnvironment {
     return settings;
   }
 
-  /**
-   * If both prefixes give a setting, the one of the image that the variables are written for wins.
-   */
+  /** If both prefixes give a setting, the prefix of the detected image wins. */
   private static void put(
       GivenSettings settings, String variable, Map<String, String> environment) {
     String name = settingOf(variable);

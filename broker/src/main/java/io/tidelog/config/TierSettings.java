@@ -73,7 +73,8 @@ public final class TierSettings {
   }
 
   /**
-   * Whether this setting asks for a plugin that cannot be used. Earlier versions ignored it too.
+   * Whether this setting asks for a plugin that cannot be used. Earlier releases ignored such a
+   * setting too.
    */
   public static boolean isUnused(String name, Map<String, String> settings) {
     return name.equals(ENABLE) && Boolean.parseBoolean(settings.get(name)) && !isEnabled(settings);

@@ -10,8 +10,9 @@ import org.apache.kafka.common.requests.TransactionResult;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorPlayback;
 
 /**
- * Gives a coordinator the outcomes that read_committed consumers see, where its log has a gap in
- * place of a marker. It decides nothing: a transaction that is open in the log stays open.
+ * Where a coordinator's log has lost a marker, gives the coordinator the outcome that
+ * read_committed consumers see. It decides nothing: a transaction that is open in the log stays
+ * open.
  */
 final class MissingMarkers {
   private final Partition partition;

@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replays one log into a coordinator's state and, if no source may have them, skips corrupt ranges.
- * Used once, by one thread.
+ * Replays one log into a coordinator's state. It skips a corrupt range only if no replica or stored
+ * copy may have it. Used once, by one thread.
  *
  * <p>The coordinator keeps a snapshot of every state between the committed and the written offset.
  * To bound the heap, the replay commits every {@value #COMMIT_INTERVAL} offsets and at the high
@@ -70,7 +70,7 @@ public final class StateReplay<U> {
     return run(partition.offsets().start(), wanted);
   }
 
-  /** Passes the records of a log from an offset on to a reader, each with its offset. */
+  /** Passes each record of a log and its offset to a reader, starting at an offset. */
   public static <U> void read(
       Partition partition, long from, Deserializer<U> records, ObjLongConsumer<U> reader)
       throws IOException {

@@ -10,7 +10,7 @@ import org.apache.kafka.common.message.DescribeConfigsResponseData;
 
 /**
  * A private call between nodes, or from Tidelog's tools. It travels in DescribeConfigs, so that
- * Kafka and earlier versions respond with no configs.
+ * Kafka, and releases that lack the call, respond with no configs.
  */
 @FunctionalInterface
 public interface NodeCall {

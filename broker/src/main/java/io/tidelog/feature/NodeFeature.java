@@ -14,8 +14,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * An optional part of a node that is running. It loads no class until its settings or a request ask
- * for it. {@link CombinedNode#features} has all that have started.
+ * An optional part of a node, such as the backup. It loads no class until its settings or a request
+ * ask for it. {@link CombinedNode#features} lists the features that have started.
  */
 public interface NodeFeature extends Reporting, Closeable {
   /** The steps of a shutdown, in their order. */

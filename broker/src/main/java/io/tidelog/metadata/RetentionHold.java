@@ -35,9 +35,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a default from deleting records that other settings kept. Each data directory lists the
- * startup settings that keep more than their default. If one of them is missing at a later startup,
- * it is <i>held</i>: it gets the value that keeps most, until it is set again. Immutable.
+ * Prevents a default retention from deleting records that earlier settings kept. Each data
+ * directory lists the startup settings that retain more than their default. If such a setting is
+ * missing at a later startup, it is <i>held</i>: it gets the value that retains the most records,
+ * until it is set again. Immutable.
  *
  * <p>The file {@code retention-checkpoint} has the line {@code 0}, a line for each such setting,
  * and the line {@code end}. A setting's line has its topic config, {@code set} or {@code held}, and
@@ -78,13 +79,13 @@ public final class RetentionHold {
     }
   }
 
-  /** For the time until {@link #settle}. Without a record, it holds. It writes nothing. */
+  /** The hold that applies until {@link #settle}. Without a record it holds. It writes nothing. */
   static RetentionHold read(Disk disk, Collection<Path> directories, Map<String, String> given) {
     return new RetentionHold(given, recorded(disk, directories).orElse(Map.of(TIME, UNKNOWN)));
   }
 
   /**
-   * Decides what is held, and records it. Kafka and earlier releases leave no record. Their
+   * Decides what is held, and records it. Kafka and releases before 0.4 leave no record. Their
    * directories are held unless the logs show that the default would have left the same records.
    *
    * @param given the startup settings
@@ -110,7 +111,10 @@ public final class RetentionHold {
     return hold;
   }
 
-  /** Records a restore point's settings. Their absence proves nothing: it may not know them. */
+  /**
+   * Records a restore point's settings. A missing setting proves nothing, because the point may not
+   * have recorded it.
+   */
   public static void recordRestored(Disk disk, Path directory, Map<String, String> settings) {
     RetentionHold hold = new RetentionHold(settings, Map.of());
     if (!hold.entries.isEmpty()) {

@@ -2,7 +2,7 @@ package io.tidelog.metrics;
 
 /** A broker's part in the continuous backup. Thread-safe. */
 public interface BackupProbe {
-  /** The time since the last moment whose state the newest point has; -1 if none is known. */
+  /** The age of the state in the newest restore point; -1 if it is unknown. */
   long ageMs();
 
   boolean isWriter();

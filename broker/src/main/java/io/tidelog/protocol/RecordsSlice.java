@@ -5,8 +5,8 @@ import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 
 /**
- * Bytes of records that lie in a file and leave from there, or, if they are few, by a copy. Its
- * contents do not change while it is held.
+ * Records in a file, sent with {@code sendfile}, or copied if they are short. The records do not
+ * change while the slice is held.
  */
 public interface RecordsSlice {
 

@@ -42,11 +42,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Watches the local replicas for lost offsets, and runs a {@link HealingRound} for each until it
- * has none. An elected replica that waits to lead gets an {@link EndSearch} instead. Thread-safe.
+ * lacks no offsets. An elected replica that waits to lead gets an {@link EndSearch} instead.
+ * Thread-safe.
  *
  * <p>Time decides only when a round is repeated. Offsets are given up in three cases: an operator
  * asks for it, the topic allows unclean elections, or they were accepted as lost before and every
- * replica has said that it lacks them.
+ * replica has reported that it lacks them.
  */
 public final class Healer {
   private static final Logger LOG = LoggerFactory.getLogger(Healer.class);
@@ -147,7 +148,7 @@ public final class Healer {
   }
 
   /**
-   * For a single node. Until it has copies to {@link #ask}, it only carries out {@link #giveUp}.
+   * For a single node. It only serves {@link #giveUp} until {@link #ask} gives it stored copies.
    */
   static Healer alone(MetadataCache cache, Surroundings around) {
     return new Healer(cache, null, around.scheduler(), around.clock()::millis, topic -> {});

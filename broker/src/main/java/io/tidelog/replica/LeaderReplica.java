@@ -76,9 +76,9 @@ public record LeaderReplica(
   }
 
   /**
-   * Epochs that were rebuilt from the batches lack one that lies wholly in a lost range, also at
-   * the start of the log. A follower that ends in such an epoch may have the last copy of the
-   * range, and must not truncate it.
+   * An epoch history that was rebuilt from the batches lacks any epoch that is entirely in a lost
+   * range, even at the start of the log. A follower that ends in such an epoch may have the last
+   * copy of the range, and must not truncate it.
    */
   @Override
   public EpochEnd divergence(int lastFetchedEpoch, long fetchOffset) {

@@ -184,9 +184,9 @@ final class LocalLogs {
   }
 
   /**
-   * Removes the logs that a cluster took from this broker while it was down. Their records are only
-   * set aside: no other replica could heal from them meanwhile, and a quorum that has lost its
-   * metadata knows no topic either.
+   * Removes the logs that the cluster reassigned or deleted while this broker was down. Their files
+   * are set aside, not deleted. No other replica could heal from them meanwhile, and a quorum that
+   * has lost its metadata would look the same.
    */
   void removeUnassigned(MetadataImage image, int nodeId) throws IOException {
     for (PartitionLog log : store.partitions()) {

@@ -40,8 +40,8 @@ import org.apache.kafka.metadata.PartitionRegistration;
  * A partition as of one metadata image, in the role that this broker has for it. Handlers and
  * coordinators use only this interface, so they work alike on a single node and in a cluster.
  *
- * <p>The defaults describe a replica that does not lead. A method without a comment is the one of
- * {@link PartitionLog}.
+ * <p>The defaults describe a replica that does not lead. A method without a comment works like the
+ * method of the same name in {@link PartitionLog}.
  */
 public sealed interface Partition
     permits SoleReplica, LeaderReplica, FollowerReplica, ElectedReplica, IdleReplica, NotHosted {
@@ -171,7 +171,7 @@ public sealed interface Partition
     return log().guardTransactionOf(client, batch, mayWait);
   }
 
-  /** Keeps room for the state of a transaction's producer, within a client's share. */
+  /** Reserves space for the state of a transaction's producer, within a client's share. */
   default void claimProducer(long producerId, String client) {
     log().claimProducer(producerId, client);
   }
@@ -281,7 +281,7 @@ public sealed interface Partition
     return epoch == leaderEpoch() ? new EpochEnd(epoch, offsets().end()) : log().endOfEpoch(epoch);
   }
 
-  /** The offset from which all records have a later epoch than this one, which is in the past. */
+  /** For a past epoch, the offset from which all records have a later epoch. */
   default long endOfEarlierEpoch(int epoch) {
     long logEnd = offsets().end(); // Read first: an append may begin the current epoch.
     long end = log().endOfEpoch(epoch).endOffset();
@@ -324,7 +324,9 @@ public sealed interface Partition
     return RangeMarkers.encode(log(), offset);
   }
 
-  /** Tells another replica that the last leader epochs may be a guess; null if they are not. */
+  /**
+   * Reports to another replica that the last leader epochs may be a guess; null if they are not.
+   */
   default LostRangeTag openEnd() {
     return LostRangeTag.ofOpenEnd(log());
   }

@@ -5,7 +5,8 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 
 /**
  * The leader of a partition in one leader epoch, on this broker or on another. Each call is one
- * attempt. A local leader blocks on the disk, and another one completes the future on any thread.
+ * attempt. A local leader blocks on the disk. A leader on another broker completes the future on
+ * any thread.
  */
 public interface PartitionLeader {
   /**
@@ -16,10 +17,10 @@ public interface PartitionLeader {
    */
   record Read(long from, MemoryRecords records) {}
 
-  /** An offset that is above all records that any leader has acknowledged, and committed. */
+  /** A committed offset that is above all records that any leader has acknowledged. */
   CompletableFuture<Long> committedEnd();
 
-  /** Whether reads pass lost offsets without an error. Only a local leader can tell. */
+  /** Whether reads pass lost offsets without an error. Only a local leader knows that. */
   default boolean hasLostRecords() {
     return false;
   }

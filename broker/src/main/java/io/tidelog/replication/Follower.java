@@ -29,9 +29,9 @@ import org.slf4j.LoggerFactory;
  * {@link #begin}, {@link #close}, {@link #setInIsr}, {@link #lag} and {@link #isOutOfSpace} may be
  * called from any thread.
  *
- * <p>The leader takes the fetch offset as a claim to have everything below it. So a follower does
- * not fetch past a lost range that the leader could supply, and with fsync durability it claims
- * only what it has synced. The healer restores the range.
+ * <p>The leader assumes that a follower has everything below its fetch offset. So a follower does
+ * not fetch past a lost range that the leader could supply, and with fsync durability its fetch
+ * offset covers only what it has synced. The healer restores the range.
  */
 public final class Follower {
   private static final Logger LOG = LoggerFactory.getLogger(Follower.class);

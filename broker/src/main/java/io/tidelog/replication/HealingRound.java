@@ -77,8 +77,8 @@ public final class HealingRound {
   }
 
   /**
-   * The sources that may still have lost records: the silent ones, those without a proof, and the
-   * copies that have not said that they lack them.
+   * The sources that may still have lost records: those that did not respond, those whose batches
+   * are unproven, and the stored copies that have not reported that they lack the records.
    */
   public List<Integer> undecided() {
     return all().stream()

@@ -10,9 +10,9 @@ import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.types.RawTaggedField;
 
 /**
- * Tells another replica how far the offsets go that a fetch could not return. It is a tagged field
- * of the partition in a Fetch response with an error, and Kafka ignores it. Beside records, it
- * tells a follower that the leader may still need its log.
+ * Reports to another replica where the lost range ends that made its fetch fail. It is a tagged
+ * field of the partition in a Fetch response with an error, and Kafka ignores it. In a response
+ * with records, it means that the leader may still need the follower's log.
  *
  * @param end the offset after them
  * @param leaderEpoch the epoch of all of them; -1 if they are below the log start offset

@@ -32,17 +32,17 @@ public interface RestoreSource {
   CompletableFuture<PartitionData> fetch(long offset, boolean wantsMarkers);
 
   /**
-   * The log's start and end offsets when it was copied; both are 0 if the source cannot tell. It
-   * completes as a fetch does.
+   * The log's start and end offsets when it was copied; both are 0 if the source does not know
+   * them. It completes as a fetch does.
    */
   default CompletableFuture<OffsetRange> offsets() {
     return CompletableFuture.completedFuture(new OffsetRange(0, 0));
   }
 
   /**
-   * The response of a stored copy that has these committed batches, of which some end after the
+   * Builds the response of a stored copy from its committed batches, some of which end after the
    * fetch offset. It stops at offsets that the copy lacks, so that they stay lost. A {@link Filler}
-   * counts as such, because it may stand for a loss that nobody has accepted.
+   * counts as lacking, because it may stand for a loss that nobody has accepted.
    *
    * @param end the batches after this offset may be those of another log
    * @param lossy where a gap in the copy may be a loss, also if the log is compacted

@@ -12,10 +12,10 @@ import java.util.concurrent.TimeUnit;
 
 /** What health reports about a broker's share partitions. */
 public final class ShareFindings {
-  /** Twice as long as a record takes to reach the default delivery limit by expired locks. */
+  /** Twice the time in which expired locks bring a record to the default delivery limit. */
   private static final long BLOCKED_MS = TimeUnit.MINUTES.toMillis(5);
 
-  /** Leaves room for the rest of a detail. */
+  /** Leaves space for the rest of a finding's detail. */
   private static final int MAX_GROUP_CHARS = 255;
 
   private ShareFindings() {}

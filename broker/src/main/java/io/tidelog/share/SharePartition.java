@@ -34,10 +34,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One group's share of one partition, in one leader epoch. It does the I/O for {@link
- * InFlightRecords}: each method changes that state under the lock, and then {@link #proceed} starts
- * what has become due. At most one state write, one batch of dead letters and one slow read are
- * under way. Thread-safe.
+ * The delivery state of one share group for one partition, in one leader epoch. It does the I/O for
+ * {@link InFlightRecords}: each method changes that state under the lock, and then {@link #proceed}
+ * starts what has become due. At most one state write, one batch of dead letters and one slow read
+ * are under way. Thread-safe.
  */
 public final class SharePartition implements PartitionListener {
   private static final Logger LOG = LoggerFactory.getLogger(SharePartition.class);

@@ -112,7 +112,7 @@ final class Container {
     }
   }
 
-  /** The variables do not tell reliably which image a file was written for, but its volume does. */
+  /** The volume shows which image a compose file was written for. The variables are unreliable. */
   private String defaultDirectory() {
     for (List<String> places : OTHER_VOLUMES) {
       if (hasData(places.get(0))
@@ -211,7 +211,7 @@ final class Container {
         : List.of();
   }
 
-  /** Until the node is asked to stop, keeps the file that the image's health check reads. */
+  /** Updates the file that the image's health check reads, until the node is asked to stop. */
   void reportReadiness(Broker broker, CountDownLatch asked) {
     if (!isImage) {
       return;

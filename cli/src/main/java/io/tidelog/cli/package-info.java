@@ -1,6 +1,6 @@
 /**
- * Job: the {@code tidelog} program: finds the command that was asked for, runs it and answers with
- * an exit code; and the command that runs a broker.
+ * Job: the {@code tidelog} program: finds the requested command, runs it and returns an exit code.
+ * It also has the command that runs a broker.
  *
  * <p>Start reading at: {@link io.tidelog.cli.Tidelog}.
  *
@@ -9,7 +9,7 @@
  * cli.verify, console, broker, checkpoint, config, metadata, disk, metrics.snapshot, cli.schemas,
  * picocli, slf4j.
  *
- * <p>Threads: each command runs on the main thread. A signal is answered on a thread of the JVM.
+ * <p>Threads: each command runs on the main thread. A signal is handled on a thread of the JVM.
  * {@code serve} also starts a short-lived thread, {@code ServeWarmUp}.
  */
 @Internal

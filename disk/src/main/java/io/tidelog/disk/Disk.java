@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A file system reduced to the verbs that a log needs. What is written or renamed is durable only
- * after the matching sync: {@link DiskFile#sync} for the bytes and the length of a file, {@link
+ * The file system operations that a log needs. What is written or renamed is durable only after the
+ * matching sync: {@link DiskFile#sync} for the bytes and the length of a file, {@link
  * #syncDirectory} for the names in a directory (creations, renames, deletions).
  *
  * <p>No method that can fail returns a boolean. A missing file is a {@link
@@ -49,8 +49,8 @@ public interface Disk {
   default void makePrivate(Path directory) throws IOException {}
 
   /**
-   * Text that stays the same while a file is written, renamed or remounted, and that differs in a
-   * copy of the file. Empty if there is none.
+   * An id that stays the same when a file is written, renamed or remounted, and that differs for a
+   * copy of the file. Empty if the file system has no such id.
    */
   @Internal
   default String identityOf(Path file) throws IOException {

@@ -19,9 +19,9 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * A {@link FileChannel} that survives interrupts. The JDK closes a channel for everybody when one
- * thread that uses it is interrupted, which would let the caller of an embedded store take a
- * segment away from all others. So:
+ * A {@link FileChannel} that survives interrupts. The JDK closes a channel when any thread that
+ * uses it is interrupted. One caller of an embedded store could then close a segment for all
+ * others. So:
  *
  * <ul>
  *   <li>An interrupt that is already pending is held back during a call and set again after it.

@@ -13,9 +13,8 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.regex.Pattern;
 
 /**
- * A {@link Disk} on a file system with the rules of Windows, where an open file cannot be replaced
- * and keeps its name when it is deleted, and a directory cannot be renamed while a file in it is
- * open.
+ * A {@link Disk} on a file system with the rules of Windows. There an open file cannot be replaced,
+ * and keeps its name when it is deleted. A directory cannot be renamed while a file in it is open.
  *
  * <p>Invariant: a handle reads and writes the file that it opened, or fails. A rename closes the
  * handles that it affects, and opens them again under the new name before any other file can take a

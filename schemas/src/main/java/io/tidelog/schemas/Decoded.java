@@ -5,7 +5,7 @@ import io.tidelog.schemas.format.Schema;
 import java.util.List;
 
 /**
- * A key or a value as JSON, or why it is not.
+ * A key or a value as JSON, or the reason why it could not be decoded.
  *
  * @param json compact UTF-8 on one line; null on failure
  * @param error a lower-case clause that may hold users' text; null on success

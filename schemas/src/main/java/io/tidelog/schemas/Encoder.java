@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 
-/** Turns JSON into the bytes of a key or a value. It takes what decoding writes. */
+/** Turns JSON into the bytes of a key or a value. It accepts the JSON that decoding produces. */
 public final class Encoder {
   private final byte[] prefix;
   private final Schema.Writer writer;

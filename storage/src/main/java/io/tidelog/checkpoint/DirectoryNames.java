@@ -7,7 +7,10 @@ import java.util.Collection;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The topic names for which the file systems of open data directories have no directory name. */
+/**
+ * Finds the topic names that the file system of an open data directory cannot use as directory
+ * names.
+ */
 @Internal
 public record DirectoryNames(Disk disk, Collection<Path> dataDirectories) {
 

@@ -35,7 +35,7 @@ public final class LostOffsets {
    */
   @Internal public static final String REUSED_FILE_NAME = "reused-offsets-checkpoint";
 
-  /** A file of the same format, with offset 0 if the log has replaced one that was lost whole. */
+  /** A file of the same format, with offset 0 if the log replaces a completely lost log. */
   @Internal public static final String RESTARTED_FILE_NAME = "restarted-offsets-checkpoint";
 
   /** A file of the same format, with the first offsets of transactions that need an operator. */
@@ -48,7 +48,7 @@ public final class LostOffsets {
 
   /**
    * A file of the same format, with the base offsets of a compacted log's segments. Kafka and
-   * earlier releases would not update it, and its suffix makes them delete it at startup.
+   * releases before 0.4 would not update it, and its suffix makes them delete it at startup.
    */
   @Internal public static final String SEGMENTS_FILE_NAME = "segment-offsets.deleted";
 

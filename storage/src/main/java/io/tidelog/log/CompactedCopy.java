@@ -10,7 +10,7 @@ import java.time.InstantSource;
 /**
  * Decides whether a follower of a compacted log can continue where it stopped. After
  * delete.retention.ms the leader removes tombstones and transaction markers. A follower that missed
- * them would keep deleted keys for ever, and a later commit would expose its aborted records.
+ * them would keep deleted keys forever, and a later commit would expose its aborted records.
  *
  * <p>The leader compacts only below the high watermark. So a follower that is sent compacted
  * batches is not electable, and may delete its log.
@@ -23,7 +23,7 @@ public final class CompactedCopy {
   private final PartitionLog log;
   private final InstantSource clock;
 
-  /** When the log was last empty. It holds nothing that this leader had removed by then. */
+  /** When the log was last empty. The log holds no record that this leader had removed by then. */
   private volatile Start start = new Start(-1, 0);
 
   /** How often in a row the log was deleted without catching up. */

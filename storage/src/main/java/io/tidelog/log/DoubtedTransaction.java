@@ -91,7 +91,10 @@ public final class DoubtedTransaction {
     return !LostRanges.within(lost.undecided.ranges(), firstOf(start())).isEmpty();
   }
 
-  /** Sets that, durably. The producer's later transactions would otherwise pass for this one. */
+  /**
+   * Records that durably. A later transaction of the producer could otherwise be mistaken for this
+   * one.
+   */
   public void setUndecided(boolean isUndecided) throws IOException {
     List<OffsetRange> open =
         log.activeProducers().stream()
@@ -112,7 +115,7 @@ public final class DoubtedTransaction {
     return List.of(new OffsetRange(start, start + 1));
   }
 
-  /** Whether a crash may have taken its marker together with the end of the log. */
+  /** Whether its marker may have been lost in a crash, together with the end of the log. */
   public boolean mayHaveLostTail() {
     return lost.mayHaveLostTailAfter(start());
   }

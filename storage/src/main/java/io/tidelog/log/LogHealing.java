@@ -30,7 +30,7 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * <p>Its invariant: <b>no read passes a lost range.</b> The only replica of a partition, as on a
  * single node, is the exception: reads skip what is missing, unless a backup or a remote store may
- * still have it. {@link LogLosses} has what they skip.
+ * still have it. {@link LogLosses} records the skipped offsets.
  */
 @Internal
 public final class LogHealing {
@@ -136,13 +136,17 @@ public final class LogHealing {
   }
 
   /**
-   * Whether the log replaces a lost one, and serves nobody until its copy shows where that ended.
+   * Whether the log replaces a lost log, and serves no client until a stored copy shows where the
+   * lost log ended.
    */
   public boolean awaitsEnd() {
     return awaitsEnd;
   }
 
-  /** Begins that wait if it applies. It ends with the first record, so a restart repeats it. */
+  /**
+   * Begins the wait for the log's end if it applies. The wait ends with the first record, so a
+   * restart repeats it.
+   */
   void awaitEnd() {
     awaitsEnd = hasCopy() && log.losses().restartedAt() == 0 && log.sizeBytes() == 0;
   }
@@ -291,7 +295,7 @@ public final class LogHealing {
         offsets > 0 && ((!isSole() && mostToCopy <= MAX_AWAITED_OFFSETS) || lacksLastBatches());
   }
 
-  /** The same for a single node. Its epoch bounds those of the batches that it may restore. */
+  /** The same for a single node. Its leader epoch is the highest that a restored batch may have. */
   public void beginLeading(int leaderEpoch) throws IOException {
     if (!awaited().isEmpty()) {
       log.exclusively(() -> log.epochs().note(leaderEpoch, log.view().end()));
@@ -335,7 +339,7 @@ public final class LogHealing {
 
   /**
    * Whether a transaction that is open before a range would get the outcome of a later marker. Its
-   * own may be in the range, and healing may have just restored records that it aborted.
+   * own marker may be in the range, and healing may have just restored records that it aborted.
    */
   private boolean mayJoinTransactions(OffsetRange range) throws IOException {
     Set<Long> open = new HashSet<>();
@@ -499,7 +503,9 @@ public final class LogHealing {
 
   // ---- For restores
 
-  /** For each of some producers that has a marker from an offset on, whether the first commits. */
+  /**
+   * For each given producer with a marker from an offset on, whether its first marker is a commit.
+   */
   Map<Long, Boolean> nextOutcomes(Set<Long> producerIds, long offset) throws IOException {
     LogView view = log.view();
     Set<Long> left = new HashSet<>(producerIds);
@@ -534,7 +540,7 @@ public final class LogHealing {
 
   /**
    * The offset from which the log has every record that is not in a lost range. The cleaner's
-   * checkpoint does not tell: it can be lost, and a follower copies compacted batches.
+   * checkpoint does not show that: it can be lost, and a follower copies compacted batches.
    */
   long compactedTo() throws IOException {
     LogView view = log.openView();

@@ -9,8 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Keeps the {@link LostRanges} of a log in agreement with its segments, and has the losses that
- * consumers pass without an error. Thread-safe.
+ * Keeps the {@link LostRanges} of a log consistent with its segments, and tracks the losses that
+ * consumers skip without an error. Thread-safe.
  */
 @Internal
 public final class LogLosses {
@@ -38,7 +38,7 @@ public final class LogLosses {
     return missing.isEmpty() ? missing : LostRanges.without(missing, log.lostRanges());
   }
 
-  /** The offsets that other records get after a truncation, and that a consumer group skips. */
+  /** The offsets that new records reuse after a truncation, and that a consumer group will skip. */
   public List<OffsetRange> reused() {
     return LostRanges.without(lost.reused.ranges(), 0, log.view().start());
   }

@@ -93,7 +93,7 @@ public final class LogProducers {
       Restored restored = snapshots.restore(states, log, cutoffMs);
       tell(restored.dropped(), repairs);
       states.expireDuringReplay(cutoffMs);
-      // Without a snapshot a transaction that began below the start may be open yet.
+      // Without a snapshot a transaction that began below the log start offset may still be open.
       replay(segments, knowsBefore(restored.replayFrom()) ? restored.replayFrom() : 0, log.end());
     } finally {
       states.setReloading(false);
@@ -120,9 +120,9 @@ public final class LogProducers {
   }
 
   /**
-   * Completes the cached batches of a producer that sends an earlier batch again. A snapshot has
-   * only the last one, and a producer whose retry is rejected stores its records again in a new
-   * epoch. The log is searched once for each producer that is older than the loaded state.
+   * Refills a producer's cached batches from the log when it retries an earlier batch. A snapshot
+   * has only the last batch, and a producer whose retry is rejected stores its records again in a
+   * new epoch. The log is searched once for each producer that is older than the loaded state.
    *
    * @return whether the batch is an earlier one that the cache lacks even now
    */

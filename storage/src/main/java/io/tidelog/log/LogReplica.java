@@ -263,7 +263,10 @@ public final class LogReplica {
     return compactedCopy;
   }
 
-  /** Like {@link PartitionLog#truncateTo}, but an offset below the start restarts the log there. */
+  /**
+   * Like {@link PartitionLog#truncateTo}, but an offset below the log start offset restarts the log
+   * there.
+   */
   public void truncateAsFollower(int leaderEpoch, long offset) throws IOException {
     asFollower(
         leaderEpoch,
@@ -282,7 +285,10 @@ public final class LogReplica {
         });
   }
 
-  /** Durably deletes all records and continues at an offset, which may be below the start. */
+  /**
+   * Durably deletes all records and continues at an offset, which may be below the log start
+   * offset.
+   */
   public void restartAt(int leaderEpoch, long offset) throws IOException {
     asFollower(leaderEpoch, () -> log.restart(offset));
   }

@@ -18,8 +18,9 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
- * What the owner of a remote store may do to a log. The log knows nothing of that store, except
- * that its {@linkplain LogView#localStart local start} can be above its start offset. Thread-safe.
+ * The operations that tiered storage performs on a log. The log knows nothing of the remote store,
+ * except that its {@linkplain LogView#localStart local start} can be above its start offset.
+ * Thread-safe.
  */
 @Internal
 public final class LogTier {

@@ -19,8 +19,8 @@ import java.util.function.UnaryOperator;
 /**
  * The durable record of the offsets that a log should have and cannot read, whatever found them. A
  * missing range looks like a gap left by compaction, so only this record shows it. A range without
- * an end says that the log may have been longer. The segments know the corrupt ranges; their record
- * only says where to look after a restart.
+ * an end says that the log may have been longer. The segments track the corrupt ranges, which are
+ * recorded only so that a restart knows where to look.
  *
  * <p>Its invariant: <b>a range stays until it is restored, has left the log, or is accepted.</b>
  *
@@ -56,8 +56,9 @@ public final class LostRanges {
   private final Note crashed = new Note(LostOffsets.CRASHED_FILE_NAME);
 
   /**
-   * Where segments begin, so that a missing one does not pass for a gap of compaction. An offset is
-   * added once its segment is durable, and removed before compaction replaces that.
+   * The base offsets of the segments, so that a missing segment does not look like a compaction
+   * gap. An offset is added once its segment is durable, and removed before compaction replaces the
+   * segment.
    */
   final Note segments = new Note(LostOffsets.SEGMENTS_FILE_NAME);
 
@@ -69,7 +70,9 @@ public final class LostRanges {
   /** What an operator has accepted as lost, and {@link #skippedEarlier}. */
   private volatile List<OffsetRange> accepted = List.of();
 
-  /** What no read may pass: the missing and accepted ranges, if a source may have them. */
+  /**
+   * The ranges that no read may pass: the missing and accepted ranges, if a source may have them.
+   */
   private volatile List<OffsetRange> unreadable = List.of();
 
   private volatile boolean isSole = true;
@@ -77,7 +80,10 @@ public final class LostRanges {
   /** Whether it is known that no other replica exists. */
   private volatile boolean skips;
 
-  /** Whether a backup or a remote store may have them. Until it was asked, no read skips them. */
+  /**
+   * Whether a backup or a remote store may have the lost offsets. No read skips them until that
+   * copy has been asked.
+   */
   private volatile boolean hasCopy;
 
   private volatile Runnable onReport;
@@ -196,7 +202,7 @@ public final class LostRanges {
     return isReplica || hasCopy;
   }
 
-  /** Sets that a backup or a remote store may have the log's records. */
+  /** Records that a backup or a remote store may have the log's records. */
   public synchronized void expectCopy() {
     hasCopy = true;
     set(missing, accepted);
@@ -453,7 +459,7 @@ public final class LostRanges {
     return List.copyOf(merged);
   }
 
-  /** The parts of some ranges that lie inside others. */
+  /** The intersection of two lists of ranges. */
   public static List<OffsetRange> within(List<OffsetRange> ranges, List<OffsetRange> others) {
     List<OffsetRange> parts = new ArrayList<>();
     for (OffsetRange other : others) {
@@ -462,7 +468,7 @@ public final class LostRanges {
     return merged(parts);
   }
 
-  /** The parts of some ranges that lie outside others. */
+  /** The difference of two lists of ranges. */
   public static List<OffsetRange> without(List<OffsetRange> ranges, List<OffsetRange> others) {
     List<OffsetRange> left = ranges;
     for (OffsetRange other : others) {
@@ -471,7 +477,7 @@ public final class LostRanges {
     return left;
   }
 
-  /** The parts of some ranges that lie outside {@code [from, to)}. */
+  /** The parts of the given ranges that are outside {@code [from, to)}. */
   public static List<OffsetRange> without(List<OffsetRange> ranges, long from, long to) {
     if (ranges.isEmpty() || from >= to) {
       return ranges;

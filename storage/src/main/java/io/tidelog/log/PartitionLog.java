@@ -1268,7 +1268,7 @@ public final class PartitionLog implements Appender {
 
   /**
    * Whether records that were appended in a leader epoch are committed. The high watermark alone
-   * cannot tell: a later leader may have put other records at their offsets.
+   * does not show that: a later leader may have put other records at their offsets.
    *
    * @param endOffset the offset after the last of them
    */
@@ -1586,7 +1586,7 @@ public final class PartitionLog implements Appender {
             || !LostRanges.within(losses.skipped(), one).isEmpty());
   }
 
-  /** Whether an offset lies in a missing range. */
+  /** Whether an offset is in a missing range. */
   @Internal
   public boolean isMissing(long offset) {
     return healing != null

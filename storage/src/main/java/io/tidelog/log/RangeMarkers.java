@@ -30,8 +30,9 @@ import java.util.stream.Collectors;
  * range when it is given up. Without them a transaction would get the outcome of its producer's
  * next one.
  *
- * <p>Only a replica that once had a marker knows its outcome, so the replicas exchange theirs. An
- * abort is recorded, while a commit may be inferred from the lack of one. So an abort wins.
+ * <p>Only a replica that once had a marker knows its outcome, so the replicas exchange what they
+ * know. An abort is recorded, while a commit may be inferred from the lack of an abort. So an abort
+ * wins.
  */
 @Internal
 public final class RangeMarkers {

@@ -17,10 +17,11 @@ import java.util.List;
  * <p>Its invariants:
  *
  * <ol>
- *   <li>A batch is taken only if its leader epoch proves that it is the batch that was lost.
+ *   <li>A batch is accepted only if its leader epoch proves that it is the batch that was lost.
  *   <li>Offsets that the source did not supply stay lost.
  *   <li>No valid batch is dropped, except when the whole compacted part of the log is replaced.
- *   <li>Two compaction states are never spliced, except by {@link Method#SPLICE}.
+ *   <li>Batches from different stages of compaction are never mixed, except by {@link
+ *       Method#SPLICE}.
  * </ol>
  */
 @Internal

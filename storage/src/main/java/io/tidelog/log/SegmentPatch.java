@@ -57,7 +57,7 @@ final class SegmentPatch implements Closeable {
   private Path draftPath;
   private long draftBytes;
 
-  /** Locates the part of a range that lies in the segment of its first offset. */
+  /** Locates the part of a range that is in the segment of its first offset. */
   SegmentPatch(PartitionLog log, LogView view, long from, long to) throws IOException {
     int index = view.floor(from);
     this.log = log;

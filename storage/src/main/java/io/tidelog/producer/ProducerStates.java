@@ -136,10 +136,10 @@ public final class ProducerStates {
   }
 
   /**
-   * Keeps room for a producer whose transaction will write here, and charges it to a client. The
-   * transaction's marker creates a state even without a batch, and cannot be rejected.
+   * Reserves space for a producer whose transaction will write here, and charges it to a client.
+   * The transaction's marker creates a state even without a batch, and cannot be rejected.
    *
-   * @throws ProducerStateException if the producer is new and there is no room
+   * @throws ProducerStateException if the producer is new and the limit is reached
    */
   @Internal
   public void claim(long producerId, String client, long nowMs) {

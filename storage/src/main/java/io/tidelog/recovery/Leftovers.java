@@ -14,8 +14,8 @@ import java.util.TreeSet;
 
 /**
  * The useless files that an interrupted run left in a partition directory: files renamed for
- * deletion, half-written files, and indexes without a {@code .log}. Such an index, if it was
- * durable, also shows that its segment is missing, unless that was renamed for deletion.
+ * deletion, half-written files, and indexes without a {@code .log}. A durable index without a
+ * {@code .log} also shows that its segment is missing, unless the segment was renamed for deletion.
  */
 final class Leftovers {
   private static final List<String> USELESS =

@@ -91,7 +91,7 @@ public final class LogOpener {
             directory, saved, isTiered(settings, listing), warnings, lost);
     TopicPartition partition = identity.topicPartition();
     Segment.Setting setting = lost.watching(around.segmentSetting(identity.directory(), settings));
-    // Only the remote log shows what a tiered one lacks before its first segment.
+    // Only the remote log shows what a tiered log lacks before its first segment.
     long localFrom =
         isTiered(settings, listing) && !listing.logs().isEmpty() ? listing.logs().first() : 0;
     LossReport losses =

@@ -13,9 +13,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/**
- * Records, and logs one line for, each range of records that a partition should have and does not.
- */
+/** Records each range of offsets that a partition has lost, and logs one line for it. */
 final class LossReport {
   private static final String STARTS = Kind.LOG_START.fileName();
   private static final String RESTORE =

@@ -188,7 +188,7 @@ final class Planner {
     for (RepairStep step : steps) {
       List<OffsetRange> lost = new ArrayList<>();
       step.lost().forEach(range -> lost.addAll(LossLedger.subtract(range, deleted)));
-      // The start moves up when a single node loses its first segments.
+      // The log start offset rises when a single node loses its first segments.
       boolean notesLoss =
           step.kind() == RepairStep.Kind.NOTE_LOSS && start.firstLog() == start.saved();
       clipped.add(notesLoss ? step : step.withLost(lost));

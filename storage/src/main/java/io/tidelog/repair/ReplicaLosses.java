@@ -17,8 +17,8 @@ import java.util.Map;
 
 /**
  * Keeps the evidence of what a node of a cluster has lost. A repair makes the files valid, and the
- * node would then claim to have all records. So <b>each loss is on record before its step runs</b>,
- * and the node fetches those offsets from another replica.
+ * node would then claim to have all records. So <b>each loss is recorded before its repair step
+ * runs</b>, and the node fetches those offsets from another replica.
  */
 record ReplicaLosses(Disk disk, Path directory) {
   /** Startup moves the start of a range without an end to the log end offset. */

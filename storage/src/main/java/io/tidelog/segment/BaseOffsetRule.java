@@ -21,7 +21,7 @@ public final class BaseOffsetRule {
     return segmentBaseOffset + Integer.MAX_VALUE + 1;
   }
 
-  /** Whether all offsets of a batch lie in {@code [first, end)}. */
+  /** Whether all offsets of a batch are in {@code [first, end)}. */
   public static boolean fits(long baseOffset, int lastOffsetDelta, long first, long end) {
     long nextOffset = baseOffset + lastOffsetDelta + 1;
     return lastOffsetDelta >= 0

@@ -507,7 +507,8 @@ public final class Segment implements TimedSegment {
   }
 
   /**
-   * Once, the offset from which the indexes have shown this segment to lack records; otherwise -1.
+   * The offset from which the indexes show that this segment lacks records. It is returned only
+   * once; otherwise -1.
    */
   @Internal
   public long takeLostTail() {

@@ -136,7 +136,7 @@ public final class SegmentInspector {
   /**
    * The next valid batch; null at the end.
    *
-   * @param skipped receives what lies before it, if anything does. That includes old messages.
+   * @param skipped receives the bytes before it, if there are any. That includes old messages.
    */
   public Item nextBatch(Consumer<DamagedStretch> skipped) throws IOException {
     int from = cursor;

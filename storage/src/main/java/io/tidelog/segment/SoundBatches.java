@@ -14,7 +14,9 @@ import java.util.zip.CRC32C;
 public final class SoundBatches {
   private static final int PIECE_BYTES = 1 << 16;
 
-  /** How far the end of a batch with a wrong length is searched, if no valid batch is farther. */
+  /**
+   * How far to search for the end of a batch with a wrong length, unless a valid batch is farther.
+   */
   private static final int MOST_SEARCHED_BYTES = 16 << 20;
 
   private SoundBatches() {}
@@ -49,8 +51,9 @@ public final class SoundBatches {
   }
 
   /**
-   * The first valid batch after the corrupt one with which a range begins. A record's value may be
-   * a valid batch too, so the search skips the bytes that are known to belong to a corrupt batch.
+   * Finds the first valid batch in a range that begins with a corrupt batch. A record's value may
+   * be a valid batch too, so the search skips the bytes that are known to belong to a corrupt
+   * batch.
    *
    * @return the end of the range if there is none
    */

@@ -74,7 +74,7 @@ final class RetentionPass {
         && condemned.get(count - 1).reason() != Verdict.Reason.START_OFFSET) {
       count--;
     }
-    // A lost range at the end of a segment is newer than it, so it goes with the next one.
+    // A lost range at a segment's end is newer than the segment, so it expires with the next one.
     while (count > 0 && log.isLost(condemned.get(count - 1).endOffset() - 1)) {
       count--;
     }

@@ -14,9 +14,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the committed offsets of a single node that lie after a tail that a crash has taken, while
- * a partition of {@code __consumer_offsets} is loaded. A consumer detects that by the leader epoch
- * of its commit. Without one it skips the new records, so the offsets are recorded for health.
+ * Finds committed offsets beyond the end of a log whose tail was lost in a crash. It runs on a
+ * single node, while a partition of {@code __consumer_offsets} loads. A consumer detects the loss
+ * by the leader epoch of its commit. If the commit has no epoch, the consumer skips the new
+ * records, so the offsets are recorded for health.
  */
 final class CommitsPastTheEnd {
   private static final Logger LOG = LoggerFactory.getLogger(CommitsPastTheEnd.class);
@@ -26,7 +27,7 @@ final class CommitsPastTheEnd {
   private final MetadataCache topics;
   private final Map<OffsetCommitKey, Found> found = new ConcurrentHashMap<>();
 
-  /** Since the last write to the loaded partition. Each has raised every leader epoch by one. */
+  /** The crashes since the last write to the loaded partition. Each raised every epoch by one. */
   private final int crashes;
 
   CommitsPastTheEnd(MetadataCache topics, Partition loaded) {

@@ -23,8 +23,9 @@ import org.apache.kafka.server.share.persister.WriteShareGroupStateResult;
 import org.apache.kafka.server.util.PartitionMetadataClient;
 
 /**
- * What Kafka's group coordinator needs for share groups: to create, summarize and delete their
- * state, and the high watermarks for their lag. Kafka's own implementations always use the network.
+ * Serves Kafka's group coordinator for share groups. It creates, summarizes and deletes their
+ * state, and reads the high watermarks for their lag. Kafka's own implementations always use the
+ * network.
  */
 public final class GroupSide implements Persister, PartitionMetadataClient {
   private final CombinedNode node;

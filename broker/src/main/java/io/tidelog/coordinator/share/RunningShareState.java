@@ -161,7 +161,7 @@ final class RunningShareState implements LazyCoordinator.Hosted {
 
   /**
    * Kafka stores a reset with leader epoch 0. This stores it again with the current one, so that
-   * {@link TruncatedState} does not take it for older state. The group has no members meanwhile.
+   * {@link TruncatedState} does not mistake it for older state. The group has no members meanwhile.
    */
   private CompletableFuture<InitializeShareGroupStateResponseData> stamp(
       InitializeShareGroupStateRequestData request,

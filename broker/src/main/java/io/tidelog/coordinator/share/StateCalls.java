@@ -22,10 +22,10 @@ import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.server.share.SharePartitionKey;
 
 /**
- * Takes the calls of one API to the coordinator of each share partition, and retries them while
- * that coordinator moves or loads. This broker's own coordinator is called directly. Another broker
- * has one request for each group in flight, and the calls that arrive meanwhile share the next one.
- * Thread-safe.
+ * Routes the calls of one API to the coordinator of each share partition, and retries them while
+ * that coordinator moves or loads. This broker's own coordinator is called directly. One request
+ * for each group is in flight to another broker, and the calls that arrive meanwhile share the next
+ * request. Thread-safe.
  */
 final class StateCalls<P, R> {
   static final long RETRY_MS = 30_000;

@@ -33,7 +33,10 @@ import org.apache.kafka.server.share.persister.ReadShareGroupStateSummaryParamet
 import org.apache.kafka.server.share.persister.ReadShareGroupStateSummaryResult;
 import org.apache.kafka.server.share.persister.TopicData;
 
-/** What share partitions and the group coordinator ask of the share coordinators. Thread-safe. */
+/**
+ * The client through which share partitions and the group coordinator call the share coordinators.
+ * Thread-safe.
+ */
 final class StateClient {
   private final StateCalls<
           ReadShareGroupStateRequestData.PartitionData,

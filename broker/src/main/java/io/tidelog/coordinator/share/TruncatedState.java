@@ -17,7 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Drops the stored state of records that a log has lost, whose offsets other records get.
+ * Drops the stored share state of records that a log has lost, because new records reuse their
+ * offsets.
  *
  * <p>Its invariant: <b>state of a leader epoch covers no offset after the end of that epoch.</b> A
  * read in a later epoch makes the coordinator forget the earlier one, so this check comes first.
@@ -34,8 +35,8 @@ record TruncatedState(
       CompletableFuture.completedFuture(Errors.NONE);
 
   /**
-   * Kafka and earlier versions store epoch 0 with every reset of a group's offsets. This empty file
-   * says that the partition was in epoch 0 under a later version, so that a stored 0 is true.
+   * Kafka and release 0.3 store epoch 0 with every reset of a group's offsets. This empty file says
+   * that the partition was in epoch 0 under release 0.4 or later, so a stored 0 is the real epoch.
    */
   private static final String MARKER = "share-epochs";
 

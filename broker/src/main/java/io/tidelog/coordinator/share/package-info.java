@@ -1,6 +1,6 @@
 /**
  * Job: the control side of share groups. It hosts Kafka's share coordinator on the logs of {@code
- * __share_group_state}, takes each call to the broker that coordinates its share partition,
+ * __share_group_state}, routes each call to the broker that coordinates its share partition,
  * resolves a group's settings and appends dead letters.
  *
  * <p>This package is internal and may change in any release.

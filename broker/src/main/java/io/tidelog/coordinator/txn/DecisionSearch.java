@@ -17,9 +17,9 @@ import org.apache.kafka.coordinator.transaction.TransactionState;
  * Finds the decision on one transaction among the states of its transactional id, in log order.
  *
  * <p>With transaction version 2 the producer epoch identifies the transaction. With version 1 many
- * share an epoch, and it is the first that ended in the partition after the producer's previous
- * marker there. That decision counts only if no record before it is missing, and if all decisions
- * that the difference between the clocks leaves possible agree.
+ * transactions share an epoch, so the search takes the first one that ended in the partition after
+ * the producer's previous marker there. That decision counts only if no record before it is
+ * missing. If clock drift leaves several decisions possible, they must all agree.
  */
 final class DecisionSearch {
   private final Inquiry inquiry;
@@ -154,8 +154,9 @@ final class DecisionSearch {
   }
 
   /**
-   * Whether a transaction has its marker in the partition already. A power cut can take the
-   * coordinator back to such a one. The clocks of a cluster show that only by its end.
+   * Whether a transaction already has its marker in the partition. A power cut can revert the
+   * coordinator to such a transaction. In a cluster, the clocks show that only by the transaction's
+   * end.
    */
   private boolean isEarlier(TransactionMetadata state) {
     return beganEarlier(state)
@@ -196,7 +197,8 @@ final class DecisionSearch {
     if (hasEnded && (hasOneClock() || !isCurrent)) {
       return isComplete && outcomes.size() == 1 ? outcomes.iterator().next() : Verdict.UNKNOWN;
     }
-    // The clocks of a cluster may have drifted. They end no transaction that could be running.
+    // The clocks of a cluster may have drifted. So time never ends a transaction that may be
+    // running.
     boolean mayBeLater =
         inquiry.hasGap() ? !isComplete || !outcomes.isEmpty() : hasEnded && hasBegunLater;
     return isCurrent && !mayBeLater && !isEarlier(last) && !mayFollowRemovedDecision()
@@ -224,7 +226,7 @@ final class DecisionSearch {
   }
 
   private boolean matches(TransactionMetadata state, int epoch) {
-    // A start in the future shows only that the clock was set back.
+    // A start time in the future shows only that the clock was set back.
     boolean isNew =
         state.txnStartTimestamp() > inquiry.beforeMs() + slackMs
             && state.txnStartTimestamp() <= nowMs.getAsLong();

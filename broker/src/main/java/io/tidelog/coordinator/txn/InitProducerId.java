@@ -51,8 +51,8 @@ record InitProducerId(
   }
 
   /**
-   * A power cut can take the coordinator's last records and leave those of the producer. Its
-   * partitions would then reject every epoch up to the one that they have.
+   * A power cut can lose the coordinator's last records but keep the producer's. The partitions
+   * would then reject every epoch up to the last one that they have seen.
    */
   private TransactionMetadata caughtUp(TransactionMetadata state) {
     int used = usedEpoch.applyAsInt(state.producerId());

@@ -12,8 +12,8 @@ import org.apache.kafka.coordinator.transaction.TransactionMetadata;
 
 /**
  * A leader's question to the coordinators: what has become of a transaction that is open in one of
- * its partitions? Question and result are tagged fields of ListTransactions. Kafka and earlier
- * releases ignore the field, and list the producer if they know it.
+ * its partitions? Question and result are tagged fields of ListTransactions. Kafka and releases
+ * before 0.4 ignore the field, and list the producer if they know it.
  *
  * @param epoch the producer's epoch in the transaction
  * @param isSuspect whether there is a reason, beyond an election, to think that a marker is lost

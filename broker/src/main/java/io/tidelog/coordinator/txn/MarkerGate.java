@@ -9,9 +9,10 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Delays the markers of newly decided transactions for a moment. While a hold is valid and drained,
- * each transaction of this broker has all its markers committed, or none written. The exception is
- * one that is stuck, and the hold names the partitions that lack its marker. Thread-safe.
+ * Delays the markers of newly decided transactions for a moment. Once the markers in flight have
+ * committed, and while the hold is valid, each transaction of this broker has either all its
+ * markers or none. A stuck transaction is the exception, and the hold names the partitions that
+ * lack its marker. Thread-safe.
  */
 public final class MarkerGate {
   private final Set<Markers> writing = new HashSet<>();
@@ -39,8 +40,8 @@ public final class MarkerGate {
     private Hold() {}
 
     /**
-     * Closes the gate. Completes when the markers that had passed it are committed, with the
-     * partitions for which stuck ones are not.
+     * Closes the gate. Completes when the markers that had passed it are committed. The result has
+     * the partitions in which a stuck marker is not committed.
      */
     public CompletableFuture<Set<TopicPartition>> begin() {
       List<Markers> passed;

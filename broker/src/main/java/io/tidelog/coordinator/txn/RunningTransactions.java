@@ -227,7 +227,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
     return runtime.scheduleReadAllOperation(what, operation);
   }
 
-  /** Tells a leader what has become of a transaction, if one of the shards knows its producer. */
+  /** Returns a transaction's outcome to a leader, if one of the shards knows its producer. */
   CompletableFuture<Inquiry.Result> inquire(Inquiry inquiry) {
     List<CompletableFuture<List<TransactionMetadata>>> shards =
         readAll("inquire", (shard, committed) -> statesFor(inquiry, shard, committed));

@@ -178,7 +178,8 @@ final class TransactionCompleter {
       Errors error =
           failure == null ? Errors.NONE : Errors.forException(TransactionErrors.cause(failure));
       switch (error) {
-        // A later epoch shows that it has ended there, and a power cut took that record here.
+        // A later epoch shows that it ended in the partition, and a power cut lost that record
+        // here.
         case NONE, UNKNOWN_TOPIC_OR_PARTITION, INVALID_PRODUCER_EPOCH -> left.remove(partition);
         case TRANSACTION_COORDINATOR_FENCED -> {
           isRejected = true;

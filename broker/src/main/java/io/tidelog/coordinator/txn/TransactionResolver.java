@@ -32,13 +32,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Resolves the transactions that are open in a led partition after a startup, an election or a
- * restore, and so may have lost their markers. Thread-safe. Its invariants:
+ * Resolves the transactions that may have lost their markers: those that are open after a startup,
+ * an election or a restore in a partition that this broker leads. Thread-safe. Its invariants:
  *
  * <ol>
  *   <li>Only a marker in the log ends such a transaction, so all replicas and the group coordinator
  *       get the same outcome.
- *   <li>Until it is resolved, the partition takes no batch of its producer and no marker of its
+ *   <li>Until it is resolved, the partition accepts no batch of its producer and no marker of its
  *       coordinator. Either could belong to a later transaction.
  *   <li>The outcome comes from the marker's remaining bytes, the coordinator or an operator. No
  *       timer decides it.
@@ -73,7 +73,7 @@ final class TransactionResolver {
     this.around = around;
   }
 
-  /** Takes a transaction that its log has put in doubt. What was known of it is forgotten. */
+  /** Starts to resolve a transaction that is in doubt, and discards earlier results for it. */
   void add(DoubtedTransaction open) {
     Doubt doubt = new Doubt(open);
     Doubt replaced = doubts.put(doubt.key, doubt);
@@ -243,7 +243,7 @@ final class TransactionResolver {
       return new Result(isOpen ? withoutHistory() : Verdict.UNKNOWN, 0);
     }
 
-    /** Kafka and earlier releases cannot tell one transaction from the next. */
+    /** Kafka and releases before 0.4 cannot distinguish a transaction from the next one. */
     private Verdict withoutHistory() {
       return shown == null || shown.hasGap() ? Verdict.UNKNOWN : Verdict.OPEN;
     }

@@ -359,7 +359,7 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
     }
   }
 
-  /** Tells a leader what has become of a transaction. Fails while the coordinator cannot start. */
+  /** Returns a transaction's outcome to a leader. Fails while the coordinator cannot start. */
   public CompletableFuture<Inquiry.Result> inquire(Inquiry inquiry) {
     return existing(running -> running.inquire(inquiry));
   }

@@ -91,7 +91,7 @@ public final class ConfigApis {
         credentials);
   }
 
-  /** The same handlers, of which the one for DescribeConfigs also serves private calls. */
+  /** Returns the same handlers, with private calls added to DescribeConfigs. */
   public static Map<ApiKeys, RequestHandler> handlers(
       CombinedNode node,
       GroupSettings groupSettings,

@@ -28,8 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives up the ranges that a request subtracts from one of the {@link UnavailableConfigs}. It only
- * accepts offsets that are unavailable now, so a request never applies to later damage.
+ * Serves {@code tidelog cluster give-up}. The request names the ranges to give up by subtracting
+ * them from one of the {@link UnavailableConfigs}. It only accepts offsets that are unavailable
+ * now, so a request never applies to later damage.
  *
  * @param others handles all other config changes
  */

@@ -7,9 +7,10 @@ import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceRespo
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * The latest idempotent batches that a partition was not ready for. If it is ready for the next
- * batch in flight, that one is out of order, which can be fatal for librdkafka before 2.3. So it
- * gets the error of its predecessor, once. For one event loop.
+ * Remembers the latest idempotent batches that were rejected because a partition was not ready. If
+ * the partition becomes ready before the producer's next batch in flight, that batch is out of
+ * order, which can be fatal for librdkafka before 2.3. So that batch gets the retriable error of
+ * its predecessor instead, once. For one event loop.
  */
 final class PostponedBatches {
   private static final int MAX_REMEMBERED = 1024;

@@ -34,7 +34,7 @@ import org.apache.kafka.common.requests.WriteTxnMarkersResponse;
 final class WriteTxnMarkersHandler implements RequestHandler {
   private static final long TIMEOUT_MS = 30_000;
 
-  /** Ends the client id of Kafka's coordinators. Nothing else tells their markers apart. */
+  /** The suffix of the client id of Kafka's coordinators. Nothing else identifies their markers. */
   private static final String KAFKA_COORDINATOR = "-txn-marker-sender";
 
   private final Transactions transactions;

@@ -138,7 +138,7 @@ final class GiveUpCommand implements Callable<Integer> {
               admin.admin().describeConfigs(List.of(resource(id))).values().get(resource(id)));
       if (info.leader().id() == id && !UnavailableReplica.areReportedIn(configs)) {
         throw CommandException.failed(
-            "broker %d, the leader of %s, cannot give up offsets: it is Kafka or an earlier version of Tidelog. Nothing was changed. If it is a single node, stop it and run `tidelog repair`"
+            "broker %d, the leader of %s, cannot give up offsets: it is Kafka, Tidelog before 0.3, or a single node before 0.4. Nothing was changed. If it is a single node, stop it and run `tidelog repair`"
                 .formatted(id, name()));
       }
       UnavailableReplica.in(id, configs).stream()

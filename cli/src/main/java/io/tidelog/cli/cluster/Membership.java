@@ -27,8 +27,8 @@ import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.utils.Utils;
 
 /**
- * The nodes of a running cluster, and the input of {@link Safety}. It adds to the facts of {@code
- * tidelog health} what a decision needs beyond a report.
+ * The nodes of a running cluster, and the input of {@link Safety}. It extends the facts of {@code
+ * tidelog health} with what those decisions need.
  *
  * @param brokers the registered ones, also if they are fenced
  */

@@ -65,7 +65,7 @@ final class RemoveNodeCommand implements Callable<Integer>, Reassignment.Planner
 
   @Option(
       names = "--trust-other-replicas",
-      description = "Assume that the replicas on Kafka brokers and earlier releases are complete.")
+      description = "Assume that the replicas on Kafka brokers and on Tidelog 0.2 are complete.")
   private boolean trustsOthers;
 
   @Mixin private Reassignment reassignment;
@@ -262,7 +262,7 @@ final class RemoveNodeCommand implements Callable<Integer>, Reassignment.Planner
     if (!awaitsStop && cluster.safety().upBrokers().contains(node)) {
       Polling.until(SHUTDOWN_SECONDS, () -> hasStopped(admin));
     }
-    // With auto-join, Kafka and earlier releases add themselves again for as long as they run.
+    // With auto-join, Kafka and release 0.2 add themselves again for as long as they run.
     if (awaitsStop || cluster.safety().upBrokers().contains(node)) {
       removeVoter(admin);
     }

@@ -58,7 +58,7 @@ final class ReplaceDiskCommand implements Callable<Integer>, Reassignment.Planne
 
   @Option(
       names = "--trust-other-replicas",
-      description = "Assume that the replicas on Kafka brokers and earlier releases are complete.")
+      description = "Assume that the replicas on Kafka brokers and on Tidelog 0.2 are complete.")
   private boolean trustsOthers;
 
   @Option(

@@ -25,7 +25,7 @@ import org.apache.kafka.common.TopicPartition;
  * @param upVoters the voters that follow the leader now
  * @param upBrokers the brokers that are unfenced, respond now and miss no heartbeats
  * @param healing the partitions of which a replica lacks committed records
- * @param unverified the brokers that cannot report that: Kafka and earlier releases
+ * @param unverified the brokers that cannot report that: Kafka and releases before 0.3
  * @param unknown sentences about what could not be determined
  */
 record Safety(

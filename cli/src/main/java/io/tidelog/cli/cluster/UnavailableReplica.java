@@ -9,7 +9,7 @@ import org.apache.kafka.clients.admin.Config;
 /** A replica with offsets that no reachable replica has, as its broker reports it. */
 record UnavailableReplica(int broker, Unavailable offsets) {
 
-  /** False for Kafka and an earlier version. */
+  /** False for Kafka and for releases before 0.3. */
   static boolean areReportedIn(Config configs) {
     return configs.get(UnavailableConfigs.COUNT) != null;
   }

@@ -10,7 +10,8 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /**
- * A broker takes any name for a group's dead-letter topic, and checks it only at the first write.
+ * Warns of a dead-letter topic that cannot be written. A broker accepts any name, and checks it
+ * only at the first write.
  */
 final class DeadLetterCheck {
   private static final String PREFIX = "errors.deadletterqueue.topic.name.prefix";

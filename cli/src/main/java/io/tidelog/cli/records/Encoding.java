@@ -12,7 +12,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Encodes keys and values with their schemas. Null, and a side without a schema, stay as they are.
+ * Encodes keys and values with their schemas. A null, and a key or value without a schema, stay
+ * unchanged.
  */
 record Encoding(Map<Side, Encoder> encoders) {
   static final Encoding NONE = new Encoding(Map.of());

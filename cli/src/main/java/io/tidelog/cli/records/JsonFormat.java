@@ -50,7 +50,7 @@ final class JsonFormat {
    * What the options say.
    *
    * @param isRaw whether to accept a timestamp that looks like seconds
-   * @param leftOut is told the kind of each entry that is not sent
+   * @param leftOut receives the kind of each entry that is not sent
    */
   record Rules(
       Encoding encoding, boolean isRaw, Consumer<String> leftOut, Consumer<String> warnings) {}

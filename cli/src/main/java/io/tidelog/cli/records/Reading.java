@@ -25,8 +25,9 @@ import org.apache.kafka.common.errors.WakeupException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /**
- * Reads records and writes each to the output, until it has enough, is at the end, is woken up or
- * nobody reads the output any more. A group's offsets are committed for what was written only.
+ * Reads records and writes each to the output, until it has enough records, reaches the end, is
+ * woken up or finds the output closed. It commits a group's offsets only for the records that it
+ * has written.
  */
 final class Reading {
   private static final Duration POLL = Duration.ofMillis(200);

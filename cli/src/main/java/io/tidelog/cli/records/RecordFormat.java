@@ -15,7 +15,7 @@ import java.util.List;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 
-/** Writes a record that was read, each on a line. */
+/** Writes each consumed record on one line. */
 interface RecordFormat {
 
   void write(Consumed record);

@@ -35,8 +35,8 @@ import java.util.regex.Pattern;
 import org.apache.kafka.common.metadata.UserScramCredentialRecord;
 
 /**
- * Writes the files of a cluster: a directory for each node, and beside them what no node may have.
- * Each operation returns the names of what it wrote.
+ * Writes the files of a cluster: a directory for each node, and beside them the files that must not
+ * be copied to any node. Each operation returns the names of what it wrote.
  */
 final class ClusterInit {
   static final String AUTHORITY_KEY = "authority.key";

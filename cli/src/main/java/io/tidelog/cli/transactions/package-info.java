@@ -1,5 +1,6 @@
 /**
- * Job: {@code tidelog transactions}: find and abort open and hanging transactions.
+ * Job: {@code tidelog transactions}: lists open and hanging transactions, and aborts or commits
+ * them.
  *
  * <p>Start reading at: {@link io.tidelog.cli.transactions.TransactionsCommand}.
  *

@@ -29,7 +29,7 @@ import org.apache.kafka.metadata.BrokerRegistration;
  * <p>A connection attempt times out if the host is lost, but also if the accept queue of a paused
  * broker is full. So the last connection stays open with TCP keepalive: the kernel of a live host
  * acknowledges that however full the queue is. If the broker has closed that connection, a live
- * host rejects a byte on it instead. A container that is killed closes it, and then loses its
+ * host rejects a byte on it instead. A killed container closes the connection, and then loses its
  * address.
  */
 final class PortProbe implements Closeable {

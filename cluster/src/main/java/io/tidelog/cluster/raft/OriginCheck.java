@@ -10,7 +10,7 @@ import org.apache.kafka.raft.RaftLog;
 import org.apache.kafka.server.common.OffsetAndEpoch;
 
 /**
- * Tells whether a leader's metadata log has the same origin as this node's. A second quorum with
+ * Checks whether a leader's metadata log has the same origin as this node's. A second quorum with
  * the same cluster id repeats the epochs and offsets of the first, so the Raft client would
  * truncate committed records for it, or join the two logs.
  *

@@ -149,7 +149,7 @@ final class RaftChannel implements NetworkChannel {
             });
   }
 
-  /** An error of the check is one that the fetch would get too, so the Raft client handles it. */
+  /** The fetch would get the same error as the check, so the Raft client handles it. */
   private CompletableFuture<AbstractResponse> checkAndFetch(
       Node node, FetchRequestData request, OriginCheck check) {
     return send(node, check.request(request))

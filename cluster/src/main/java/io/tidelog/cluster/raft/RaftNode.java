@@ -64,7 +64,7 @@ import org.apache.kafka.server.util.KafkaScheduler;
 public final class RaftNode implements MetadataSource, Closeable {
   private static final TopicPartition PARTITION = Topic.CLUSTER_METADATA_TOPIC_PARTITION;
 
-  /** Long enough for a leader to tell the voters that it resigns. */
+  /** Long enough for a leader to notify the voters that it resigns. */
   private static final int RESIGN_MS = 100;
 
   /** Long enough to vote for the successor. The last voter would wait in vain. */

@@ -43,8 +43,9 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
 
 /**
- * Applies the user's ACLs to a request that another broker gets as this node, and to its response.
- * A request without a rule here cannot be sent. The rules are for the versions that name topics.
+ * Applies the user's ACLs to a request that this node sends to another broker under its own
+ * principal, and to the response. A request without a rule here cannot be sent. The rules are for
+ * the versions that name topics.
  */
 final class NodeAccess {
   private NodeAccess() {}

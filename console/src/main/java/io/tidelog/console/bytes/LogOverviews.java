@@ -239,7 +239,7 @@ final class LogOverviews {
 
     List<Block> timeline() {
       int count = log.segments().size();
-      // A change of state ends a block early, and each state occurs in one stretch.
+      // A change of state ends a block early, and each state occurs in one contiguous range.
       List<Block> blocks = remoteBlocks();
       int fullBlocks = MAX_BLOCKS - LOCAL_STRETCHES - blocks.size();
       int perBlock = (count + fullBlocks - 1) / fullBlocks;

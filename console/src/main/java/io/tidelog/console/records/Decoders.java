@@ -70,7 +70,7 @@ public final class Decoders {
     }
   }
 
-  /** A class of its own, because the JVM loads what a class catches, and opens its jar. */
+  /** Separate, so that the schema jars are not opened at startup. */
   private static final class FileEntry {
     static void add(String entry, Map<String, SchemaFile> files) {
       if (!entry.matches("[\\w.-]+(:key|:value)?=.+")) {

@@ -50,7 +50,7 @@ import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.image.ConfigurationsImage;
 import org.apache.kafka.metadata.BrokerRegistration;
 
-/** The registry's topic as a broker reaches it. The leader of its partition decides each write. */
+/** A broker's access to the registry's topic. The leader of its partition decides each write. */
 final class NodeLog implements SchemaLog {
   static final String TOPIC = FeatureSettings.SCHEMAS_TOPIC;
 
@@ -177,7 +177,7 @@ final class NodeLog implements SchemaLog {
             .map(local -> local.offsets().highWatermark())
             .orElse(0L);
     PartitionLeader.Read read = await(TIMEOUT_MS, () -> leaderOf(topic).read(offset, READ_BYTES));
-    // A repair can leave a gap at the end. Only a local read is empty for no other reason.
+    // A repair can leave a gap at the end. Only for a local read does an empty result prove that.
     long next =
         read.from() == offset && read.records().sizeInBytes() == 0
             ? Math.max(offset, committed)

@@ -29,7 +29,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The registry of one broker. It follows the topic, also while no client asks. Thread-safe. */
+/** The registry of one broker. It follows the topic, even without client requests. Thread-safe. */
 public final class NodeRegistry implements NodeFeature, SchemaIds {
   public static final String LEVEL = "tidelog.registry.compatibility.level";
 

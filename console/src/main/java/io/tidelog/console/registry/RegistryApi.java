@@ -30,7 +30,7 @@ import java.util.stream.Stream;
 
 /**
  * Confluent's REST API. A subject has the ACLs of {@link View#topicOf its topic}. Each handler
- * checks them before it reads, so that no error tells of a subject that the user may not see.
+ * checks them before it reads, so that no error reveals a subject that the user may not see.
  */
 public final class RegistryApi {
   private static final String TYPE = "application/vnd.schemaregistry.v1+json";

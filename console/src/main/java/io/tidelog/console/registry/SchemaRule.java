@@ -17,8 +17,9 @@ import java.util.function.IntSupplier;
 import org.apache.kafka.common.errors.NotEnoughReplicasException;
 
 /**
- * Requires the id of one of the topic's schemas, in a prefix or in a header. It does not decode the
- * record. It rejects an id only after it has read the registry's topic to its end. For one batch.
+ * Requires that a record has the id of one of the topic's schemas, in a prefix or in a header. It
+ * does not decode the record. It rejects an id only after it has read the registry's topic to its
+ * end. For one batch.
  */
 final class SchemaRule implements RecordRule {
   private static final int ID_BYTES = 5;

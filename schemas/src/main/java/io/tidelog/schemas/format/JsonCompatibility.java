@@ -22,9 +22,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Whether every value that one JSON Schema accepts is valid in another. What it cannot prove is a
- * problem. As in Confluent's registry, formats are ignored, {@code oneOf} counts as {@code anyOf},
- * and a property with a default may become required.
+ * Whether every value that one JSON Schema accepts is valid in another. Whatever it cannot prove
+ * counts as incompatible. As in Confluent's registry, formats are ignored, {@code oneOf} counts as
+ * {@code anyOf}, and a property with a default may become required.
  *
  * <p>The writer's side is a list of schemas that all hold, without references. An array in that
  * list is a choice of schemas that has not been split into its cases yet.

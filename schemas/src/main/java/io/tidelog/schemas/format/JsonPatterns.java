@@ -29,7 +29,7 @@ final class JsonPatterns {
     this.steps = steps;
   }
 
-  /** Empty for a pattern that RE2 lacks the syntax for, or that is too large. */
+  /** Empty if RE2 does not support the pattern's syntax, or the pattern is too large. */
   Optional<Boolean> matches(String regex, String text) throws SchemaException {
     Pattern pattern = patterns.get(regex);
     if (pattern == null) {

@@ -55,7 +55,7 @@ final class JsonSchema extends Schema {
     documents.add(root);
   }
 
-  /** JSON or AVRO if its keywords tell; null if both would take it. */
+  /** JSON or AVRO, by the schema's keywords; null if it could be either. */
   static Type typeOf(String text) throws SchemaException {
     JsonNode root = tree(text);
     if (root.isArray()

@@ -135,9 +135,7 @@ final class JsonValidation {
     }
   }
 
-  /**
-   * Whether formats are checked is up to the validator, so a value is valid if it is so either way.
-   */
+  /** Validators need not check formats, so a value is valid if it passes with or without them. */
   synchronized long check(JsonValue value, int sizeBytes) throws SchemaException {
     steps = 0;
     maxSteps = FREE_STEPS + (long) STEPS_PER_BYTE * sizeBytes;

@@ -18,7 +18,7 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /**
- * A .proto file. Behind the schema id, message indexes say which of its messages a record holds: a
+ * A .proto file. After the schema id, message indexes say which of its messages a record holds: a
  * count, then the index at each level of nesting, all as zigzag varints. A count of 0 stands for
  * the first message.
  */
@@ -187,9 +187,7 @@ final class ProtobufSchema extends Schema {
     return ProtoPrinter.print(isNormalized ? resolved().build() : source, isNormalized);
   }
 
-  /**
-   * Without what no record needs and what is not resolved: services, extensions and custom options.
-   */
+  /** Drops services, extensions and custom options, which are unresolved and unused by records. */
   @Override
   public String serialized() {
     Message bare = withoutCustomOptions(resolved().setName("default").clearService().build());

@@ -131,7 +131,7 @@ public abstract class Schema {
 
   void checkForRegistry() throws SchemaException {}
 
-  /** Of Protobuf a descriptor in Base64, and of Avro a text that includes its references. */
+  /** For Protobuf, a descriptor in Base64. For Avro, a text that includes its references. */
   public String serialized() {
     return text;
   }

@@ -22,9 +22,9 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The schema of a request, beside the versions of a subject. Not thread-safe. */
+/** The schema in a request, which is compared with the versions of a subject. Not thread-safe. */
 public final class Candidate {
-  /** Of one schema. Other registries and their clients read records of this size. */
+  /** The size limit of one schema. Other registries and their clients can read such records. */
   public static final int MAX_CHARS = Math.min(1_000_000, Schema.MAX_CHARS);
 
   private static final int MAX_METADATA_CHARS = 20_000;

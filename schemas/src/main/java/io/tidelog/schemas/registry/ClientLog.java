@@ -36,8 +36,8 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
- * The topic as a client of any Kafka cluster reaches it, for a registry that runs without a broker.
- * A second process with such a log counts as another registry. Thread-safe.
+ * Access to the topic through Kafka's clients, for a registry that runs without a broker. A second
+ * process with such a log counts as another registry. Thread-safe.
  */
 public final class ClientLog implements SchemaLog, AutoCloseable {
   private static final int TIMEOUT_MS = 5000;

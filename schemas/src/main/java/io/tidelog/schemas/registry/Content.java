@@ -16,7 +16,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * What an id stands for.
+ * The schema that an id identifies.
  *
  * @param type AVRO, PROTOBUF or JSON, unless another registry has stored it
  * @param metadata null if there is none, like the rule set
@@ -54,7 +54,7 @@ public record Content(
     return new Content(type, newText, newReferences, metadata, ruleSet);
   }
 
-  /** Adds the fields that responses and stored values share. Avro is the type that is not named. */
+  /** Adds the fields that responses and stored values share. The type is left out for Avro. */
   ObjectNode addTo(ObjectNode json) {
     if (!type.equals("AVRO")) {
       json.put("schemaType", type);

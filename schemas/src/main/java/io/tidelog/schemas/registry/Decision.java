@@ -203,9 +203,7 @@ final class Decision {
     return Nodes.of(version.number());
   }
 
-  /**
-   * A version that is deleted softly still decodes records, so it needs its references to exist.
-   */
+  /** A soft-deleted version still decodes records, so it needs its references to exist. */
   private void requireUnreferenced(Version version, boolean withSubject) {
     List<Integer> ids =
         view.all().referrersOf(version).stream()

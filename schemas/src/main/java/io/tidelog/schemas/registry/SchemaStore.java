@@ -18,7 +18,8 @@ import org.slf4j.LoggerFactory;
  * A registry on a log. Thread-safe. Its invariants:
  *
  * <ol>
- *   <li>The state comes from committed records alone, so all who have read up to an offset agree.
+ *   <li>The state comes from committed records alone, so all nodes that have read up to the same
+ *       offset agree.
  *   <li>A read sees every write that was acknowledged before it began.
  *   <li>A write is decided on all records that the log has, and appended in the same leader epoch.
  *   <li>No id is given twice: see {@link Subjects}, and {@link #lastIdOf} for a log that has lost
@@ -185,7 +186,8 @@ public final class SchemaStore {
     return retrying(
         () -> {
           try {
-            // Most requests name a schema that exists, or are invalid. They need no leader's turn.
+            // Most requests name a schema that exists, or are invalid. They need not wait for the
+            // leader.
             Decision trial = new Decision(new View(catchUp(), defaultLevel, mayRead), change, 0);
             if (trial.records.isEmpty()) {
               return trial.response;

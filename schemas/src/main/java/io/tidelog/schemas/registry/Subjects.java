@@ -18,12 +18,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the records of {@code _schemas} say, up to an offset. One thread applies records, and any
- * number read.
+ * The registry's state, built from the records of {@code _schemas} up to an offset. One thread
+ * applies records, and any number read.
  *
  * <p>Invariant: {@link #lastId} is at least every id that a record below {@link #next} has or had.
- * Each of our batches ends with a mark that holds it. An offset after the last mark whose record is
- * gone or unreadable may have had one more id, or an imported one.
+ * Each of our batches ends with a mark record that holds that id. A missing or unreadable record
+ * after the last mark may have had one more id, or an imported id.
  */
 public final class Subjects {
   private static final Logger LOG = LoggerFactory.getLogger(Subjects.class);
@@ -261,7 +261,7 @@ public final class Subjects {
     return referrers.getOrDefault(Key.of(version), Map.of()).values();
   }
 
-  /** A missing node if the subject, or "" for all, has none of its own. */
+  /** A missing node if the subject has no value of its own. The subject "" is the global one. */
   JsonNode setting(String type, String subject) {
     return settings.getOrDefault(new Key(type, subject, 0), Nodes.parse((byte[]) null));
   }

@@ -14,7 +14,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The registry as one user may see it, with the errors of the API for what is not there.
+ * The registry as one user may see it, with the API's errors for missing subjects, versions and
+ * ids.
  *
  * @param mayRead of a subject. What a readable version refers to is readable too.
  */
