@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +28,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.internals.Topic;
 
-/** The rules of health: a pure function from facts to findings. */
+/**
+ * The rules of health: a pure function from facts to findings. A finding gets a cause only if the
+ * facts prove that the cause explains all of it. A finding about lost or corrupt records never gets
+ * one, so that it is never shown beneath another.
+ */
 public final class Diagnosis {
   /** Of the names in a detail, and of the findings of one kind. */
   private static final int MAX_SHOWN = 10;
@@ -40,11 +45,13 @@ public final class Diagnosis {
 
   private final Facts facts;
   private final Set<Integer> up;
+  private final Set<Integer> silent;
   private final List<Finding> found = new ArrayList<>();
 
   private Diagnosis(Facts facts) {
     this.facts = facts;
     this.up = Set.copyOf(brokers(Broker::isUp));
+    this.silent = Set.copyOf(brokers(Broker::isSilent));
   }
 
   /** At least one finding for each check that applies, by check and then the worst first. */
@@ -54,6 +61,7 @@ public final class Diagnosis {
     if (!facts.isSingleNode()) {
       all.checkQuorum();
     }
+    all.checkDisks(); // A cause is found before its consequences.
     all.checkPartitions();
     all.checkFactor(Kind.NO_OFFSETS_TOPIC, Reporter.OFFSETS_FACTOR, "Consumer groups");
     all.checkFactor(Kind.TOO_FEW_BROKERS, Reporter.TRANSACTIONS_FACTOR, "Transactions");
@@ -64,7 +72,6 @@ public final class Diagnosis {
     if (facts.brokers().size() > 1) {
       all.checkReplicas();
     }
-    all.checkDisks();
     all.checkFeatures();
     all.checkOffsets();
     all.checkTransactions();
@@ -130,14 +137,20 @@ public final class Diagnosis {
       if (!down.isEmpty()) {
         String advice = "Start %s. %s".formatted(named("node", down), ifGone(down.get(0)));
         String detail = "down or lagging: " + named("voter", down);
-        found.add(Kind.VOTER_DOWN.found(down.size(), detail, advice, down, List.of()));
+        found.add(
+            Kind.VOTER_DOWN
+                .found(down.size(), detail, advice, down, List.of())
+                .causedBy(ifSilent(down)));
       }
       if (survives == 0) {
         String advice =
             down.isEmpty()
                 ? "Run three controllers. `tidelog cluster add-node` makes a controller a voter."
                 : "Stop no other voter until all are up.";
-        found.add(Kind.QUORUM_AT_RISK.found(1, margin, advice, down, List.of()));
+        found.add(
+            Kind.QUORUM_AT_RISK
+                .found(1, margin, advice, down, List.of())
+                .causedBy(only(Kind.VOTER_DOWN)));
       } else {
         found.add(
             Finding.of(Check.QUORUM, Status.OK, "node " + quorum.leader() + " leads; " + margin));
@@ -158,7 +171,12 @@ public final class Diagnosis {
     String advice =
         "Start %s. Until a majority of the voters runs, no leader or ISR changes, and the partitions are shown as they last were."
             .formatted(down.isEmpty() ? "the controllers" : named("node", down));
-    found.add(Kind.NO_CONTROLLER.found(1, detail, advice, down, List.of()));
+    int others = (int) voters.stream().filter(id -> !silent.contains(id)).count();
+    boolean isExplained = !voters.isEmpty() && Quorum.survives(voters.size(), others) < 0;
+    found.add(
+        Kind.NO_CONTROLLER
+            .found(1, detail, advice, down, List.of())
+            .causedBy(isExplained ? brokersDown() : null));
   }
 
   /** The metadata may not show a failure yet, and without a controller it never does. */
@@ -198,16 +216,7 @@ public final class Diagnosis {
     affected.sort(
         Comparator.comparing(Partition::topic, USERS_FIRST).thenComparingInt(Partition::index));
     List<Integer> missing =
-        affected.stream()
-            .flatMap(
-                one ->
-                    Stream.concat(
-                            one.replicas().stream(),
-                            kind == Kind.UNDER_MIN_ISR ? one.adding().stream() : Stream.empty())
-                        .filter(id -> !inSync(one).contains(id)))
-            .distinct()
-            .sorted()
-            .toList();
+        affected.stream().flatMap(one -> missing(kind, one).stream()).distinct().sorted().toList();
     List<Integer> down = missing.stream().filter(id -> !up.contains(id)).toList();
     String advice =
         !down.isEmpty()
@@ -230,15 +239,46 @@ public final class Diagnosis {
     }
     found.add(
         kind.found(
-            affected.size(),
-            "%d %s: %s"
-                .formatted(
-                    affected.size(),
-                    problem,
-                    some(affected.stream().map(Partition::name).toList())),
-            advice,
-            missing,
-            affected.stream().map(Partition::topic).distinct().limit(MAX_SHOWN).toList()));
+                affected.size(),
+                "%d %s: %s"
+                    .formatted(
+                        affected.size(),
+                        problem,
+                        some(affected.stream().map(Partition::name).toList())),
+                advice,
+                missing,
+                affected.stream().map(Partition::topic).distinct().limit(MAX_SHOWN).toList())
+            .causedBy(commonCause(kind, affected)));
+  }
+
+  private List<Integer> missing(Kind kind, Partition partition) {
+    return Stream.concat(
+            partition.replicas().stream(),
+            kind == Kind.UNDER_MIN_ISR ? partition.adding().stream() : Stream.empty())
+        .filter(id -> !inSync(partition).contains(id))
+        .toList();
+  }
+
+  /** The one finding that explains every missing replica of these partitions, or null. */
+  private Finding commonCause(Kind kind, List<Partition> affected) {
+    Finding brokersDown = brokersDown();
+    Set<Finding> causes = new HashSet<>();
+    for (Partition partition : affected) {
+      List<Integer> missing = missing(kind, partition);
+      if (missing.isEmpty()) {
+        return null;
+      }
+      for (int id : missing) {
+        if (up.contains(id) && !partition.offline().contains(id)) {
+          return null;
+        }
+        causes.add(
+            up.contains(id)
+                ? only(one -> one.kind() == Kind.DISK_FAILED && one.nodes().contains(id))
+                : brokersDown);
+      }
+    }
+    return causes.size() == 1 ? causes.iterator().next() : null;
   }
 
   /** Names an unclean election only where no other can help. */
@@ -542,8 +582,29 @@ public final class Diagnosis {
               .formatted(named("broker", other), what));
     }
     if (!none.isEmpty()) {
-      skipped(check, "no report from " + named("broker", none));
+      String why = "no report from " + named("broker", none);
+      found.add(Finding.of(check, Status.SKIPPED, why).causedBy(ifSilent(none)));
     }
+  }
+
+  /** The finding that names the brokers that are down; null if all are up. */
+  private Finding brokersDown() {
+    return only(up.isEmpty() ? Kind.NO_BROKER : Kind.BROKER_DOWN);
+  }
+
+  /** A fenced broker that responds still votes and reports, so only silence explains their lack. */
+  private Finding ifSilent(List<Integer> nodes) {
+    return silent.containsAll(nodes) ? brokersDown() : null;
+  }
+
+  private Finding only(Kind kind) {
+    return only(one -> one.kind() == kind);
+  }
+
+  /** Null unless exactly one of the findings so far matches. */
+  private Finding only(Predicate<Finding> property) {
+    List<Finding> matches = found.stream().filter(property).toList();
+    return matches.size() == 1 ? matches.get(0) : null;
   }
 
   private List<Integer> brokers(Predicate<Broker> property) {

@@ -60,6 +60,7 @@ public record Facts(
    *
    * @param leader -1 if there is none
    * @param replicas without those that a reassignment adds
+   * @param offline replicas that the metadata has on a failed directory, or on a fenced broker
    * @param minIsr min.insync.replicas, but at most the number of replicas, including those that are
    *     added; 0 if it is unknown
    */
@@ -70,9 +71,10 @@ public record Facts(
       List<Integer> replicas,
       List<Integer> adding,
       List<Integer> isr,
+      List<Integer> offline,
       int minIsr) {
 
-    /** A partition that is not being reassigned. */
+    /** A partition that is not being reassigned, and has no replica on a failed directory. */
     public Partition(
         String topic,
         int index,
@@ -80,12 +82,36 @@ public record Facts(
         List<Integer> replicas,
         List<Integer> isr,
         int minIsr) {
-      this(topic, index, leader, replicas, List.of(), isr, minIsr);
+      this(topic, index, leader, replicas, List.of(), isr, List.of(), minIsr);
     }
 
     public String name() {
       return topic + "-" + index;
     }
+  }
+
+  /**
+   * A broker or a voter.
+   *
+   * @param state running, fenced, down or unknown
+   * @param version null if it is unknown; only a broker that responds reports it
+   */
+  public record Node(int id, String state, boolean isBroker, boolean isVoter, String version) {}
+
+  /** The brokers and the voters, by id. */
+  public List<Node> nodes() {
+    Map<Integer, Node> nodes = new TreeMap<>();
+    for (Quorum.Voter voter : quorum.voters()) {
+      String state = voter.isUp() == null ? "unknown" : voter.isUp() ? "running" : "down";
+      nodes.put(voter.id(), new Node(voter.id(), state, false, true, null));
+    }
+    for (Broker broker : brokers) {
+      int id = broker.id();
+      String state = broker.isSilent() ? "down" : broker.isFenced() ? "fenced" : "running";
+      nodes.put(
+          id, new Node(id, state, true, nodes.containsKey(id), broker.report().knownVersion()));
+    }
+    return List.copyOf(nodes.values());
   }
 
   /** These brokers by id, and as fenced ones the others that hold replicas. */

@@ -11,6 +11,7 @@ import java.util.Locale;
  * @param advice what to do; null without a kind
  * @param nodes those that the detail or the advice is about
  * @param topics those that the detail names
+ * @param cause the finding that explains all of this one, and has no cause itself; null if unknown
  */
 public record Finding(
     Check check,
@@ -20,7 +21,8 @@ public record Finding(
     String detail,
     String advice,
     List<Integer> nodes,
-    List<String> topics) {
+    List<String> topics,
+    Finding cause) {
 
   /** What is checked, in the order of the results. */
   public enum Check {
@@ -103,13 +105,19 @@ public record Finding(
 
     Finding found(
         int count, String detail, String advice, List<Integer> nodes, List<String> topics) {
-      return new Finding(check, status, this, count, detail, advice, nodes, topics);
+      return new Finding(check, status, this, count, detail, advice, nodes, topics, null);
     }
   }
 
   /** A result without a problem: OK or SKIPPED. */
   public static Finding of(Check check, Status status, String detail) {
-    return new Finding(check, status, null, 0, detail, null, List.of(), List.of());
+    return new Finding(check, status, null, 0, detail, null, List.of(), List.of(), null);
+  }
+
+  /** This finding as a consequence of another, or of that one's cause; unchanged for null. */
+  Finding causedBy(Finding other) {
+    Finding root = other == null || other.cause == null ? other : other.cause;
+    return new Finding(check, status, kind, count, detail, advice, nodes, topics, root);
   }
 
   /** The name of a constant in the output, such as {@code under-min-isr}; null for null. */

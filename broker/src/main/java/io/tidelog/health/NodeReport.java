@@ -7,6 +7,7 @@ import java.util.function.Predicate;
 /**
  * What only a broker itself knows. A list that the coverage does not include is empty.
  *
+ * @param version null unless the broker has reported it, which 0.3 does not
  * @param nowMs the time of the broker's clock
  * @param controller the active controller; null if the broker has lost touch with the quorum
  * @param voters those in the broker's copy of the metadata log
@@ -15,6 +16,7 @@ import java.util.function.Predicate;
  */
 public record NodeReport(
     Coverage coverage,
+    String version,
     long nowMs,
     Integer controller,
     List<Integer> voters,
@@ -28,7 +30,7 @@ public record NodeReport(
   /** How much a broker has reported. */
   public enum Coverage {
     COMPLETE,
-    /** Kafka and earlier versions report nothing else. */
+    /** Kafka and Tidelog before 0.3 report nothing else. */
     DIRECTORIES,
     DENIED,
     /** The broker did not respond, or its response could not be used. */
@@ -104,6 +106,7 @@ public record NodeReport(
   static NodeReport of(Coverage coverage, List<Directory> directories) {
     return new NodeReport(
         coverage,
+        null,
         0,
         null,
         List.of(),
@@ -119,10 +122,20 @@ public record NodeReport(
     return coverage == Coverage.COMPLETE;
   }
 
+  /** The reported version, or what the form of the report implies; null if it is unknown. */
+  String knownVersion() {
+    return switch (coverage) {
+      case COMPLETE -> version == null ? "0.3" : version;
+      case DIRECTORIES -> "before 0.3, or Kafka";
+      case DENIED, NONE, NOT_ASKED -> null;
+    };
+  }
+
   /** Leaves out what a user with these permissions on topics may not see. */
   NodeReport about(Predicate<String> mayDescribe, Predicate<String> mayRead) {
     return new NodeReport(
         coverage,
+        version,
         nowMs,
         controller,
         voters,

@@ -9,6 +9,7 @@ import io.tidelog.replica.Topic;
 import io.tidelog.store.Platform;
 import io.tidelog.store.Surroundings;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -22,6 +23,8 @@ import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.ApiVersionsResponse;
 import org.apache.kafka.common.requests.DescribeConfigsRequest;
 import org.apache.kafka.common.requests.DescribeConfigsResponse;
+import org.apache.kafka.image.ClusterImage;
+import org.apache.kafka.metadata.PartitionRegistration;
 
 /**
  * The facts as a running broker observes them: its own metadata, and the responses of the other
@@ -148,10 +151,20 @@ public final class NodeSurvey implements AutoCloseable {
                 replicas,
                 set.adding(),
                 set.isr(),
+                offline(topic.partitions().get(set.partition()).state()),
                 set.minIsr()));
       }
     }
     return all;
+  }
+
+  private List<Integer> offline(PartitionRegistration state) {
+    ClusterImage nodes = cache.image().cluster();
+    return Arrays.stream(state.replicas)
+        .filter(
+            id -> nodes.broker(id) != null && !nodes.broker(id).hasOnlineDir(state.directory(id)))
+        .boxed()
+        .toList();
   }
 
   private List<Facts.Broker> brokers(List<Facts.Partition> partitions) {

@@ -26,7 +26,7 @@ import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfi
  * them, so only add configs, and fields at the end.
  *
  * <pre>
- * tidelog.health.node         time, active controller, voters
+ * tidelog.health.node         time, active controller, voters, version
  * tidelog.health.directory    path, total bytes, free bytes, is full, failure
  * tidelog.health.damage       topic, partition, state, offsets, silent replicas
  * tidelog.health.open         topic, partition, producer id, start offset, is undecided
@@ -80,7 +80,9 @@ public final class ReportConfigs {
 
   static DescribeConfigsResponseData response(int broker, NodeReport report) {
     List<DescribeConfigsResourceResult> all = new ArrayList<>();
-    all.add(config("node", report.nowMs(), report.controller(), ids(report.voters())));
+    all.add(
+        config(
+            "node", report.nowMs(), report.controller(), ids(report.voters()), report.version()));
     for (Directory d : report.directories()) {
       all.add(
           config("directory", d.path(), d.totalBytes(), d.freeBytes(), d.isFull(), d.failure()));
@@ -126,23 +128,27 @@ public final class ReportConfigs {
    * @throws RuntimeException if it is malformed
    */
   static Optional<NodeReport> read(List<DescribeConfigsResourceResult> configs) {
-    return Fields.in(configs, "node")
-        .findFirst()
-        .map(
-            node ->
-                new NodeReport(
-                    NodeReport.Coverage.COMPLETE,
-                    node.number(),
-                    node.ids().stream().findFirst().orElse(null),
-                    node.ids(),
-                    Fields.in(configs, "directory").map(ReportConfigs::directory).toList(),
-                    Fields.in(configs, "damage").map(ReportConfigs::damage).toList(),
-                    Fields.in(configs, "open").map(ReportConfigs::open).toList(),
-                    Fields.in(configs, "certificate").map(ReportConfigs::certificate).toList(),
-                    Fields.in(configs, "factor")
-                        .map(f -> Map.entry(f.text(), f.integer()))
-                        .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)),
-                    features(configs)));
+    return Fields.in(configs, "node").findFirst().map(node -> report(node, configs));
+  }
+
+  private static NodeReport report(Fields node, List<DescribeConfigsResourceResult> configs) {
+    long nowMs = node.number();
+    Integer controller = node.ids().stream().findFirst().orElse(null);
+    List<Integer> voters = node.ids();
+    return new NodeReport(
+        NodeReport.Coverage.COMPLETE,
+        node.textOrNull(),
+        nowMs,
+        controller,
+        voters,
+        Fields.in(configs, "directory").map(ReportConfigs::directory).toList(),
+        Fields.in(configs, "damage").map(ReportConfigs::damage).toList(),
+        Fields.in(configs, "open").map(ReportConfigs::open).toList(),
+        Fields.in(configs, "certificate").map(ReportConfigs::certificate).toList(),
+        Fields.in(configs, "factor")
+            .map(f -> Map.entry(f.text(), f.integer()))
+            .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)),
+        features(configs));
   }
 
   private static FeatureReport features(List<DescribeConfigsResourceResult> configs) {

@@ -1,6 +1,7 @@
 package io.tidelog.health;
 
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.config.Build;
 import io.tidelog.config.ClusterSettings;
 import io.tidelog.controller.ClusterControl;
 import io.tidelog.coordinator.txn.Transactions;
@@ -84,6 +85,7 @@ public final class Reporter {
     Optional<ClusterControl> cluster = node.cluster();
     return new NodeReport(
         NodeReport.Coverage.COMPLETE,
+        Build.VERSION,
         around.clock().millis(),
         cluster.isPresent() ? controller(cluster.get()) : Integer.valueOf(id),
         cluster.map(ClusterControl::voters).orElse(List.of(id)),
@@ -356,6 +358,7 @@ public final class Reporter {
     }
     return new NodeReport(
         NodeReport.Coverage.COMPLETE,
+        Build.VERSION,
         0,
         null,
         List.of(),

@@ -1,7 +1,8 @@
 /**
  * Job: the one model of health, for a single node and for a cluster. A {@code Survey} asks the
- * nodes for {@code Facts}, and {@code Diagnosis} turns those into findings. The command, the
- * console and the metrics differ only in how they reach the nodes.
+ * nodes for {@code Facts}, and {@code Diagnosis} turns those into findings, which {@code
+ * FindingGroup} groups by cause. The command, the console and the metrics differ only in how they
+ * reach the nodes.
  *
  * <p>Start reading at: {@link io.tidelog.health.Facts}, then {@link io.tidelog.health.Diagnosis}.
  *

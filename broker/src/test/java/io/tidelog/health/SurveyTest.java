@@ -3,10 +3,14 @@ package io.tidelog.health;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.config.Build;
 import io.tidelog.health.Finding.Kind;
 import io.tidelog.health.NodeReport.Coverage;
 import io.tidelog.health.NodeReport.Damage;
 import io.tidelog.health.NodeReport.OpenTransaction;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -31,7 +35,7 @@ class SurveyTest {
   private static final OpenTransaction OPEN = new OpenTransaction("orders", 0, 7, 42);
 
   /** One broker gives these responses to DescribeConfigs in turn, and then no more. */
-  private static List<Finding> diagnose(DescribeConfigsResponseData... responses) {
+  private static Facts survey(DescribeConfigsResponseData... responses) {
     Deque<DescribeConfigsResponseData> left = new ArrayDeque<>(List.of(responses));
     Survey.Nodes broker =
         new Survey.Nodes() {
@@ -65,7 +69,11 @@ class SurveyTest {
           }
         };
     List<Facts.Broker> known = List.of(new Facts.Broker(1, null, -1, null, false));
-    return Diagnosis.of(new Survey(broker, 1, 1).take("id", known, List.of()));
+    return new Survey(broker, 1, 1).take("id", known, List.of());
+  }
+
+  private static List<Finding> diagnose(DescribeConfigsResponseData... responses) {
+    return Diagnosis.of(survey(responses));
   }
 
   private static DescribeConfigsResponseData report(List<Damage> damage, OpenTransaction... open) {
@@ -73,6 +81,7 @@ class SurveyTest {
         1,
         new NodeReport(
             Coverage.COMPLETE,
+            "9.1.0",
             0,
             1,
             List.of(1),
@@ -150,6 +159,28 @@ class SurveyTest {
       assertThat(rows(diagnose(response)))
           .contains("brokers ok", "disk failed", "offsets skipped", "certificates skipped");
     }
+  }
+
+  @Test
+  void a_version_is_reported_or_follows_from_the_form_of_the_report() {
+    DescribeConfigsResponseData third = open();
+    var node = third.results().get(0).configs().get(0);
+    assertThat(node.value()).as("0.3 reads the first three fields").isEqualTo("0\n1\n1\n9.1.0");
+    node.setValue("0\n1\n1");
+
+    assertThat(survey(open()).nodes().get(0).version()).isEqualTo("9.1.0");
+    assertThat(survey(third).nodes().get(0).version()).isEqualTo("0.3");
+    assertThat(survey(new DescribeConfigsResponseData()).nodes().get(0).version())
+        .isEqualTo("before 0.3, or Kafka");
+    assertThat(survey().nodes().get(0).version()).isNull();
+    assertThat(survey(open()).seenBy(topic -> true, topic -> true, false).nodes().get(0).version())
+        .isNull();
+  }
+
+  @Test
+  void the_reported_version_is_the_one_in_the_pom() throws IOException {
+    assertThat(Files.readString(Path.of("pom.xml")))
+        .contains("<version>" + Build.VERSION + "</version>");
   }
 
   @Test

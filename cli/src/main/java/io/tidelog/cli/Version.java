@@ -1,16 +1,12 @@
 package io.tidelog.cli;
 
+import io.tidelog.config.Build;
 import picocli.CommandLine.IVersionProvider;
 
-/** Answers {@code --version}, from the manifest of the jar. */
+/** The output of {@code --version}. */
 final class Version implements IVersionProvider {
-  private static final String UNKNOWN = "(not run from its jar)";
-
   @Override
   public String[] getVersion() {
-    String version = Tidelog.class.getPackage().getImplementationVersion();
-    return new String[] {
-      "tidelog " + (version == null ? UNKNOWN : version) + " on Java " + Runtime.version()
-    };
+    return new String[] {"tidelog " + Build.VERSION + " on Java " + Runtime.version()};
   }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.config.Build;
 import io.tidelog.console.Console;
 import io.tidelog.console.ConsoleSettings;
 import io.tidelog.testkit.Ports;
@@ -164,7 +165,31 @@ class ClusterHealthTest {
             "1 below min.insync.replicas: strict-0",
             "2 under-replicated: orders-0, __consumer_offsets-0");
     assertThat(views.api().at("/nodes/2").toString())
-        .isEqualTo("{\"id\":3,\"state\":\"down\",\"isBroker\":true,\"isVoter\":true}");
+        .isEqualTo(
+            "{\"id\":3,\"state\":\"down\",\"isBroker\":true,\"isVoter\":true,\"version\":null}");
+    assertThat(views.api().at("/nodes/1/version").asText()).isEqualTo(Build.VERSION);
+    assertThat(printed)
+        .contains(
+            "{\"node\":2,\"version\":\"" + Build.VERSION + "\"},{\"node\":3,\"version\":null}");
+    assertThat(
+            printed
+                .lines()
+                .filter(
+                    line ->
+                        line.contains("\"finding\"")
+                            && !line.contains("\"cause\":\"broker-down\"")))
+        .satisfiesExactly(
+            line -> assertThat(line).contains("broker-down"),
+            line -> assertThat(line).contains("too-few-replicas"));
+    eventually(
+        () -> {
+          assertThat(views.onTerminal("health").out())
+              .containsPattern("2 +running +" + Build.VERSION + "\\R3 +down +unknown")
+              .containsPattern("(?m)^  -> partitions +failed +1 without a leader")
+              .doesNotContainPattern("(?m)^(quorum|partitions|voter-down)")
+              .containsOnlyOnce("remove-node");
+          assertThat(views.run("health").out()).doesNotContain("cause=", Build.VERSION);
+        });
     assertThat(views.get("/metrics"))
         .contains("tidelog_health_node_down{node=\"3\"} 1", "survivable_failures 0\n");
     eventually(

@@ -47,6 +47,11 @@ record HealthViews(Console console, String login, List<String> options) {
         Stream.concat(Stream.of(command), options.stream()).toArray(String[]::new));
   }
 
+  CommandRun onTerminal(String command) {
+    return CommandRun.onTerminal(
+        Stream.concat(Stream.of(command), options.stream()).toArray(String[]::new));
+  }
+
   /** Waits until all views have exactly these findings, and returns what the command printed. */
   String show(int exitCode, String... findings) {
     List<CommandRun> runs = new ArrayList<>();

@@ -188,6 +188,7 @@ final class Health {
                 Replicas.toList(Replicas.copyWithout(state.replicas, state.addingReplicas)),
                 Replicas.toList(state.addingReplicas),
                 Replicas.toList(state.isr),
+                List.of(),
                 Integer.parseInt(partition.topic.configs().get("min.insync.replicas"))));
       }
       for (Machine machine : sim.machines) {

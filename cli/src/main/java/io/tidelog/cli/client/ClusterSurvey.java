@@ -291,6 +291,7 @@ public final class ClusterSurvey implements Survey.Nodes, AutoCloseable {
                 List.copyOf(replicas),
                 added,
                 one.isrNodes(),
+                one.offlineReplicas(),
                 assigned == 1 ? 1 : Math.min(assigned, minIsr.getOrDefault(topic.name(), 0))));
       }
     }

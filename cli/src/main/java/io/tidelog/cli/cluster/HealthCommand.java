@@ -11,7 +11,10 @@ import io.tidelog.cli.terminal.Streams;
 import io.tidelog.health.Diagnosis;
 import io.tidelog.health.Facts;
 import io.tidelog.health.Finding;
+import io.tidelog.health.FindingGroup;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -54,18 +57,62 @@ public final class HealthCommand implements Callable<Integer> {
       throw failure;
     }
     List<Finding> findings = Diagnosis.of(facts);
-    output.table(findings.stream().map(HealthCommand::row).toList(), "finding", "advice");
     if (output.isForReading()) {
-      findings.stream()
-          .filter(finding -> finding.advice() != null)
-          .map(finding -> Finding.nameOf(finding.kind()) + ": " + finding.advice())
-          .distinct()
-          .forEach(output::note);
+      output.table(facts.nodes().stream().map(HealthCommand::nodeRow).toList());
+      printGroups(output, FindingGroup.of(findings));
+    } else {
+      output.table(
+          findings.stream().map(one -> output.isJson() ? jsonRow(one, facts) : row(one)).toList());
     }
     if (facts.brokers().stream().allMatch(Facts.Broker::isSilent)) {
       return ExitCode.UNREACHABLE;
     }
     return Finding.worstOf(findings) == Finding.Status.FAILED ? ExitCode.FAILED : ExitCode.OK;
+  }
+
+  private static Row nodeRow(Facts.Node node) {
+    return Row.of("node")
+        .with("node", Integer.toString(node.id()))
+        .with("state", node.state())
+        .with("version", Objects.requireNonNullElse(node.version(), "unknown"));
+  }
+
+  /** The advice of a consequence that only warns would repeat the advice of its cause. */
+  private static void printGroups(Output output, List<FindingGroup> groups) {
+    List<Row> rows = new ArrayList<>();
+    List<Finding> advised = new ArrayList<>();
+    for (FindingGroup group : groups) {
+      rows.add(row(group.finding()));
+      advised.add(group.finding());
+      for (Finding consequence : group.consequences()) {
+        rows.add(row(consequence).with("check", "  -> " + Finding.nameOf(consequence.check())));
+        if (consequence.status() == Finding.Status.FAILED) {
+          advised.add(consequence);
+        }
+      }
+    }
+    output.table(rows, "finding", "advice");
+    advised.stream()
+        .filter(finding -> finding.advice() != null)
+        .map(finding -> Finding.nameOf(finding.kind()) + ": " + finding.advice())
+        .distinct()
+        .forEach(output::note);
+  }
+
+  /** The versions get no rows of their own, because monitors expect a status in every row. */
+  private static Row jsonRow(Finding finding, Facts facts) {
+    Row row = row(finding);
+    if (finding.cause() != null) {
+      row.with("cause", Finding.nameOf(finding.cause().kind()));
+    }
+    if (finding.check() == Finding.Check.BROKERS) {
+      row.with(
+          "versions",
+          facts.nodes().stream()
+              .map(node -> Row.of("node").with("node", node.id()).with("version", node.version()))
+              .toList());
+    }
+    return row;
   }
 
   private static Row row(Finding finding) {

@@ -4,13 +4,13 @@ import io.tidelog.console.http.User;
 import io.tidelog.health.Diagnosis;
 import io.tidelog.health.Facts;
 import io.tidelog.health.Finding;
+import io.tidelog.health.FindingGroup;
 import io.tidelog.health.NodeSurvey;
 import io.tidelog.health.Quorum;
 import io.tidelog.security.acl.Permission;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 
 /** The findings of {@code tidelog health} as JSON. */
 final class HealthApi {
@@ -22,15 +22,22 @@ final class HealthApi {
       String detail,
       String advice,
       List<Integer> nodes,
-      List<String> topics) {}
+      List<String> topics,
+      String cause) {}
 
-  record NodeRow(int id, String state, boolean isBroker, boolean isVoter) {}
+  /** A {@link FindingGroup}, with indexes into the findings. */
+  record GroupRow(String status, int finding, List<Integer> consequences) {}
 
   record VoterRow(int id, Boolean isUp) {}
 
   record QuorumRow(String state, Integer leader, List<VoterRow> voters, Integer survives) {}
 
-  record Health(String status, List<FindingRow> findings, List<NodeRow> nodes, QuorumRow quorum) {}
+  record Health(
+      String status,
+      List<FindingRow> findings,
+      List<GroupRow> groups,
+      List<Facts.Node> nodes,
+      QuorumRow quorum) {}
 
   private HealthApi() {}
 
@@ -49,7 +56,8 @@ final class HealthApi {
     return new Health(
         Finding.nameOf(Finding.worstOf(findings)),
         findings.stream().map(HealthApi::row).toList(),
-        nodes(facts),
+        FindingGroup.of(findings).stream().map(group -> row(group, findings)).toList(),
+        facts.nodes(),
         new QuorumRow(
             Finding.nameOf(quorum.state()),
             quorum.leader(),
@@ -66,20 +74,14 @@ final class HealthApi {
         one.detail(),
         one.advice(),
         one.nodes(),
-        one.topics());
+        one.topics(),
+        one.cause() == null ? null : Finding.nameOf(one.cause().kind()));
   }
 
-  /** The brokers and the voters, by id. */
-  static List<NodeRow> nodes(Facts facts) {
-    Map<Integer, NodeRow> nodes = new TreeMap<>();
-    for (Quorum.Voter voter : facts.quorum().voters()) {
-      String state = voter.isUp() == null ? "unknown" : voter.isUp() ? "running" : "down";
-      nodes.put(voter.id(), new NodeRow(voter.id(), state, false, true));
-    }
-    for (Facts.Broker broker : facts.brokers()) {
-      String state = broker.isSilent() ? "down" : broker.isFenced() ? "fenced" : "running";
-      nodes.put(broker.id(), new NodeRow(broker.id(), state, true, nodes.containsKey(broker.id())));
-    }
-    return List.copyOf(nodes.values());
+  private static GroupRow row(FindingGroup group, List<Finding> all) {
+    return new GroupRow(
+        Finding.nameOf(group.status()),
+        all.indexOf(group.finding()),
+        group.consequences().stream().map(all::indexOf).toList());
   }
 }

@@ -33,7 +33,7 @@ final class HealthFamilies {
         "tidelog_health_node_down",
         "1 if this broker or voter is fenced or does not respond.",
         Exposition.rows(
-            HealthApi.nodes(facts).stream().filter(one -> !one.state().equals("unknown")).toList(),
+            facts.nodes().stream().filter(one -> !one.state().equals("unknown")).toList(),
             node -> Labels.of("node", Integer.toString(node.id()))),
         node -> node.state().equals("running") ? 0 : 1);
     out.gauge(

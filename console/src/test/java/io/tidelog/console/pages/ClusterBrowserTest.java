@@ -5,6 +5,7 @@ import static io.tidelog.console.pages.Clients.join;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tidelog.config.Build;
 import io.tidelog.console.testing.Browser;
 import io.tidelog.console.testing.TestConsole;
 import io.tidelog.testkit.Ports;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.openqa.selenium.Keys;
+import org.openqa.selenium.WebElement;
 
 /**
  * The console of node 1 of three, each a broker and a voter. Node 3 stops, and then node 2 without
@@ -41,6 +43,7 @@ import org.openqa.selenium.Keys;
  * orders-1            replicas 2, 3, 1
  * payments-0          replicas 2, 3
  * __consumer_offsets  replicas 2, 3, 1
+ * LONG_NAME           replicas 1, 2, 3
  * </pre>
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -48,6 +51,8 @@ class ClusterBrowserTest {
   @RegisterExtension static final Browser BROWSER = Browser.shared();
 
   private static final String MARKUP = "<img src=x onerror=alert(1)>";
+  private static final String LONG_NAME =
+      "warehouse.fulfillment_notifications.reconciliation_candidates.v2";
   private static final String BADGE = ".page-title .badge";
   private static final String FINDINGS = "[aria-label=Findings]";
   private static final Map<Integer, TestConsole> NODES = new ConcurrentHashMap<>();
@@ -74,6 +79,7 @@ class ClusterBrowserTest {
         List.of(
             new NewTopic("orders", Map.of(0, List.of(1, 2, 3), 1, List.of(2, 3, 1)))
                 .configs(twoInSync),
+            new NewTopic(LONG_NAME, Map.of(0, List.of(1, 2, 3))),
             new NewTopic("payments", Map.of(0, List.of(2, 3))),
             new NewTopic("__consumer_offsets", Map.of(0, List.of(2, 3, 1))));
     join(one.admin().createTopics(topics).all());
@@ -83,7 +89,7 @@ class ClusterBrowserTest {
     }
     clients.commit("billing", "payments", 0, 1);
     eventually(
-        () -> assertThat(clients.get("/api/cluster").get("partitions").asInt()).isEqualTo(4));
+        () -> assertThat(clients.get("/api/cluster").get("partitions").asInt()).isEqualTo(5));
   }
 
   private static TestConsole node(int id, List<Integer> controllerPorts) throws IOException {
@@ -106,6 +112,7 @@ class ClusterBrowserTest {
     settings.put("controller.quorum.append.linger.ms", "1");
     settings.put("controlled.shutdown.enable", Boolean.toString(id == 3));
     settings.put("default.replication.factor", "3");
+    settings.put("tidelog.max.partitions", "6");
     settings.put("inter.broker.listener.name", "SASL_PLAINTEXT");
     settings.put("sasl.mechanism.inter.broker.protocol", "PLAIN");
     settings.put("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-512");
@@ -150,7 +157,8 @@ class ClusterBrowserTest {
     logIn("/", "admin", "admin-secret");
     BROWSER.awaitText(BADGE, "Healthy");
     assertThat(BROWSER.all(FINDINGS)).isEmpty();
-    BROWSER.awaitText(".usage", "partitions\n4 of");
+    BROWSER.awaitText(".usage", "Partitions\n5 of 6");
+    assertThat(BROWSER.text("main")).doesNotContain("Memory for");
     BROWSER.screenshot("three-overview");
 
     BROWSER.clickText("Cluster");
@@ -158,10 +166,28 @@ class ClusterBrowserTest {
     BROWSER.awaitText("main", "all its replicas are in sync");
     assertThat(BROWSER.text("[aria-label=Nodes]"))
         .containsOnlyOnce("active controller")
-        .contains("voter")
+        .contains("voter", Build.VERSION)
         .doesNotContain("down", "unknown", "observer");
     assertThat(BROWSER.text(".stats")).doesNotContain("rejected", "out of sync", "no leader");
     BROWSER.screenshot("three-cluster");
+
+    BROWSER.clickText("Topics");
+    BROWSER.awaitText("tbody", LONG_NAME);
+    BROWSER.screenshot("three-topics");
+    BROWSER.narrow();
+    assertThat(linesOfEachWord(BROWSER.find("tbody a[href*=warehouse]"))).isEqualTo("1,1,1,1,1,1");
+  }
+
+  private static Object linesOfEachWord(WebElement name) {
+    return BROWSER.script(
+        """
+        return [...arguments[0].childNodes].filter((node) => node.length > 0).map((word) => {
+          const range = new Range()
+          range.selectNode(word)
+          return range.getClientRects().length
+        }).join()
+        """,
+        name);
   }
 
   private static void assertShowsGroupAndRecordsOfNodeTwo(String name) {
@@ -291,12 +317,15 @@ class ClusterBrowserTest {
     BROWSER.awaitText(BADGE, "Needs attention");
     BROWSER.awaitText(FINDINGS, "Start broker 3");
     BROWSER.find(FINDINGS + " a[href='/topics/orders']");
+    assertThat(BROWSER.text(FINDINGS + " .notice"))
+        .startsWith("Broker 3 is down")
+        .contains("under-replicated", "voter 3");
     BROWSER.screenshot("dead-overview");
 
     BROWSER.clickText("Cluster");
     BROWSER.awaitText(".stats", "Survives no failure");
     BROWSER.awaitText(rowOf(3), "voter, down");
-    assertThat(BROWSER.text(rowOf(3))).doesNotContain("running").endsWith("0 4 4");
+    assertThat(BROWSER.text(rowOf(3))).doesNotContain("running").endsWith("0 5 5");
     BROWSER.awaitText("[aria-label='Partitions that need attention']", "payments-0");
     BROWSER.screenshot("dead-cluster");
     assertShowsGroupAndRecordsOfNodeTwo("dead");
@@ -312,7 +341,10 @@ class ClusterBrowserTest {
     logIn("/", "admin", "admin-secret");
     BROWSER.awaitText(BADGE, "Failing");
     BROWSER.awaitText(FINDINGS, "Quorum:");
-    BROWSER.awaitText(FINDINGS, "Unknown");
+    BROWSER.awaitText("[aria-label=Consequences]", "no report from brokers 2, 3");
+    assertThat(BROWSER.text(FINDINGS + " .notice"))
+        .startsWith("Brokers 2, 3 are down")
+        .contains("no active controller");
     BROWSER.clickText("1 check passed");
     BROWSER.awaitText(".stats", "Topics");
     BROWSER.screenshot("no-quorum-overview");
@@ -323,7 +355,7 @@ class ClusterBrowserTest {
     assertThat(BROWSER.text(rowOf(2)))
         .contains("voter, down")
         .doesNotContain("running")
-        .endsWith("0 4 4");
+        .endsWith("0 5 5");
     assertThat(BROWSER.text(rowOf(1))).endsWith("unknown");
     assertThat(BROWSER.text("[aria-label=Nodes]")).doesNotContain("active controller");
     assertThat(BROWSER.text("main")).contains("may be out of date").doesNotContain("are in sync");

@@ -5,6 +5,7 @@ import static io.tidelog.console.pages.Clients.join;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.config.Build;
 import io.tidelog.console.testing.ApiClient;
 import io.tidelog.console.testing.Browser;
 import io.tidelog.console.testing.TestConsole;
@@ -68,11 +69,15 @@ class PagesBrowserTest {
   void the_overview_shows_totals_graphs_and_budgets_and_leads_to_the_configs() {
     BROWSER.open(console.url("/"));
     BROWSER.awaitText(console.broker().clusterId());
-    BROWSER.awaitText("receive_memory_bytes");
+    BROWSER.awaitText(".facts", Build.VERSION);
     BROWSER.awaitText("summary", "checks passed");
     BROWSER.await("four graphs", () -> BROWSER.all(".chart canvas").size() == 4);
     BROWSER.awaitText(".chart figcaption", "B/s");
     BROWSER.screenshot("overview");
+    assertThat(BROWSER.text("main")).doesNotContain("Memory for");
+    BROWSER.clickText("No budget is nearly used");
+    BROWSER.awaitText(".usage", "Memory for incoming requests");
+    assertThat(BROWSER.text("main")).doesNotContain("_bytes");
     BROWSER.clickText("Broker configs");
     BROWSER.awaitText("num.network.threads");
     BROWSER.screenshot("broker-configs");

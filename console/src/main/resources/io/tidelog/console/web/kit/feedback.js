@@ -33,7 +33,7 @@ export function Notice({ tone = 'info', title, icon = TONE_ICONS[tone], actions,
   return html`
     <div class=${`notice tone-${tone}`} role=${tone === 'bad' ? 'alert' : 'status'}>
       <${Icon} name=${icon} />
-      <div class="grow">${title && html`<strong class="notice-title">${title}</strong>`}${children}</div>
+      <div class="grow">${title && html`<strong class="notice-title break">${title}</strong>`}${children}</div>
       ${actions}
     </div>
   `

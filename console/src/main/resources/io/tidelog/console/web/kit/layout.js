@@ -20,11 +20,11 @@ export function Page({ title, subtitle, crumbs = [], badges, actions, children }
     <header class="page-head">
       ${crumbs.length > 0 &&
       html`<nav class="crumbs" aria-label="Breadcrumbs">
-        ${crumbs.map(({ label, href }) => html`<span>${href ? html`<a href=${href}>${label}</a>` : label}</span>`)}
+        ${crumbs.map(({ label, href }) => html`<span>${href ? html`<a class="break" href=${href}>${label}</a>` : label}</span>`)}
       </nav>`}
       <div class="page-title">
         <div class="grow">
-          <div class="row"><h1>${title}</h1>${badges}</div>
+          <div class="row"><h1 class="break">${title}</h1>${badges}</div>
           ${subtitle && html`<p class="muted">${subtitle}</p>`}
         </div>
         ${actions && html`<div class="row">${actions}</div>`}

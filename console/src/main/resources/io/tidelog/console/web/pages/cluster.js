@@ -109,6 +109,7 @@ function Nodes({ state, health, down, isStale }) {
   const columns = [
     { title: 'Node', cell: (row) => html`${row.id} ${row.id === nodeId && html`<span class="muted small nowrap">this node</span>`}` },
     { title: 'State', cell: (row) => html`<${Badge} tone=${NODE_TONES[stateOf(row)]}>${stateOf(row)}<//>` },
+    { title: 'Version', wide: true, cell: (row) => checked(row)?.version ?? UNKNOWN, class: 'nowrap' },
     { title: 'Quorum', cell: (row) => html`<${QuorumRole} node=${row} quorum=${health?.quorum} />` },
     { title: 'Roles', wide: true, cell: (row) => row.roles.join(', ') },
     { title: 'Listeners', wide: true, cell: (row) => row.listeners.map((one) => html`<div class="mono small break">${one}</div>`) },

@@ -8,7 +8,8 @@ import { TopicLink } from './links.js'
  *   advice?: string | null, nodes?: number[], topics?: string[]}} Finding
  * @typedef {{state: string, leader: number | null, voters: {id: number, isUp: boolean | null}[], survives: number | null}} Quorum
  * @typedef {{status: 'ok' | 'warning' | 'failed', findings: Finding[], quorum: Quorum | null,
- *   nodes: {id: number, state: string, isBroker: boolean, isVoter: boolean}[]}} Health
+ *   nodes: {id: number, state: string, isBroker: boolean, isVoter: boolean, version: string | null}[],
+ *   groups: {status: Finding['status'], finding: number, consequences: number[]}[]}} Health
  * @typedef {import('../kit/index.js').Loaded<Health>} Loaded
  */
 
@@ -41,22 +42,28 @@ const CHECK_COLUMNS = [
   { title: 'Result', cell: (row) => html`<span class="break">${row.detail}</span>` }
 ]
 
-/** What is wrong, the worst first, and what is unknown. @param {{of: Loaded, checks?: string[]}} props */
+/** One line for each reason, with the checks that it keeps from running. @param {Finding[]} rows */
+function reasonsOf(rows) {
+  const skipped = rows.filter(({ status }) => status === 'skipped')
+  return [...new Set(skipped.map(({ detail }) => detail))].map(
+    (why) => `${capitalized(skipped.flatMap((row) => (row.detail === why ? row.check : [])).join(', '))}: ${why}`
+  )
+}
+
+/**
+ * One notice for each cause, the worst first, and what is unknown. A group is shown if any of its findings is of these checks.
+ * @param {{of: Loaded, checks?: string[]}} props
+ */
 export function Findings({ of: { data, error, loading, reload }, checks }) {
   if (!data) return loading ? html`<${Loading} label="Checking the health…" />` : html`<${ErrorNotice} error=${error} retry=${reload} />`
-  /** @param {Finding['status']} status */
-  const rows = (status) => withStatus(data, status).filter(({ check }) => !checks || checks.includes(check))
-  const problems = [...rows('failed'), ...rows('warning')]
-  const unknown = rows('skipped')
-  if (problems.length + unknown.length === 0) return null
+  const groups = data.groups
+    .map(({ status, finding, consequences }) => ({ status, rows: [finding, ...consequences].map((index) => data.findings[index]) }))
+    .filter(({ status, rows }) => status !== 'ok' && rows.some(({ check }) => !checks || checks.includes(check)))
+  if (groups.length === 0) return null
+  const unknown = reasonsOf(groups.map(({ rows }) => rows[0]))
   return html`<section class="health-findings" aria-label="Findings">
-    ${problems.map((row) => html`<${Problem} row=${row} />`)}
-    ${unknown.length > 0 &&
-    html`<${Notice} tone="neutral" title="Unknown">
-      ${[...new Set(unknown.map(({ detail }) => detail))].map(
-        (why) => html`<div>${capitalized(unknown.flatMap((row) => (row.detail === why ? row.check : [])).join(', '))}: ${why}</div>`
-      )}
-    <//>`}
+    ${groups.map(({ status, rows }) => status !== 'skipped' && html`<${Problem} status=${status} rows=${rows} />`)}
+    ${unknown.length > 0 && html`<${Notice} tone="neutral" title="Unknown">${unknown.map((line) => html`<div>${line}</div>`)}<//>`}
   </section>`
 }
 
@@ -68,12 +75,40 @@ export function StaleMetadata() {
   <//>`
 }
 
-/** @param {{row: Finding}} props */
-function Problem({ row: { status, check, detail, advice, topics = [] } }) {
-  return html`<${Notice} tone=${status === 'failed' ? 'bad' : 'warn'} title=${`${capitalized(check)}: ${detail}`}>
-    ${withCode(advice ?? '')}
-    ${topics.length > 0 && html`<div class="row small">${topics.map((topic) => html`<${TopicLink} topic=${topic} />`)}</div>`}
+/** @param {Finding} row */
+const headline = ({ check, detail }) => `${capitalized(check)}: ${detail}`
+
+/** @param {Finding} row */
+const topicLinks = ({ topics = [] }) =>
+  topics.length > 0 && html`<div class="row small">${topics.map((topic) => html`<${TopicLink} topic=${topic} />`)}</div>`
+
+/** @param {{status: Finding['status'], rows: Finding[]}} props the cause, and then its consequences */
+function Problem({ status, rows: [cause, ...consequences] }) {
+  const down = cause.finding === 'broker-down' ? cause.nodes : undefined
+  const title = down ? (down.length === 1 ? `Broker ${down[0]} is down` : `Brokers ${down.join(', ')} are down`) : headline(cause)
+  return html`<${Notice} tone=${status === 'failed' ? 'bad' : 'warn'} title=${title}>
+    ${withCode(cause.advice ?? '')}
+    ${down && html`<div class="muted small">${cause.detail}</div>`}
+    ${topicLinks(cause)}
+    ${consequences.length > 0 &&
+    html`<ul class="consequences" aria-label="Consequences">
+      ${consequences.map((row) => row.status !== 'skipped' && html`<${Consequence} row=${row} />`)}
+      ${reasonsOf(consequences).map((line) => html`<li><${Badge}>unknown<//><div>${line}</div></li>`)}
+    </ul>`}
   <//>`
+}
+
+/** The advice of a consequence that only warns would repeat the advice of its cause. @param {{row: Finding}} props */
+function Consequence({ row }) {
+  const isFailed = row.status === 'failed'
+  return html`<li>
+    <${Badge} tone=${isFailed ? 'bad' : 'warn'}>${row.status}<//>
+    <div>
+      <div class="break">${headline(row)}</div>
+      ${isFailed && html`<div class="small">${withCode(row.advice ?? '')}</div>`}
+      ${topicLinks(row)}
+    </div>
+  </li>`
 }
 
 /** A check has passed only if it did so on every node. @param {{of: Loaded}} props */

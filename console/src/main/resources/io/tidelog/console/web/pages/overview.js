@@ -47,6 +47,25 @@ const WINDOWS = [
   { value: '15', label: '15 min' }
 ]
 
+/** The share of a budget from which it counts as nearly used. */
+const NEARLY_USED = 0.8
+
+/** The budgets whose names in the metrics are not clear without their underscores. @type {Record<string, string>} */
+const BUDGET_TITLES = {
+  metadata_bytes: 'Memory for configs, ACLs and credentials',
+  group_member_bytes: 'Memory for group members',
+  committed_offset_bytes: 'Memory for committed offsets',
+  transaction_partitions: 'Partitions in open transactions',
+  fetch_session_partitions: 'Partitions in fetch sessions',
+  share_ranges: 'Record ranges of share groups',
+  request_elements: 'Elements in one request',
+  request_memory_bytes: 'Memory for one request',
+  request_decompressed_bytes: 'Decompressed size of one request',
+  connection_memory_bytes: 'Memory for connections',
+  login_memory_bytes: 'Memory for logins',
+  receive_memory_bytes: 'Memory for incoming requests'
+}
+
 /** @param {number} bytes */
 const formatByteRate = (bytes) => formatRate(bytes, 'B')
 
@@ -100,7 +119,7 @@ export function Overview() {
           <${Card} title="Largest topics" flush actions=${html`<a href="/topics">All topics</a>`}>
             <${Table} label="Largest topics" rows=${data.largestTopics} rowKey="name" columns=${TOPIC_COLUMNS} empty="No topics yet." />
           <//>
-          <${Identity} totals=${data} state=${state} />
+          <${Identity} totals=${data} state=${state} nodes=${health.data?.nodes} />
           ${state && html`<${Capacity} state=${state} />`}
           ${
             state &&
@@ -160,12 +179,14 @@ function Graphs({ all, windowMs }) {
   </div>`
 }
 
-/** @param {{totals: Totals, state?: BrokerState}} props */
-function Identity({ totals, state }) {
+/** @param {{totals: Totals, state?: BrokerState, nodes?: import('./health.js').Health['nodes']}} props */
+function Identity({ totals, state, nodes }) {
   const session = useSession()
+  const version = nodes?.find(({ id }) => id === totals.nodeId)?.version
   const items = [
     ['Cluster id', html`<span class="mono break">${totals.clusterId ?? 'unknown'}</span>`],
     ['Node id', totals.nodeId ?? 'unknown'],
+    version && ['Version', version],
     ...(session.mode === 'directory'
       ? session.directories.map((path) => ['Directory', html`<span class="mono break">${path}</span>`])
       : []),
@@ -184,28 +205,41 @@ function Identity({ totals, state }) {
 
 /** @param {{state: BrokerState}} props */
 function Capacity({ state }) {
+  const pressed = state.budgets.filter(isNearlyUsed)
+  const others = state.budgets.filter((budget) => !pressed.includes(budget))
   return html`<${Card} title="Disks and budgets">
     <div class="stack">
       ${state.directories.map(
         (disk) => html`<${Meter} name=${disk.path} used=${disk.totalBytes - disk.freeBytes} limit=${disk.totalBytes} format=${formatBytes}
         problem=${disk.failure ?? (disk.full ? 'full' : null)} />`
       )}
-      ${state.budgets.map(
-        (budget) => html`<${Meter} name=${budget.name} used=${budget.used} limit=${Number(budget.limit)}
-        format=${/bytes|memory/.test(budget.name) ? formatBytes : formatCount}
-          problem=${budget.rejections > 0 ? `reached ${plural(budget.rejections, 'time')}` : null} />`
-      )}
+      ${pressed.map(budgetMeter)}
+      <details>
+        <summary>${pressed.length === 0 ? 'No budget is nearly used' : plural(others.length, 'other budget')}</summary>
+        <div class="stack">${others.map(budgetMeter)}</div>
+      </details>
     </div>
   <//>`
 }
 
-/** @param {{name: string, used: number, limit: number, format: (value: number) => string, problem: string | null}} props */
-function Meter({ name, used, limit, format, problem }) {
+/** A full cache of fetch sessions evicts, which is normal. @param {Budget} budget */
+const isNearlyUsed = ({ name, used, limit, rejections }) =>
+  !name.startsWith('fetch_session') && (rejections > 0 || (Number(limit) > 0 && used >= NEARLY_USED * Number(limit)))
+
+/** @param {Budget} budget */
+function budgetMeter({ name, used, limit, rejections }) {
+  const title = BUDGET_TITLES[name] ?? name[0].toUpperCase() + name.slice(1).replaceAll('_', ' ')
+  return html`<${Meter} name=${title} hint=${name} used=${used} limit=${Number(limit)} format=${name.endsWith('_bytes') ? formatBytes : formatCount}
+    problem=${rejections > 0 ? `reached ${plural(rejections, 'time')}` : null} />`
+}
+
+/** @param {{name: string, hint?: string, used: number, limit: number, format: (value: number) => string, problem: string | null}} props */
+function Meter({ name, hint, used, limit, format, problem }) {
   const isLimited = limit > 0 && Number.isSafeInteger(limit) && limit !== 2 ** 31 - 1
   const share = isLimited ? Math.min(1, used / limit) : 0
   return html`<div class="usage">
     <div class="row small">
-      <span class="mono break grow">${name}</span>
+      <span class="usage-name break grow" title=${hint}>${name}</span>
       ${problem && html`<${Badge} tone="warn">${problem}<//>`}
       <span class="muted num">${format(used)}${isLimited ? ` of ${format(limit)}` : ', no limit'}</span>
     </div>

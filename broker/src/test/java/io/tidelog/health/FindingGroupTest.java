@@ -1,0 +1,159 @@
+package io.tidelog.health;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidelog.health.Facts.Broker;
+import io.tidelog.health.Facts.Partition;
+import io.tidelog.health.Finding.Status;
+import io.tidelog.health.NodeReport.Coverage;
+import io.tidelog.health.NodeReport.Damage;
+import io.tidelog.health.NodeReport.Directory;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class FindingGroupTest {
+  private static final List<Integer> ALL = List.of(1, 2, 3);
+  private static final Directory GOOD = new Directory("/a", 100L << 30, 50L << 30, false, null);
+  private static final Directory FAILED = new Directory("/b", 0, 0, false, "I/O error");
+
+  private static Broker running(
+      int id, List<Damage> damage, FeatureReport features, Directory... disks) {
+    return new Broker(id, null, -1, null, false)
+        .with(
+            null,
+            new NodeReport(
+                Coverage.COMPLETE,
+                "1.0",
+                0,
+                1,
+                ALL,
+                List.of(disks),
+                damage,
+                List.of(),
+                List.of(),
+                Map.of(),
+                features));
+  }
+
+  private static Broker running(int id, Directory... disks) {
+    return running(id, List.of(), FeatureReport.NONE, disks);
+  }
+
+  private static Broker dead(int id) {
+    return new Broker(id, null, -1, null, true).with("refused", NodeReport.of(Coverage.NONE));
+  }
+
+  /** Nodes 1, 2 and 3 vote. */
+  private static Quorum quorumWithout(Integer... down) {
+    List<Quorum.Voter> voters =
+        ALL.stream().map(id -> new Quorum.Voter(id, !List.of(down).contains(id))).toList();
+    return down.length < 2
+        ? new Quorum(Quorum.State.ACTIVE, 1, voters, List.of())
+        : new Quorum(Quorum.State.NO_CONTROLLER, null, voters, List.of());
+  }
+
+  private static Partition inSync(int minIsr, Integer... isr) {
+    return new Partition("orders", minIsr, isr[0], ALL, List.of(isr), minIsr);
+  }
+
+  private static Partition offlineOnThree() {
+    return new Partition("orders", 0, 1, ALL, List.of(), List.of(1, 2), List.of(3), 1);
+  }
+
+  /** Such as "failed: broker-down [under-min-isr, disk]". A skipped check has the check's name. */
+  private static List<String> groups(List<Broker> brokers, Quorum quorum, Partition... partitions) {
+    List<Finding> findings =
+        Diagnosis.of(new Facts("id", brokers, List.of(partitions), quorum, List.of()));
+    List<FindingGroup> groups = FindingGroup.of(findings);
+    assertThat(
+            groups.stream()
+                .flatMap(
+                    one -> Stream.concat(Stream.of(one.finding()), one.consequences().stream())))
+        .containsExactlyInAnyOrderElementsOf(findings);
+    return groups.stream()
+        .filter(group -> group.status() != Status.OK)
+        .map(
+            group ->
+                "%s: %s %s"
+                    .formatted(
+                        Finding.nameOf(group.status()),
+                        name(group.finding()),
+                        group.consequences().stream().map(FindingGroupTest::name).toList()))
+        .toList();
+  }
+
+  private static String name(Finding finding) {
+    return finding.kind() == null
+        ? Finding.nameOf(finding.check())
+        : Finding.nameOf(finding.kind());
+  }
+
+  @Test
+  void a_dead_node_is_one_group_that_is_as_bad_as_its_worst_consequence() {
+    List<Broker> brokers = List.of(running(1, GOOD), running(2, GOOD), dead(3));
+
+    assertThat(
+            groups(brokers, quorumWithout(3), inSync(2, 1, 2), inSync(3, 1, 2), inSync(1, 3, 1, 2)))
+        .containsExactly(
+            "failed: broker-down [offline-partitions, under-min-isr, voter-down, quorum-at-risk, under-replicated, disk, offsets, transactions, certificates]");
+  }
+
+  @Test
+  void a_replica_that_lags_on_a_running_broker_is_not_blamed_on_the_dead_node() {
+    List<Broker> brokers = List.of(running(1, GOOD), running(2, GOOD), dead(3));
+
+    assertThat(groups(brokers, quorumWithout(3), inSync(2, 1, 2), inSync(1, 1)))
+        .contains("warning: under-replicated []");
+  }
+
+  @Test
+  void a_dedicated_controller_that_is_down_is_a_cause_of_its_own() {
+    assertThat(groups(List.of(running(1, GOOD), dead(4)), quorumWithout(3)))
+        .containsExactly(
+            "warning: broker-down [disk, offsets, transactions, certificates]",
+            "warning: voter-down [quorum-at-risk]");
+  }
+
+  @Test
+  void dead_brokers_explain_a_missing_controller_only_if_they_took_the_majority() {
+    assertThat(groups(List.of(running(1, GOOD), dead(2), dead(3)), quorumWithout(2, 3)))
+        .containsExactly(
+            "failed: broker-down [no-controller, disk, offsets, transactions, certificates]");
+    assertThat(groups(List.of(running(1, GOOD), dead(2)), quorumWithout(2, 3)))
+        .startsWith("failed: no-controller []");
+  }
+
+  @Test
+  void a_failed_directory_explains_only_the_replicas_that_the_metadata_has_offline() {
+    List<Broker> brokers = List.of(running(1, GOOD), running(2, GOOD), running(3, GOOD, FAILED));
+
+    assertThat(groups(brokers, quorumWithout(), offlineOnThree()))
+        .containsExactly("failed: disk-failed [under-replicated]");
+    assertThat(groups(brokers, quorumWithout(), offlineOnThree(), inSync(1, 1, 2)))
+        .containsExactly("failed: disk-failed []", "warning: under-replicated []");
+  }
+
+  @Test
+  void a_finding_with_two_causes_stays_on_its_own() {
+    List<Broker> brokers = List.of(running(1, GOOD), dead(2), running(3, GOOD, FAILED));
+
+    assertThat(groups(brokers, quorumWithout(2), offlineOnThree()))
+        .contains("failed: disk-failed []", "warning: under-replicated []");
+  }
+
+  @Test
+  void lost_records_are_never_beneath_the_dead_node_that_has_the_other_copy() {
+    Damage lacking = new Damage("orders", 0, Damage.State.UNAVAILABLE, "offset 5", List.of(3));
+    var lost =
+        new FeatureReport.Problem(Finding.Kind.OFFSETS_LOST, "orders", "offset 7", "Give up.");
+    Broker damaged =
+        running(1, List.of(lacking), new FeatureReport(Set.of(), List.of(lost), null), GOOD);
+
+    assertThat(
+            groups(List.of(damaged, running(2, GOOD), dead(3)), quorumWithout(3), inSync(2, 1, 2)))
+        .contains("failed: offsets-unavailable []", "warning: offsets-lost []");
+  }
+}
