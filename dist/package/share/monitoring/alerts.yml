@@ -1,5 +1,5 @@
 # Prometheus alert rules for Tidelog. They expect a scrape job named "tidelog".
-# The thresholds are starting points; share/doc/operate/metrics.md describes each metric.
+# The thresholds are starting points; share/doc/reference/metrics.md describes each metric.
 groups:
   # Every broker reports the findings of the whole cluster, so these rules fire once for a job.
   # Some rules of the later groups add the broker, directory or partition to a finding.

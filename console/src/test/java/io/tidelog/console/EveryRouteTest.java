@@ -233,12 +233,7 @@ class EveryRouteTest {
   @Test
   void the_manual_names_every_route() throws IOException {
     StringBuilder manual = new StringBuilder();
-    for (String page :
-        List.of(
-            "reference/console-api",
-            "operate/console-storage",
-            "operate/metrics",
-            "secure/console-security")) {
+    for (String page : List.of("reference/console-api", "reference/metrics")) {
       manual.append(Files.readString(Path.of("../docs", page + ".md")));
     }
     String text = manual.toString().replace(" P/", " /api/topics/{topic}/partitions/{partition}/");

@@ -1,6 +1,6 @@
 /**
  * Job: serves a broker's metrics in Prometheus's text format, and its health checks. Each metric
- * name is defined here once; {@code docs/operate/metrics.md} lists them.
+ * name is defined here once; {@code docs/reference/metrics.md} lists them.
  *
  * <p>Start reading at: {@link io.tidelog.console.metrics.MetricsRoutes}, then {@code Scraper}.
  *

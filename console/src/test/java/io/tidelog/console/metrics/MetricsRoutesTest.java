@@ -47,7 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Scrapes a broker that has a group, a corrupt batch and an error, so that every metric exists. */
 class MetricsRoutesTest {
-  private static final Path MANUAL = Path.of("../docs/operate/metrics.md");
+  private static final Path MANUAL = Path.of("../docs/reference/metrics.md");
   private static final Path MONITORING = Path.of("../dist/package/share/monitoring");
   private static final Pattern NAME = Pattern.compile("\\b(kafka|tidelog|jvm|process)_[a-z_]+\\b");
   private static final Map<String, String> SETTINGS = Map.of("offsets.topic.num.partitions", "1");
