@@ -22,6 +22,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Measures this checkout beside another checkout of Tidelog, to show that a change did not slow
@@ -31,6 +32,7 @@ public final class Baseline {
   private static final int OPTIONS_FROM = 4;
   private static final int USAGE = 2;
   private static final double MAX_RATIO = 1.05;
+  private static final int WARM_UP_TESTS = 40;
   private static final String START = "start";
   private static final String VERIFY = "verify";
   private static final String TEST = "typical-test";
@@ -41,6 +43,11 @@ public final class Baseline {
 
   private static final List<String> LARGE_LOADS =
       List.of("produce-1m", "produce-zstd", "fetch-64k", "java-consume");
+
+  /** Stands for {@link #FETCH_LOADS}, and allows no loss either. */
+  private static final String FETCH = "fetch";
+
+  private static final List<String> FETCH_LOADS = List.of("fetch-16k", "fetch-64k", "fetch-256k");
 
   /** Stands for {@link #BROKER_LOADS}. */
   private static final String BROKER = "broker";
@@ -98,7 +105,10 @@ public final class Baseline {
     if (names.remove(BROKER)) {
       names.addAll(BROKER_LOADS);
     }
-    double maxRatio = names.contains(LARGE) ? 1 : MAX_RATIO;
+    double maxRatio = names.contains(LARGE) || names.contains(FETCH) ? 1 : MAX_RATIO;
+    if (names.remove(FETCH)) {
+      names.addAll(FETCH_LOADS);
+    }
     if (names.remove(LARGE)) {
       names.addAll(LARGE_LOADS);
     }
@@ -121,23 +131,7 @@ public final class Baseline {
       add(report, VerifyBench.beside(launcher, otherLauncher), MAX_RATIO);
     }
     if (names.contains(TEST)) {
-      Path java = Path.of(args[1]);
-      List<Figure> time = List.of(TypicalUse.TIME.besideBaseline());
-      Pairs pairs = new Pairs(plan);
-      pairs
-          .run(
-              "test-process",
-              time,
-              TypicalUse.ofProcess(launcher),
-              TypicalUse.ofProcess(otherLauncher))
-          .forEach(report::add);
-      pairs
-          .run(
-              "test-embedded",
-              time,
-              TypicalUse.ofEmbedded(java, launcher),
-              TypicalUse.ofEmbedded(java, otherLauncher))
-          .forEach(report::add);
+      measureTests(Path.of(args[1]), launcher, otherLauncher, plan).forEach(report::add);
     }
     if (names.contains(FIRST_MINUTE)) {
       Duration span = effort.equals(Effort.TRY) ? plan.span() : Duration.ofMinutes(1);
@@ -155,8 +149,40 @@ public final class Baseline {
     System.exit(0);
   }
 
+  private static List<Comparison> measureTests(Path java, Path ours, Path theirs, Plan plan)
+      throws Exception {
+    try (Scratch scratch = new Scratch();
+        RunningServer warm =
+            RunningServer.startNew(TypicalUse.server(ours), scratch.folder("warm"))) {
+      for (int i = 0; i < WARM_UP_TESTS; i++) {
+        TypicalUse.useMs(warm);
+      }
+      List<Figure> figures =
+          Stream.of(
+                  TypicalUse.TIME, TypicalUse.CLIENT, TypicalUse.REPEATED, TypicalUse.LATER_CLIENT)
+              .map(Figure::besideBaseline)
+              .toList();
+      Pairs pairs = new Pairs(plan);
+      List<Comparison> rows = new ArrayList<>();
+      rows.addAll(
+          pairs.run(
+              "test-process",
+              figures.subList(0, 2),
+              TypicalUse.ofProcess(ours, warm),
+              TypicalUse.ofProcess(theirs, warm)));
+      rows.addAll(
+          pairs.run(
+              "test-embedded",
+              figures,
+              TypicalUse.ofEmbedded(java, ours, warm),
+              TypicalUse.ofEmbedded(java, theirs, warm)));
+      return rows;
+    }
+  }
+
   private static void requireKnown(List<String> names, Plan plan) {
-    List<String> known = new ArrayList<>(List.of(BROKER, LARGE, START, VERIFY, TEST, FIRST_MINUTE));
+    List<String> known =
+        new ArrayList<>(List.of(BROKER, LARGE, FETCH, START, VERIFY, TEST, FIRST_MINUTE));
     for (Load.OfRequests load : Loads.ofRequests(plan)) {
       if (load.figures().stream().anyMatch(Baseline::isCompared)) {
         known.add(load.name());

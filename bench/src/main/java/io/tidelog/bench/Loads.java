@@ -100,6 +100,7 @@ final class Loads {
                 RawFigures.PER_REQUEST.atMost(1),
                 RawFigures.RATE,
                 RawFigures.PER_GIB.besideFloor().atMost(1.4))));
+    all.add(new RawFetch("fetch-256k", FOUR, 16, perRequest(1)));
     all.add(
         new RawFetch(
             "fetch-1m",

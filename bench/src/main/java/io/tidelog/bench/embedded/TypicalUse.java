@@ -1,6 +1,7 @@
 package io.tidelog.bench.embedded;
 
 import io.tidelog.bench.load.Serving;
+import io.tidelog.bench.result.Comparison;
 import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.result.Sample;
 import io.tidelog.bench.run.Plan;
@@ -32,65 +33,113 @@ import org.apache.kafka.common.serialization.StringSerializer;
  * commit, stop.
  */
 public final class TypicalUse {
-  public static final Figure TIME = Figure.of("time", "ms").atMost(0.75);
+  public static final Figure TIME = Figure.of("time", "ms").atMost(0.7);
+  public static final Figure REPEATED = Figure.of("time of a later test", "ms").atMost(0.5);
+
+  /** The same clients with a broker that is running and warm, divided by the whole test. */
+  public static final Figure CLIENT = Figure.of("the clients' own share", "%");
+
+  public static final Figure LATER_CLIENT = Figure.of("the clients' share of a later test", "%");
+
+  /** How often a JVM runs the test. */
+  private static final int TESTS = 11;
 
   private static final int RECORDS = 1000;
-  private static final String TOPIC = "orders";
 
   private TypicalUse() {}
 
+  /** A broker that does not wait for more members of a new group, as the embedded one. */
+  public static Server server(Path launcher) {
+    return new ConfiguredTidelog(
+        launcher, node -> node.with(Map.of("group.initial.rebalance.delay.ms", "0")));
+  }
+
   /** With a broker process, and clients in this JVM. */
-  public static Subject ofProcess(Path launcher) {
-    Server server =
-        new ConfiguredTidelog(
-            launcher, node -> node.with(Map.of("group.initial.rebalance.delay.ms", "0")));
+  public static Subject ofProcess(Path launcher, RunningServer warm) {
     return () -> {
+      double totalMs;
       try (Scratch scratch = new Scratch();
-          RunningServer running = RunningServer.startNew(server, scratch.folder("run"))) {
+          RunningServer running = RunningServer.startNew(server(launcher), scratch.folder("run"))) {
         Serving.of(running, Plan.FULL).close();
-        use("127.0.0.1:" + running.port());
+        use("127.0.0.1:" + running.port(), "orders");
         running.stop();
-        return new Sample().with(TIME, (System.nanoTime() - running.startedNs()) / 1e6);
+        totalMs = (System.nanoTime() - running.startedNs()) / 1e6;
       }
+      return new Sample().with(TIME, totalMs).with(CLIENT, 100 * useMs(warm) / totalMs);
     };
   }
 
+  /** The time of the clients in this JVM, with a broker that is running. */
+  public static double useMs(RunningServer server) throws Exception {
+    long begun = System.nanoTime();
+    use("127.0.0.1:" + server.port(), server.nextTopicName());
+    return (System.nanoTime() - begun) / 1e6;
+  }
+
   /** With the embedded broker of the launcher's checkout, and clients, in a new JVM. */
-  public static Subject ofEmbedded(Path java, Path launcher) throws IOException {
+  public static Subject ofEmbedded(Path java, Path launcher, RunningServer warm)
+      throws IOException {
     Path built = launcher.resolveSibling("embedded/target");
     try (DirectoryStream<Path> jars =
         Files.newDirectoryStream(built, "tidelog-embedded*{[0-9],SNAPSHOT}.jar")) {
       String classPath =
           jars.iterator().next() + File.pathSeparator + System.getProperty("java.class.path");
-      return () ->
-          new Sample().with(TIME, EmbeddedBench.timesMs(java, classPath, TypicalUse.class).get(0));
+      return () -> {
+        List<Double> whole = EmbeddedBench.timesMs(java, classPath, TypicalUse.class);
+        List<Double> clients =
+            EmbeddedBench.timesMs(
+                java,
+                classPath,
+                TypicalUse.class,
+                "127.0.0.1:" + warm.port(),
+                warm.nextTopicName());
+        return new Sample()
+            .with(TIME, whole.get(0))
+            .with(CLIENT, 100 * clients.get(0) / whole.get(0))
+            .with(REPEATED, later(whole))
+            .with(LATER_CLIENT, 100 * later(clients) / later(whole));
+      };
     }
   }
 
-  /** Runs it with an embedded broker, and prints the milliseconds. */
+  private static double later(List<Double> timesMs) {
+    return Comparison.median(timesMs.subList(1, TESTS));
+  }
+
+  /**
+   * Runs the tests, and prints the milliseconds of each.
+   *
+   * @param args none for a new embedded broker each time; or an address, and a prefix for topics
+   */
   public static void main(String[] args) throws Exception {
-    long begun = System.nanoTime();
-    try (EmbeddedTidelog broker = EmbeddedTidelog.start()) {
-      use(broker.bootstrapServers());
+    for (int i = 0; i < TESTS; i++) {
+      long begun = System.nanoTime();
+      if (args.length > 0) {
+        use(args[0], args[1] + "-" + i);
+      } else {
+        try (EmbeddedTidelog broker = EmbeddedTidelog.start()) {
+          use(broker.bootstrapServers(), "orders");
+        }
+      }
+      System.out.println((System.nanoTime() - begun) / 1e6);
     }
-    System.out.println((System.nanoTime() - begun) / 1e6);
   }
 
-  private static void use(String address) throws Exception {
+  private static void use(String address, String topic) throws Exception {
     Map<String, Object> settings =
-        Map.of("bootstrap.servers", address, "group.id", "test", "auto.offset.reset", "earliest");
+        Map.of("bootstrap.servers", address, "group.id", topic, "auto.offset.reset", "earliest");
     try (Admin admin = Admin.create(settings)) {
-      admin.createTopics(List.of(new NewTopic(TOPIC, 1, (short) 1))).all().get();
+      admin.createTopics(List.of(new NewTopic(topic, 1, (short) 1))).all().get();
     }
     try (var producer =
         new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
       for (int i = 0; i < RECORDS; i++) {
-        Future<?> unused = producer.send(new ProducerRecord<>(TOPIC, "order " + i));
+        Future<?> unused = producer.send(new ProducerRecord<>(topic, "order " + i));
       }
     }
     try (var consumer =
         new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
-      consumer.subscribe(List.of(TOPIC));
+      consumer.subscribe(List.of(topic));
       for (int left = RECORDS; left > 0; ) {
         int count = consumer.poll(Duration.ofSeconds(30)).count();
         if (count == 0) {

@@ -16,7 +16,6 @@ import java.time.Duration;
 
 /** What it costs to send pieces of a file that is in the page cache, by sendfile. */
 public final class SendfileFloor implements Subject {
-  private static final int FILE_BYTES = 256 << 20;
   private static final int DEPTH = 16;
 
   private final LoopProcess loop;
@@ -39,8 +38,8 @@ public final class SendfileFloor implements Subject {
     // pieces.
     byte[] batch = new byte[Payload.KIB_16.batch().sizeInBytes()];
     try (OutputStream out = Files.newOutputStream(file)) {
-      for (int left = FILE_BYTES; left > 0; left -= batch.length) {
-        out.write(batch, 0, Math.min(left, batch.length));
+      for (long left = plan.sizes().mostBytes(); left > 0; left -= batch.length) {
+        out.write(batch, 0, (int) Math.min(left, batch.length));
       }
     }
     return new SendfileFloor(new LoopProcess("send", file, pieceBytes), plan, figure, file);

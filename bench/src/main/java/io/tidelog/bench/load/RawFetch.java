@@ -7,6 +7,7 @@ import io.tidelog.bench.run.Load;
 import io.tidelog.bench.run.Plan;
 import io.tidelog.bench.run.Subject;
 import io.tidelog.bench.server.RunningServer;
+import io.tidelog.bench.wire.FetchWork;
 import io.tidelog.bench.wire.Payload;
 import io.tidelog.bench.wire.Pipeline;
 import io.tidelog.bench.wire.Tally;
@@ -17,7 +18,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Fetch from the page cache, pipelined.
+ * Fetch from the page cache, pipelined. The samples go on through a log that is far larger than the
+ * processor's cache, because a copy of bytes that are in that cache costs too little.
  *
  * @param name what it is called
  * @param connections over how many connections; a floor has one
@@ -27,7 +29,6 @@ import java.util.Optional;
 public record RawFetch(String name, int connections, int batches, List<Figure> figures)
     implements Load.OfRequests {
   private static final int DEPTH = 16;
-  private static final long FILL_BYTES = 1L << 28;
 
   /** Reading writes nothing, so there may be more of it than there is memory. */
   private static final long NO_BOUND = Long.MAX_VALUE;
@@ -35,7 +36,7 @@ public record RawFetch(String name, int connections, int batches, List<Figure> f
   @Override
   public Subject on(RunningServer server, Plan plan) throws Exception {
     Serving serving = Serving.of(server, plan);
-    return new Running(serving, Written.fill(serving, FILL_BYTES));
+    return new Running(serving, Written.fill(serving, plan.sizes().mostBytes()));
   }
 
   @Override
@@ -54,10 +55,12 @@ public record RawFetch(String name, int connections, int batches, List<Figure> f
 
   private final class Running extends ServedSubject {
     private final Written written;
+    private final FetchWork fetches;
 
     Running(Serving serving, Written written) {
       super(serving);
       this.written = written;
+      this.fetches = written.fetches(batches);
     }
 
     @Override
@@ -68,9 +71,7 @@ public record RawFetch(String name, int connections, int batches, List<Figure> f
 
     @Override
     Sample run(Duration span) throws Exception {
-
-      Pipeline pipeline =
-          new Pipeline(serving.connect(connections), written.fetches(batches), DEPTH);
+      Pipeline pipeline = new Pipeline(serving.connect(connections), fetches, DEPTH);
       double before = serving.cpuSeconds();
       Tally tally = pipeline.run(span, NO_BOUND);
       return RawFigures.sample(tally, serving.cpuSeconds() - before);
