@@ -142,11 +142,15 @@ public final class LogLosses {
         });
   }
 
-  /** The parts of a range that can be read. The segments note the corrupt ranges on the way. */
+  /**
+   * The parts of a range whose records can be read, which a {@link Filler} has not. The segments
+   * note the corrupt ranges on the way.
+   */
   private List<OffsetRange> validIn(OffsetRange range) throws IOException {
     LogView view = log.view();
     long from = Math.max(range.start(), view.localStart());
     List<OffsetRange> valid = new ArrayList<>();
+    List<OffsetRange> filled = new ArrayList<>();
     for (int i = view.floor(from); i < view.segmentCount() && from < range.end(); i++) {
       Segment segment = view.segment(i);
       if (!segment.pin()) {
@@ -156,6 +160,10 @@ public final class LogLosses {
         // A lookup inside a gap would log it again.
         SoundWalk walk = segment.batches().walkFrom(from - 1, view.extent(i));
         while (walk.next() && walk.batch().baseOffset() < range.end()) {
+          if (Filler.is(walk.batch())) {
+            filled.add(new OffsetRange(walk.batch().baseOffset(), walk.batch().nextOffset()));
+            continue;
+          }
           // The gaps in a compacted segment that is back are no loss.
           OffsetRange read =
               log.settings().compacts() && walk.batch().nextOffset() > from
@@ -168,7 +176,7 @@ public final class LogLosses {
       }
       from = view.endOf(i);
     }
-    return LostRanges.within(valid, List.of(range));
+    return LostRanges.within(LostRanges.without(valid, filled), List.of(range));
   }
 
   /** Reads and deletions go on if the record cannot be written. */

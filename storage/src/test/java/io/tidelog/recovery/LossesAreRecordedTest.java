@@ -3,6 +3,7 @@ package io.tidelog.recovery;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.log.ColdCheck;
+import io.tidelog.log.Filler;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.repair.Repair;
@@ -144,6 +145,16 @@ class LossesAreRecordedTest {
 
     new Damage(disk).write(log(4), 0, records);
     assertThat(skippedAfterRestart()).isEmpty();
+  }
+
+  /** Healing writes such a batch over a corrupt range that consumers already skip. */
+  @Test
+  void a_filler_is_not_the_records_that_were_lost() throws IOException {
+    suffer(Loss.WHOLE_SEGMENT);
+    disk.create(log(4)).close();
+    new Damage(disk).append(log(4), Filler.of(4, 8, 0).buffer().array());
+
+    assertThat(skippedAfterRestart()).containsExactly(new OffsetRange(4, 8));
   }
 
   @Test
