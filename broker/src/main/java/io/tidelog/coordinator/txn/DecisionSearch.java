@@ -201,16 +201,22 @@ final class DecisionSearch {
     // running.
     boolean mayBeLater =
         inquiry.hasGap() ? !isComplete || !outcomes.isEmpty() : hasEnded && hasBegunLater;
-    return isCurrent && !mayBeLater && !isEarlier(last) && !mayFollowRemovedDecision()
+    return isCurrent && !mayBeLater && !isEarlier(last) && !mayFollowLostMarker()
         ? Verdict.OPEN
         : Verdict.UNKNOWN;
   }
 
-  /** A lost tail leaves no gap, and compaction may have removed the decision on its marker. */
-  private boolean mayFollowRemovedDecision() {
+  /**
+   * A lost tail leaves no gap. Compaction may have removed the decision on its marker. And if the
+   * previous marker is unknown, any decision since the first batch may be that decision.
+   */
+  private boolean mayFollowLostMarker() {
+    boolean mayBeRemoved = !isComplete && !isCompleteSinceFirst;
+    boolean mayBeDecided =
+        inquiry.afterMs() == DoubtedTransaction.UNKNOWN_TIME
+            && (outcomes.contains(Verdict.COMMITTED) || outcomes.contains(Verdict.ABORTED));
     return inquiry.mayHaveLostTail()
-        && !isComplete
-        && !isCompleteSinceFirst
+        && (mayBeRemoved || mayBeDecided)
         && last.txnStartTimestamp() > inquiry.firstMs();
   }
 
