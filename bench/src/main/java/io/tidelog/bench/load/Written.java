@@ -8,6 +8,7 @@ import io.tidelog.bench.wire.ProduceWork;
 import io.tidelog.bench.wire.Tally;
 import io.tidelog.bench.wire.Topic;
 import java.time.Duration;
+import java.util.Map;
 
 /**
  * A topic of one partition that was filled with 16 KiB batches, to be read.
@@ -31,10 +32,11 @@ record Written(Topic topic, int batchBytes, long records) {
   }
 
   static Written fill(Serving serving, long bytes) throws Exception {
-    Topic topic = serving.topic(1);
+    // One segment, because a fetch ends at the end of a segment and would be too short.
+    Topic topic = serving.shortLivedTopic(1, Map.of("segment.bytes", "" + Integer.MAX_VALUE));
     var batch = Payload.KIB_16.batch();
     Pipeline pipeline = new Pipeline(serving.connect(1), ProduceWork.toAll(topic, batch), DEPTH);
-    Tally tally = pipeline.run(Duration.ofMinutes(5), bytes / batch.sizeInBytes());
+    Tally tally = pipeline.run(Duration.ofMinutes(5), (bytes - 1) / batch.sizeInBytes());
     long records = tally.requests() * Payload.KIB_16.records();
     EndOffsets.requireAdded(topic, 0, records);
     return new Written(topic, batch.sizeInBytes(), records);
