@@ -13,8 +13,11 @@ import java.nio.ByteBuffer;
  */
 @Internal
 public final class PrefetchBuffer {
-  /** Up to about 64 KiB, one read and one write cost less than sendfile and the calls around it. */
-  private static final int MAX_BYTES = 72 << 10;
+  /**
+   * A slice up to this size is copied to the socket anyway. A longer one leaves by sendfile, which
+   * costs less than a copy of bytes that are not in the processor's cache.
+   */
+  private static final int MAX_BYTES = 32 << 10;
 
   private static final int PER_THREAD = 8;
   private static final ThreadLocal<PrefetchBuffer[]> OF_THREAD = new ThreadLocal<>();
