@@ -123,6 +123,20 @@ class ReadAheadTest extends WithHeldWork {
   }
 
   @Test
+  void a_reader_that_skips_some_records_in_the_page_cache_stays_on_the_loop() throws IOException {
+    isAllCached = true;
+    fetchUpTo(1);
+    awaitIdleDiskWorkers();
+    workerCalls.clear();
+
+    for (long offset = 3; offset < BATCHES; offset += 3) {
+      assertThat(Batches.offsets(client.fetch(topic, 0, offset))).containsExactly(offset);
+    }
+
+    assertThat(workerCalls).isEmpty();
+  }
+
+  @Test
   void a_response_of_more_than_16_mebibytes_gets_no_read_ahead() throws IOException {
     for (int i = BATCHES; i < 400; i++) {
       client.produce(topic, 0, Batches.sized(1, 100_000));

@@ -42,6 +42,9 @@ final class CachedData {
 
   private static final int MAX_PROBE_BYTES = 64 << 20;
 
+  /** Each probe also opens and maps the file, so it grows to this with what its reader has used. */
+  private static final int GROWN_PROBE_BYTES = 16 << 20;
+
   /** The reader waits for the read-ahead, so a slow disk gets less of it. */
   private static final long MAX_READ_AHEAD_MS = 3;
 
@@ -80,6 +83,12 @@ final class CachedData {
     Range upTo(SegmentBatches.Boundary end, boolean wasProbed) {
       return new Range(
           segment, fromOffset, from, end.nextOffset(), end.position(), sinceMs, wasProbed);
+    }
+
+    /** Whether an offset follows within so many bytes, if the records keep their average size. */
+    boolean endsWithin(long gapBytes, long offset) {
+      return offset >= toOffset
+          && (double) (offset - toOffset) * (to - from) < (double) gapBytes * (toOffset - fromOffset);
     }
 
     boolean beginsLike(Range other) {
@@ -235,7 +244,7 @@ final class CachedData {
         continued != null && continued.to >= from
             ? continued
             : Range.empty(segment, offset, from, nowMs);
-    long ahead = Math.min(MAX_PROBE_BYTES, Math.max(STEP_BYTES, READS_PER_PROBE * (least - from)));
+    long ahead = Math.max(probeBytes(least - from), Math.min(GROWN_PROBE_BYTES, from - range.from));
     int to = (int) Math.min(least + ahead, extent.bytes());
     if (least - range.to > MAX_PROBE_BYTES
         || to <= range.to
@@ -256,6 +265,35 @@ final class CachedData {
     }
     replace(continued, range, nowMs);
     return true;
+  }
+
+  /**
+   * Probes from the end of a range, for a read that starts shortly after it at an unknown position.
+   * Readers that share a partition overtake each other like this.
+   *
+   * @return the same as {@link #cachedTo}
+   */
+  int probeToward(Segment segment, long offset, int maxBytes, Extent extent) throws IOException {
+    for (Range range : ranges) {
+      if (range.segment == segment
+          && isWithin(TRUSTED_MS, range.sinceMs, clock.millis())
+          && range.endsWithin(probeBytes(maxBytes) / 2, offset)
+          && segment.pin()) {
+        try {
+          int least = (int) Math.min((long) range.to + maxBytes, extent.bytes());
+          return probe(segment, range.toOffset, range.to, least, extent)
+              ? cachedTo(segment, offset)
+              : 0;
+        } finally {
+          segment.unpin();
+        }
+      }
+    }
+    return 0;
+  }
+
+  private static long probeBytes(int readBytes) {
+    return Math.min(MAX_PROBE_BYTES, Math.max(STEP_BYTES, READS_PER_PROBE * readBytes));
   }
 
   /** Null if a read from here continues no range. */

@@ -83,6 +83,9 @@ final class LogReader {
         request.only == null ? Integer.MAX_VALUE : request.only.cachedTo(segment, request.offset);
     Extent extent = view.extent(index);
     Mark known = marked(segment, request.offset, extent);
+    if (cachedTo == 0 && known == null) {
+      cachedTo = request.only.probeToward(segment, request.offset, request.maxBytes, extent);
+    }
     if (cachedTo == 0 && (known == null || known.position == extent.bytes())) {
       throw new WouldBlockException();
     }
