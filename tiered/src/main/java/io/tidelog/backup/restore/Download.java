@@ -19,10 +19,17 @@ import java.util.concurrent.Future;
 
 /** Reads runs in order, and downloads the next ones in parallel. For one thread. */
 final class Download implements AutoCloseable {
-  private static final int THREADS = 8;
-  private static final int AHEAD_RUNS = 64;
-  private static final long AHEAD_BYTES = Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 8);
-  private static final int SMALL_BYTES = 256 << 10;
+  private static final int THREADS = 16;
+  private static final int AHEAD_RUNS = 4096;
+  private static final long AHEAD_BYTES = Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 10);
+
+  /** More than is ahead, because the first and the last span reach beyond those runs. */
+  private static final long SPAN_BYTES = AHEAD_BYTES + AHEAD_BYTES / 2;
+
+  private static final int SMALL_BYTES = 2 << 20;
+
+  /** A request takes about as long as the transfer of this many bytes that nobody needs. */
+  private static final int REQUEST_BYTES = 256 << 10;
 
   /** The small runs of one pack, which share a request. */
   private static final class Span {
@@ -30,11 +37,16 @@ final class Download implements AutoCloseable {
     int to;
     int runs;
     long usedBytes;
+
+    /** Null until it is requested. */
     Future<ByteBuffer> bytes;
   }
 
   private final Map<String, Span> spans = new HashMap<>();
 
+  /**
+   * @param bytes null if the run is in a span
+   */
   private record Ahead(Run run, Future<ByteBuffer> bytes) {}
 
   private final Archive archive;
@@ -61,41 +73,35 @@ final class Download implements AutoCloseable {
     }
     spans
         .values()
-        .removeIf(span -> span.runs < 2 || span.to - span.from > 4 * span.usedBytes + SMALL_BYTES);
+        .removeIf(span -> span.runs < 2 || span.to - span.from > 4 * span.usedBytes + REQUEST_BYTES);
+  }
+
+  /** Null if the run has no span. */
+  private Span spanOf(Run run) {
+    return run.sizeBytes() < SMALL_BYTES ? spans.get(run.pack()) : null;
   }
 
   /** A span stays on the heap until its last run, so only some fit. */
-  private Future<ByteBuffer> begin(Run run) {
-    Span span = run.sizeBytes() < SMALL_BYTES ? spans.get(run.pack()) : null;
+  private Ahead begin(Run run) {
+    Span span = spanOf(run);
     int sizeBytes = span == null ? 0 : span.to - span.from;
-    if (span != null && span.bytes == null && spanBytes + sizeBytes <= AHEAD_BYTES) {
+    if (span != null && span.bytes == null && spanBytes + sizeBytes <= SPAN_BYTES) {
       spanBytes += sizeBytes;
       span.bytes =
           pool.submit(() -> archive.read(run.pack(), span.from, sizeBytes, new byte[sizeBytes]));
     }
-    if (span != null && --span.runs == 0) {
-      spans.remove(run.pack());
-      spanBytes -= span.bytes == null ? 0 : sizeBytes;
+    if (span != null && span.bytes != null) {
+      return new Ahead(run, null);
     }
-    if (span == null || span.bytes == null) {
-      byte[] target = arrayFor(run.sizeBytes());
-      return pool.submit(() -> archive.read(run, target));
-    }
-    Future<ByteBuffer> shared = span.bytes;
-    return pool.submit(
-        () -> {
-          ByteBuffer all = await(shared);
-          int from = Math.min(all.limit(), run.position() - span.from);
-          int to = Math.min(all.limit(), from + run.sizeBytes());
-          return archive.checked(run, ByteBuffer.wrap(Arrays.copyOfRange(all.array(), from, to)));
-        });
+    byte[] target = arrayFor(run.sizeBytes());
+    return new Ahead(run, pool.submit(() -> archive.read(run, target)));
   }
 
   /** The checked bytes of the next run, which are valid until the next call. */
   ByteBuffer next(Run expected) throws IOException {
     while (runs.hasNext() && ahead.size() < AHEAD_RUNS && aheadBytes < AHEAD_BYTES) {
       Run run = runs.next();
-      ahead.add(new Ahead(run, begin(run)));
+      ahead.add(begin(run));
       aheadBytes += run.sizeBytes();
     }
     Ahead first = ahead.remove();
@@ -103,6 +109,17 @@ final class Download implements AutoCloseable {
       throw new IllegalStateException("Downloaded " + first.run + ", expected " + expected);
     }
     aheadBytes -= expected.sizeBytes();
+    Span span = spanOf(expected);
+    if (span != null && --span.runs == 0) {
+      spans.remove(expected.pack());
+      spanBytes -= span.bytes == null ? 0 : span.to - span.from;
+    }
+    if (first.bytes == null) {
+      ByteBuffer all = await(span.bytes);
+      int from = Math.min(all.limit(), expected.position() - span.from);
+      return archive.checked(
+          expected, all.slice(from, Math.min(all.limit() - from, expected.sizeBytes())));
+    }
     ByteBuffer bytes = await(first.bytes);
     spare = bytes.array();
     return bytes;
