@@ -1,5 +1,7 @@
 package io.tidelog.bench;
 
+import io.tidelog.bench.load.Serving;
+
 import io.tidelog.bench.cluster.FirstMinute;
 import io.tidelog.bench.embedded.TypicalUse;
 import io.tidelog.bench.life.Start;
@@ -38,22 +40,20 @@ public final class Baseline {
   private static final String TEST = "typical-test";
   private static final String FIRST_MINUTE = "first-minute";
 
-  /** Stands for {@link #LARGE_LOADS}, and allows no load of the run any loss. */
-  private static final String LARGE = "large";
-
-  private static final List<String> LARGE_LOADS =
-      List.of("produce-1m", "produce-zstd", "fetch-64k", "java-consume");
-
-  /** Stands for {@link #FETCH_LOADS}, and allows no loss either. */
-  private static final String FETCH = "fetch";
-
-  private static final List<String> FETCH_LOADS = List.of("fetch-16k", "fetch-64k", "fetch-256k");
-
-  /** Stands for {@link #BROKER_LOADS}. */
   private static final String BROKER = "broker";
 
-  private static final List<String> BROKER_LOADS =
-      List.of(
+  /** These two groups allow no load of the run any loss. */
+  private static final String LARGE = "large";
+
+  private static final String FETCH = "fetch";
+
+  /** The names that stand for several loads. */
+  private static final Map<String, List<String>> GROUPS =
+      Map.of(
+          LARGE, List.of("produce-1m", "produce-zstd", "fetch-64k", "java-consume"),
+          FETCH, List.of("fetch-16k", "fetch-64k", "fetch-256k"),
+          BROKER,
+          List.of(
           START,
           "produce-1k",
           "produce-16k",
@@ -61,7 +61,8 @@ public final class Baseline {
           "produce-zstd",
           "fetch-16k",
           "java-produce",
-          "java-consume");
+          "java-consume"));
+
   private static final Set<String> FIGURES =
       Set.of("broker CPU", "first record", "resident", "shallow", "deep");
 
@@ -102,16 +103,8 @@ public final class Baseline {
       names.addAll(List.of(BROKER, VERIFY));
     }
     requireKnown(names, plan);
-    if (names.remove(BROKER)) {
-      names.addAll(BROKER_LOADS);
-    }
     double maxRatio = names.contains(LARGE) || names.contains(FETCH) ? 1 : MAX_RATIO;
-    if (names.remove(FETCH)) {
-      names.addAll(FETCH_LOADS);
-    }
-    if (names.remove(LARGE)) {
-      names.addAll(LARGE_LOADS);
-    }
+    names = names.stream().flatMap(name -> GROUPS.getOrDefault(name, List.of(name)).stream()).toList();
     Path launcher = Path.of(args[0]);
     Path otherLauncher = Path.of(args[3]);
     Server current = new TidelogServer(launcher);
@@ -154,30 +147,29 @@ public final class Baseline {
     try (Scratch scratch = new Scratch();
         RunningServer warm =
             RunningServer.startNew(TypicalUse.server(ours), scratch.folder("warm"))) {
+      Serving.of(warm, plan).close();
       for (int i = 0; i < WARM_UP_TESTS; i++) {
         TypicalUse.useMs(warm);
       }
-      List<Figure> figures =
-          Stream.of(
-                  TypicalUse.TIME, TypicalUse.CLIENT, TypicalUse.REPEATED, TypicalUse.LATER_CLIENT)
-              .map(Figure::besideBaseline)
-              .toList();
       Pairs pairs = new Pairs(plan);
       List<Comparison> rows = new ArrayList<>();
       rows.addAll(
           pairs.run(
               "test-process",
-              figures.subList(0, 2),
+              besideBaseline(TypicalUse.TIME, TypicalUse.CLIENT),
               TypicalUse.ofProcess(ours, warm),
               TypicalUse.ofProcess(theirs, warm)));
       rows.addAll(
           pairs.run(
-              "test-embedded",
-              figures,
+              "test-embedded", besideBaseline(TypicalUse.TIME, TypicalUse.CLIENT, TypicalUse.REPEATED, TypicalUse.LATER_CLIENT),
               TypicalUse.ofEmbedded(java, ours, warm),
               TypicalUse.ofEmbedded(java, theirs, warm)));
       return rows;
     }
+  }
+
+  private static List<Figure> besideBaseline(Figure... figures) {
+    return Stream.of(figures).map(Figure::besideBaseline).toList();
   }
 
   private static void requireKnown(List<String> names, Plan plan) {

@@ -1,5 +1,7 @@
 package io.tidelog.bench.load;
 
+import io.tidelog.bench.run.PageCache;
+
 import io.tidelog.bench.floor.SendfileFloor;
 import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.result.Sample;
@@ -36,7 +38,9 @@ public record RawFetch(String name, int connections, int batches, List<Figure> f
   @Override
   public Subject on(RunningServer server, Plan plan) throws Exception {
     Serving serving = Serving.of(server, plan);
-    return new Running(serving, Written.fill(serving, plan.sizes().mostBytes()));
+    Written written = Written.fill(serving, plan.sizes().mostBytes());
+    PageCache.writeBack();
+    return new Running(serving, written);
   }
 
   @Override

@@ -40,6 +40,13 @@ public final class PageCache {
     }
   }
 
+  /** Writes all dirty pages now, so that the kernel does not do it during a sample. */
+  public static void writeBack() throws IOException, InterruptedException {
+    if (new ProcessBuilder("sync").inheritIO().start().waitFor() != 0) {
+      throw new IOException("sync failed");
+    }
+  }
+
   /** Syncs these files and removes them from the page cache. Java has no posix_fadvise. */
   public static void evict(List<Path> files) throws IOException, InterruptedException {
     for (Path file : files) {

@@ -1,5 +1,7 @@
 package io.tidelog.bench.tiered;
 
+import io.tidelog.bench.server.TidelogServer;
+
 import io.tidelog.bench.result.ResultFile;
 import io.tidelog.bench.result.Surroundings;
 import io.tidelog.bench.run.Scratch;
@@ -120,6 +122,7 @@ public final class TieredBench {
       row("remote read, Tidelog: GETs per GiB", gets, "at most 300", gets <= 300);
       row("bare parallel download: MiB/s", median(reads, Read::bareMibPerSecond));
       row("Tidelog / bare download", share, "at least 0.6", share >= 0.6);
+      row("the same consumer with local segments: MiB/s", readLocal(new TidelogServer(launcher)));
 
       Map<String, String> theirs = settings(s3, proxy, "rsm.config.", "kafka");
       theirs.put("remote.log.storage.system.enable", "true");
@@ -146,6 +149,20 @@ public final class TieredBench {
     settings.put(names + "s3.endpoint", proxy.endpoint());
     settings.putAll(PROMPT_TIERING);
     return settings;
+  }
+
+  /** The consumer's own limit, in MiB/s. */
+  private double readLocal(Server server) throws Exception {
+    try (RunningServer running = RunningServer.startNew(server, scratch.folder("local"))) {
+      TieredTopic topic = new TieredTopic(Topic.create(running.port(), "local", 1, Map.of()));
+      long records = (long) size.tidelogMiB * RECORDS_PER_MIB;
+      topic.produce(records, Payload.ONE_KIB.value(new Random(1)));
+      List<Double> rates = new ArrayList<>();
+      for (int i = 0; i <= size.samples; i++) {
+        rates.add(topic.consume(records));
+      }
+      return median(rates.subList(1, rates.size()), rate -> rate);
+    }
   }
 
   /** The first pass is a warm-up, and is not returned. */
