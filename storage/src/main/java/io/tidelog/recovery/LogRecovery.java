@@ -153,16 +153,25 @@ final class LogRecovery {
       segments.get(i).seal();
     }
     Rescanned scan = last().recover(LogPart.OPEN, durableTo, this::visit);
-    if (BaseOffsetRule.isLastBatchMisplaced(
-        scan.last().baseOffset(),
-        scan.nextOffset(),
-        scan.last().baseOffset() - scan.last().gap(),
-        known.start(),
-        isClean() ? known.recoveryPoint() : LogPart.OPEN,
-        scan.last().gap() > 0 && mayHaveGaps())) {
+    if (scan.last().gap() > 0 && isLastBatchMisplaced(scan)) {
       scan = last().recover(scan.nextOffset() - 1, durableTo, this::visit);
     }
     scans.add(scan);
+  }
+
+  private boolean isLastBatchMisplaced(Rescanned scan) {
+    long base = scan.last().baseOffset();
+    long next = scan.nextOffset();
+    return BaseOffsetRule.isLastBatchMisplaced(
+        base,
+        next,
+        base - scan.last().gap(),
+        known.start(),
+        isClean()
+            ? SavedOffsets.endAtShutdown(disk, setting.directory(), known.recoveryPoint(), next)
+            : LogPart.OPEN,
+        scan.damage().stream().anyMatch(range -> range.part().endOffset() == base)
+            || mayHaveGaps());
   }
 
   /** Reads the cleaner checkpoint, so it is called only for a log that has a gap. */

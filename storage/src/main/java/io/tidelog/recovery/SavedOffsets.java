@@ -5,6 +5,7 @@ import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
+import io.tidelog.disk.Internal;
 import io.tidelog.segment.SegmentFiles;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -96,6 +97,19 @@ public final class SavedOffsets {
     } catch (IOException reportedWhenTheLogIsRead) {
       return false;
     }
+  }
+
+  /**
+   * Where a log ended at a clean shutdown. That is its recovery point, unless the last batch and a
+   * producer snapshot agree on a later end.
+   *
+   * @param nextOffset the offset after the last batch, according to its header
+   */
+  @Internal
+  public static long endAtShutdown(Disk disk, Path folder, long recoveryPoint, long nextOffset) {
+    return disk.exists(SegmentFiles.path(folder, nextOffset, SegmentFiles.SNAPSHOT))
+        ? Math.max(recoveryPoint, nextOffset)
+        : recoveryPoint;
   }
 
   /** The partitions whose recovery point was taken from the high watermark checkpoint. */

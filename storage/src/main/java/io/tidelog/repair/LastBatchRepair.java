@@ -4,6 +4,7 @@ import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.recovery.PartitionDirectory;
+import io.tidelog.recovery.SavedOffsets;
 import io.tidelog.segment.BaseOffsetRule;
 import io.tidelog.segment.LogPart;
 import io.tidelog.segment.SegmentFiles;
@@ -18,8 +19,8 @@ import java.util.Optional;
 /**
  * Corrects a base offset that is too high in the last batch of a log, which no later batch can
  * contradict. A gap before it proves the error if the log is not compacted and its end is unknown.
- * Otherwise the batch must fit exactly between its predecessor and the end offset saved by a clean
- * shutdown.
+ * Otherwise the batch must end where a clean shutdown says, or fit exactly between its predecessor
+ * and the next segment.
  */
 final class LastBatchRepair {
   private final Target target;
@@ -66,7 +67,11 @@ final class LastBatchRepair {
     long reached =
         Math.max(recoveryPoint, checkpoints.offset(Kind.HIGH_WATERMARK, target.partition()));
     if (checkpoints.isCleanShutdown() && recoveryPoint > 0) {
-      return files.nextBase(base).orElse(recoveryPoint);
+      return files
+          .nextBase(base)
+          .orElse(
+              SavedOffsets.endAtShutdown(
+                  target.disk(), target.folder(), recoveryPoint, nextOffset));
     }
     // After a crash the checkpoints are only a lower bound, which the moved batch must reach.
     boolean wouldEndTooEarly = expected + nextOffset - baseOffset < reached;
@@ -79,13 +84,15 @@ final class LastBatchRepair {
     Path log = target.path(base, SegmentFiles.LOG);
     long start = checkpoints.offset(Kind.LOG_START, target.partition());
     long end = knownEnd(files, base);
-    // If the batch would end elsewhere, its offsets are not proven, and it is not rewritten.
-    if (!BaseOffsetRule.isLastBatchMisplaced(
+    long right = end == LogPart.OPEN ? expected : end - (nextOffset - baseOffset);
+    // Only a clean shutdown shows where a batch ends that has a gap before it.
+    boolean isProven =
+        right == expected || (checkpoints.isCleanShutdown() && files.nextBase(base).isEmpty());
+    if (!isProven || !BaseOffsetRule.isLastBatchMisplaced(
         baseOffset, nextOffset, expected, start, end, end != LogPart.OPEN || mayBeCompacted(log))) {
       return Optional.empty();
     }
     int at = position + RecordBatch.BASE_OFFSET_AT;
-    long right = expected;
     return Optional.of(
         RepairStep.of(
             RepairStep.Kind.MEND_HEADER,

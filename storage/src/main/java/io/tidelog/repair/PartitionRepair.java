@@ -103,7 +103,9 @@ final class PartitionRepair {
       logs();
     }
     corruptTxnIndexesFirst();
-    if (steps.isEmpty() && (has(OF_GAP) || has(OF_LOG))) {
+    // The gaps of a compacted log are no findings.
+    boolean hasGap = has(OF_GAP) || (mayHaveGaps && checkpoints.isCleanShutdown());
+    if (steps.isEmpty() && (hasGap || has(OF_LOG))) {
       List<Finding> gaps = findings.stream().filter(gap -> OF_GAP.contains(gap.kind())).toList();
       new LastBatchRepair(target, checkpoints, gaps).step().ifPresent(steps::add);
     }

@@ -72,12 +72,16 @@ public final class BaseOffsetRule {
   }
 
   /**
-   * Whether the last batch of a log belongs directly after its predecessor, although its header
-   * leaves a gap. No later batch can expose that. Appends leave a gap only below the log start
-   * offset.
+   * Whether the base offset of a log's last batch is too high, which no later batch can expose.
    *
+   * <p>The invariant: <b>a gap before the last batch never moves the end of a log.</b> If the batch
+   * ends beyond the known end, and would fit before it, the batch is wrong. Otherwise the gap needs
+   * an explanation, unless the batch ends exactly there. Appends leave a gap only below the log
+   * start offset.
+   *
+   * @param first the segment's base offset if the batch is its first valid one
    * @param knownEnd the log end offset if it was recorded, else {@link LogPart#OPEN}
-   * @param mayHaveGaps whether compaction can explain the gap
+   * @param mayHaveGaps whether compaction or a corrupt range can explain the gap
    */
   public static boolean isLastBatchMisplaced(
       long baseOffset,
@@ -87,8 +91,8 @@ public final class BaseOffsetRule {
       long knownEnd,
       boolean mayHaveGaps) {
     long gap = baseOffset - first;
-    return gap > 0
-        && baseOffset > logStartOffset
-        && (nextOffset - gap == knownEnd || (!mayHaveGaps && nextOffset != knownEnd));
+    boolean fitsBeforeEnd = nextOffset - gap <= knownEnd && knownEnd < nextOffset;
+    boolean isUnexplained = gap > 0 && !mayHaveGaps && baseOffset > logStartOffset;
+    return fitsBeforeEnd || (isUnexplained && nextOffset != knownEnd);
   }
 }

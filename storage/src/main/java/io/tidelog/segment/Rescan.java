@@ -40,7 +40,7 @@ final class Rescan implements SoundWalk.Trust {
     int goodBytes = 0;
     while (walk.next()) {
       long base = walk.batch().baseOffset();
-      latest = new Rescanned.Last(base, last == null && goodBytes > 0 ? base - nextOffset : 0);
+      latest = new Rescanned.Last(base, base - nextOffset);
       if (last != null) {
         damage.add(last);
         last = null;

@@ -8,7 +8,7 @@ import java.util.Optional;
  *
  * @param goodBytes where its last valid batch ends, 0 if there is none
  * @param nextOffset the offset after that batch; the base offset if there is none
- * @param last how that batch relates to the valid batch directly before it
+ * @param last how that batch relates to what is before it
  * @param damage the corrupt ranges that valid batches follow
  * @param tail the corrupt range after the last valid batch, if any
  */
@@ -23,7 +23,7 @@ public record Rescanned(
    * The last valid batch.
    *
    * @param baseOffset its first offset
-   * @param gap how many offsets it skips after the valid batch directly before it
+   * @param gap how many offsets it skips after the previous valid batch, or from the base offset
    */
   public record Last(long baseOffset, long gap) {
     static final Last NONE = new Last(-1, 0);

@@ -1,0 +1,193 @@
+package io.tidelog.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidelog.checkpoint.OffsetCheckpoint;
+import io.tidelog.log.PartitionLog;
+import io.tidelog.producer.OffsetRange;
+import io.tidelog.record.Compression;
+import io.tidelog.record.RecordBatch;
+import io.tidelog.repair.Repair;
+import io.tidelog.testkit.SimClock;
+import io.tidelog.testkit.SimDisk;
+import io.tidelog.verify.VerifyOptions;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** No later batch can contradict the base offset of a log's last batch. */
+class RaisedLastBatchTest {
+  private static final Path DATA = Path.of("/data");
+  private static final Path FOLDER = DATA.resolve("orders-0");
+
+  /** Each batch has two records, and a segment has two batches. */
+  @SuppressWarnings("ImmutableEnumChecker") // the list is unmodifiable
+  private enum Shape {
+    FIRST_OF_THE_LOG("delete", 0),
+    AFTER_A_BATCH("delete", 0, 2),
+    FIRST_OF_A_SEGMENT("delete", 0, 2, 4),
+    FIRST_OF_A_COMPACTED_SEGMENT("compact", 0, 2, 4),
+    AFTER_A_GAP("compact", 0, 10),
+    FIRST_AFTER_A_GAP("compact", 10);
+
+    final String policy;
+    final List<Long> bases;
+
+    Shape(String policy, long... bases) {
+      this.policy = policy;
+      this.bases = Arrays.stream(bases).boxed().toList();
+    }
+
+    Map<String, String> configs() {
+      return Map.of("cleanup.policy", policy, "segment.bytes", "200");
+    }
+
+    long lastBase() {
+      return bases.get(bases.size() - 1);
+    }
+
+    long end() {
+      return lastBase() + 2;
+    }
+  }
+
+  private final SimDisk disk = new SimDisk(1);
+
+  /** A follower writes the log, because only it can append after a gap. */
+  private void write(Shape shape) throws IOException {
+    try (Replica replica = Replica.open(disk, DATA, shape.configs())) {
+      replica.log.replica().becomeFollower(0);
+      for (long base : shape.bases) {
+        ByteBuffer batch = Lab.batch(Compression.NONE, SimClock.START_MS + base, "a:1", "b:2");
+        batch.putLong(RecordBatch.BASE_OFFSET_AT, base);
+        batch.putInt(RecordBatch.PARTITION_LEADER_EPOCH_AT, 0);
+        replica.log.replica().appendAsFollower(0, batch);
+      }
+      replica.commitAll(0);
+    }
+  }
+
+  private void raiseLastBatch(long by) throws IOException {
+    FullScan.Batch last = FullScan.of(disk, FOLDER).lastBatch();
+    byte[] raised =
+        ByteBuffer.allocate(Long.BYTES).putLong(last.header().baseOffset() + by).array();
+    new Damage(disk).write(last.file(), last.position(), raised);
+  }
+
+  private static void requireLastBatchIsLost(PartitionLog log, Shape shape) throws IOException {
+    assertThat(log.view().end()).isEqualTo(shape.end());
+    assertThat(log.lostRanges()).extracting(OffsetRange::end).containsExactly(shape.end());
+    assertThat(Lab.entries(log, 4096)).hasSize(2 * (shape.bases.size() - 1));
+  }
+
+  @ParameterizedTest
+  @EnumSource(Shape.class)
+  void after_a_clean_shutdown_it_is_lost_and_the_log_ends_where_it_did(Shape shape)
+      throws IOException {
+    write(shape);
+    raiseLastBatch(1);
+
+    for (int startup = 0; startup < 2; startup++) {
+      try (Replica replica = Replica.open(disk, DATA, shape.configs())) {
+        requireLastBatchIsLost(replica.log, shape);
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"FIRST_OF_THE_LOG", "AFTER_A_BATCH", "FIRST_OF_A_SEGMENT"})
+  void after_a_crash_it_is_lost_if_the_log_is_not_compacted(Shape shape) throws IOException {
+    write(shape);
+    raiseLastBatch(64);
+    new Damage(disk).forgetCleanStop(DATA);
+
+    try (Lab lab = Lab.open(disk, DATA, shape.configs()).harmed()) {
+      requireLastBatchIsLost(lab.orders(), shape);
+    }
+  }
+
+  @Test
+  void the_recorded_end_exposes_it_after_a_corrupt_batch_too() throws IOException {
+    Shape shape = Shape.AFTER_A_BATCH;
+    write(shape);
+    FullScan.Batch first = FullScan.of(disk, FOLDER).batches().get(0);
+    raiseLastBatch(1);
+    new Damage(disk).invert(first.file(), first.end() - 2);
+
+    try (Replica replica = Replica.open(disk, DATA, shape.configs())) {
+      assertThat(replica.log.view().end()).isEqualTo(4);
+      assertThat(replica.log.lostRanges()).containsExactly(new OffsetRange(0, 4));
+    }
+  }
+
+  @Test
+  void it_brings_no_deleted_record_back() throws IOException {
+    Shape shape = Shape.AFTER_A_BATCH;
+    write(shape);
+    try (Lab lab = Lab.open(disk, DATA, shape.configs())) {
+      lab.orders().advanceStart(4);
+    }
+    raiseLastBatch(1);
+
+    try (Lab lab = Lab.open(disk, DATA, shape.configs()).harmed()) {
+      assertThat(lab.orders().view().end()).isEqualTo(4);
+      assertThat(Lab.values(lab.orders())).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(Shape.class)
+  void repair_moves_it_back(Shape shape) throws IOException {
+    write(shape);
+    raiseLastBatch(1);
+
+    repair();
+
+    requireWhole(shape);
+  }
+
+  @ParameterizedTest
+  @EnumSource(Shape.class)
+  void a_right_base_offset_is_kept_after_a_crash(Shape shape) throws IOException {
+    write(shape);
+    new Damage(disk).forgetCleanStop(DATA);
+
+    requireWhole(shape);
+  }
+
+  @ParameterizedTest
+  @EnumSource(Shape.class)
+  void a_wrong_recovery_point_moves_no_batch(Shape shape) throws IOException {
+    write(shape);
+    for (int pass = 0; pass < 2; pass++) {
+      new OffsetCheckpoint(disk, DATA, OffsetCheckpoint.Kind.RECOVERY_POINT)
+          .write(Map.of(Lab.ORDERS, shape.end() - 1));
+      if (pass > 0) {
+        repair();
+      }
+
+      requireWhole(shape);
+    }
+  }
+
+  private void repair() throws IOException {
+    Repair repair = new Repair(disk, DATA, VerifyOptions.batches().withThreads(1));
+    assertThat(repair.apply(Path.of("/quarantine"), step -> {})).matches(Repair.Plan::isSound);
+  }
+
+  private void requireWhole(Shape shape) throws IOException {
+    try (Replica replica = Replica.open(disk, DATA, shape.configs())) {
+      assertThat(replica.events).isEmpty();
+      assertThat(replica.log.lostRanges()).isEmpty();
+      assertThat(replica.log.view().end()).isEqualTo(shape.end());
+      assertThat(FullScan.of(disk, FOLDER).lastBatch().header().baseOffset())
+          .isEqualTo(shape.lastBase());
+    }
+  }
+}
