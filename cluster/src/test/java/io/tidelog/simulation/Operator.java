@@ -9,6 +9,9 @@ import io.tidelog.replica.Healer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
 import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.Replicas;
@@ -144,7 +147,10 @@ final class Operator {
    * can prove its state. Giving up then joins their records, and may skip none.
    */
   private boolean needsDecision(History partition) {
-    return (mayGiveUp && (!partition.destroyed.isEmpty() || hasRestarted(partition)))
+    return (mayGiveUp
+            && (!partition.destroyed.isEmpty()
+                || hasRestarted(partition)
+                || isCompactedPastBackup(partition)))
         || (partition.topic.isCompacted()
             && !partition.isSole()
             && Arrays.stream(sim.controller.state(partition).replicas)
@@ -155,6 +161,29 @@ final class Operator {
   private boolean hasRestarted(History partition) {
     PartitionLog log = sim.machine(sim.controller.state(partition).replicas[0]).log(partition);
     return partition.isSole() && log != null && log.losses().hasRestarted() && !log.awaitsRestore();
+  }
+
+  /**
+   * Such a backup may have a value whose tombstone the log has removed, so the only replica cannot
+   * take its records without a decision. Giving up joins them, and may skip none.
+   */
+  private boolean isCompactedPastBackup(History partition) {
+    Machine holder = sim.machine(sim.controller.state(partition).replicas[0]);
+    if (partition.backedUp.isEmpty()
+        || !partition.topic.isCompacted()
+        || !hasLostRange(holder.id, partition)) {
+      return false;
+    }
+    List<OffsetRange> lost = holder.log(partition).lostRanges();
+    ReplicaFiles files = ReplicaFiles.of(holder.disks, partition);
+    Set<Long> kept =
+        ReplicaFiles.placesOf(files.batches).stream()
+            .map(History.Place::offset)
+            .collect(Collectors.toSet());
+    long last = partition.backedUp.stream().mapToLong(History.Place::offset).max().orElseThrow();
+    return LostRanges.without(List.of(new OffsetRange(0, files.end())), lost).stream()
+        .flatMapToLong(range -> LongStream.range(range.start(), range.end()))
+        .anyMatch(offset -> offset > last && !kept.contains(offset));
   }
 
   private boolean hasLostRange(int brokerId, History partition) {
