@@ -27,6 +27,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.metadata.BrokerRegistration;
@@ -166,7 +167,12 @@ final class NodeSource implements Source {
     try {
       return platform.await(result, timeoutMs);
     } catch (ExecutionException e) {
-      throw new IOException(from + ": " + e.getCause().getMessage(), e);
+      // A leader also responds with this error while it waits for lost offsets.
+      String reason =
+          e.getCause() instanceof NotLeaderOrFollowerException
+              ? "it has lost offsets of the partition, or is no longer its leader"
+              : e.getCause().getMessage();
+      throw new IOException(from + ": " + reason, e);
     } catch (TimeoutException e) {
       result.cancel(false);
       throw new IOException(from + " did not respond in " + timeoutMs + " ms", e);
