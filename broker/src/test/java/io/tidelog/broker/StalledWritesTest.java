@@ -7,14 +7,10 @@ import io.tidelog.replica.Topic;
 import io.tidelog.store.Platform;
 import io.tidelog.store.Scheduler;
 import java.io.IOException;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Supplier;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -41,20 +37,8 @@ class StalledWritesTest extends WithHeldWork {
             Platform.class,
             Platform.SYSTEM,
             "nanoTime",
-            () -> System.nanoTime() + skippedNanos.get());
-    return replacing(Scheduler.class, super.scheduler(), "platform", () -> platform);
-  }
-
-  private static <T> T replacing(Class<T> type, T target, String name, Supplier<?> result) {
-    InvocationHandler handler =
-        (proxy, method, arguments) -> {
-          try {
-            return method.getName().equals(name) ? result.get() : method.invoke(target, arguments);
-          } catch (InvocationTargetException e) {
-            throw e.getCause();
-          }
-        };
-    return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
+            arguments -> System.nanoTime() + skippedNanos.get());
+    return replacing(Scheduler.class, super.scheduler(), "platform", arguments -> platform);
   }
 
   @BeforeEach

@@ -5,17 +5,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.ForwardingDisk;
-import io.tidelog.metrics.BrokerMetrics;
 import io.tidelog.net.Server;
 import io.tidelog.protocol.Dispatcher;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.Responder;
 import io.tidelog.protocol.SupportedApis;
 import io.tidelog.replica.Topic;
+import io.tidelog.store.Platform;
 import io.tidelog.store.Scheduler;
 import io.tidelog.store.Surroundings;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -27,9 +30,11 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
 import org.apache.kafka.common.requests.FetchResponse;
@@ -51,6 +56,10 @@ abstract class WithHeldWork {
   /** The disk calls of workers, as "call path". */
   final Queue<String> workerCalls = new ConcurrentLinkedQueue<>();
 
+  /** The tasks that the disk workers were given, without the cancelled ones. */
+  private final AtomicLong diskTasks = new AtomicLong();
+
+  private ThreadPoolExecutor diskPool;
   private final List<Hold> holds = new CopyOnWriteArrayList<>();
   private final List<DataClient> clients = new ArrayList<>();
 
@@ -62,7 +71,6 @@ abstract class WithHeldWork {
 
   TestBroker broker;
   Server server;
-  private BrokerMetrics metrics;
   DataClient client;
   private DataClient bystander;
   private Topic bystanderTopic;
@@ -134,7 +142,55 @@ abstract class WithHeldWork {
   }
 
   Scheduler scheduler() {
-    return SimBroker.background();
+    Platform platform =
+        replacing(
+            Platform.class,
+            Platform.SYSTEM,
+            "newPool",
+            arguments -> newPool((String) arguments[0], (int) arguments[1]));
+    return replacing(Scheduler.class, SimBroker.background(), "platform", arguments -> platform);
+  }
+
+  private Platform.Pool newPool(String name, int threads) {
+    Platform.Pool pool = Platform.SYSTEM.newPool(name, threads);
+    if (!name.equals(DISK_WORKER)) {
+      return pool;
+    }
+    diskPool = (ThreadPoolExecutor) pool;
+    Platform.Pool counting =
+        replacing(
+            Platform.Pool.class,
+            pool,
+            "execute",
+            arguments -> {
+              diskTasks.incrementAndGet();
+              pool.execute((Runnable) arguments[0]);
+              return null;
+            });
+    return replacing(
+        Platform.Pool.class,
+        counting,
+        "remove",
+        arguments -> {
+          boolean isRemoved = pool.remove((Runnable) arguments[0]);
+          diskTasks.addAndGet(isRemoved ? -1 : 0);
+          return isRemoved;
+        });
+  }
+
+  /** The target, with another implementation of one method. */
+  static <T> T replacing(Class<T> type, T target, String name, Function<Object[], ?> body) {
+    InvocationHandler handler =
+        (proxy, method, arguments) -> {
+          try {
+            return method.getName().equals(name)
+                ? body.apply(arguments)
+                : method.invoke(target, arguments);
+          } catch (InvocationTargetException e) {
+            throw e.getCause();
+          }
+        };
+    return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
   }
 
   @BeforeEach
@@ -187,14 +243,9 @@ abstract class WithHeldWork {
     nowMs.addAndGet(10_000);
   }
 
-  /** A thread that has just taken a task is not busy yet, but it has left its wait for one. */
+  /** A task that a thread has just taken is neither queued nor active, so this counts tasks. */
   void awaitIdleDiskWorkers() {
-    await(
-        () ->
-            metrics.workers().disk().queued() == 0
-                && Thread.getAllStackTraces().keySet().stream()
-                    .filter(thread -> thread.getName().startsWith(DISK_WORKER))
-                    .allMatch(thread -> thread.getState() == Thread.State.TIMED_WAITING));
+    await(() -> diskPool.getCompletedTaskCount() == diskTasks.get() && diskPool.getActiveCount() == 0);
   }
 
   /** After these round trips the loop has also read what other connections sent before. */
@@ -218,7 +269,6 @@ abstract class WithHeldWork {
   private final class Hooks implements BrokerHooks {
     @Override
     public Dispatcher beforeListening(Components components, Dispatcher dispatcher) {
-      metrics = components.metrics();
       return new Dispatcher() {
         @Override
         public SupportedApis supportedApis() {

@@ -71,13 +71,11 @@ class SourcesAreTidyTest {
     assertNowhere(project.files(".java"), "Thread\\.sl" + "eep|TimeUnit\\.[A-Z]+\\.sl" + "eep");
   }
 
-  /** Only its state shows that a thread waits for a monitor, or for a task of its pool. */
   @Test
-  void no_other_test_inspects_the_stack_or_state_of_a_thread() {
+  void no_test_inspects_the_stack_or_state_of_a_thread() {
     List<Path> tests =
         project.files(".java").stream()
             .filter(file -> !isMain(file))
-            .filter(file -> !file.endsWith("Meanwhile.java") && !file.endsWith("WithHeldWork.java"))
             .toList();
     assertNowhere(
         tests,

@@ -85,7 +85,7 @@ class StartIsSavedBeforeItIsShownTest {
               () -> {
                 log.advanceStart(3);
                 answered[0] = true;
-              });
+              }, () -> Meanwhile.isAwaited(log));
           assertThat(answered[0]).isFalse();
           assertThat(log.view().start()).isZero();
           throw new IOException("the first save fails");
@@ -105,7 +105,7 @@ class StartIsSavedBeforeItIsShownTest {
     watched.watch(
         (call, bytes) -> {
           if (call.kind() == DiskCall.Kind.RENAME && !meanwhile.isStarted()) {
-            meanwhile.start(() -> other.advanceStart(5));
+            meanwhile.start(() -> other.advanceStart(5), () -> other.startToSave() == 5);
           }
         });
     log.advanceStart(3);

@@ -74,6 +74,16 @@ class TakenAwayWhileReadTest {
     };
 
     abstract void take(Lab lab) throws IOException;
+
+    /** Whether it has come to the step before it locks a segment that the reader may hold. */
+    boolean mayNeedSegment(PartitionLog log) {
+      return switch (this) {
+        case RETENTION -> log.view().segmentCount() == 1;
+        case TRUNCATION_BEFORE_IT, TRUNCATION_WITHIN_IT -> Meanwhile.isLocked(log);
+        case APPENDS_THAT_ROLL -> false;
+        case DELETION -> log.isClosed();
+      };
+    }
   }
 
   /** How a reader looks for the wanted record. */
@@ -148,7 +158,8 @@ class TakenAwayWhileReadTest {
       disk.watch(
           (called, bytes) -> {
             if (callsLeft.decrementAndGet() == 0) {
-              other.start(() -> way.take(lab));
+              boolean holds = log.view().segmentList().stream().anyMatch(Meanwhile::holds);
+              other.start(() -> way.take(lab), () -> holds && way.mayNeedSegment(log));
             }
           });
       try {
@@ -159,6 +170,7 @@ class TakenAwayWhileReadTest {
         throw new AssertionError(what, e);
       }
       if (!other.isStarted()) {
+        callsLeft.set(0); // The calls of the shutdown do not count.
         return false;
       }
       other.join();

@@ -1,7 +1,13 @@
 package io.tidelog.store;
 
+import io.tidelog.log.PartitionLog;
+import io.tidelog.segment.Segment;
+import java.lang.reflect.Field;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 
 /**
  * Work that another thread does at a moment of the test's choice, as far as it gets: until it ends,
@@ -23,26 +29,52 @@ public final class Meanwhile {
     return task != null;
   }
 
-  /** Starts the work; returns when it has ended or waits. */
-  public void start(Work work) {
+  /**
+   * Starts the work, and returns when it has ended or has to wait.
+   *
+   * @param hasToWait whether the work has reached a lock that the caller holds
+   */
+  public void start(Work work, BooleanSupplier hasToWait) {
     task =
         new FutureTask<>(
             () -> {
               work.run();
               return null;
             });
-    Thread thread = new Thread(task, "meanwhile");
-    thread.start();
-    while (isRunning(thread.getState())) {
+    new Thread(task, "meanwhile").start();
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+    while (!task.isDone() && !hasToWait.getAsBoolean()) {
+      if (System.nanoTime() - deadline > 0) {
+        throw new AssertionError("The work has neither ended nor reached the expected lock");
+      }
       Thread.onSpinWait();
     }
   }
 
-  private static boolean isRunning(Thread.State state) {
-    return switch (state) {
-      case NEW, RUNNABLE, TIMED_WAITING -> true;
-      case BLOCKED, WAITING, TERMINATED -> false;
-    };
+  /** Whether a thread waits for one of a log's locks. */
+  public static boolean isAwaited(PartitionLog log) {
+    return Stream.of("flushLock", "lock")
+        .anyMatch(name -> ((ReentrantLock) field(log, name)).hasQueuedThreads());
+  }
+
+  /** Whether a thread has begun to flush, truncate or close a log, or to delete its segments. */
+  public static boolean isLocked(PartitionLog log) {
+    return ((ReentrantLock) field(log, "flushLock")).isLocked();
+  }
+
+  /** Whether the caller keeps a segment from being retired. */
+  public static boolean holds(Segment segment) {
+    return Thread.holdsLock(segment) || Thread.holdsLock(field(segment, "log"));
+  }
+
+  private static Object field(Object owner, String name) {
+    try {
+      Field field = owner.getClass().getDeclaredField(name);
+      field.setAccessible(true);
+      return field.get(owner);
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError(e.getMessage(), e);
+    }
   }
 
   /** Waits until the work has ended, and throws what it threw. */
