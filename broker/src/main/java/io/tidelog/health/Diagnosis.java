@@ -18,11 +18,13 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -40,6 +42,7 @@ public final class Diagnosis {
   private static final int SAFE_REPLICAS = 3;
   private static final int LOW_SPACE_PERCENT = 5;
   private static final long EXPIRY_WARNING_MS = Duration.ofDays(30).toMillis();
+  private static final Set<Kind> OFFLINE_DISK = EnumSet.of(Kind.DISK_FAILED, Kind.DISK_FULL);
   private static final Comparator<String> USERS_FIRST =
       Comparator.<String, Boolean>comparing(Topic::isInternal).thenComparing(name -> name);
 
@@ -110,7 +113,7 @@ public final class Diagnosis {
   }
 
   private static String ifGone(int node) {
-    return "If it is gone for good, start an empty node with its id and address, or check with `tidelog cluster remove-node %d` whether the others can do without it."
+    return "If node %1$d has lost its disk, run `tidelog cluster replace-disk %1$d` first. If it is gone for good, check with `tidelog cluster remove-node %1$d` whether the others can do without it."
         .formatted(node);
   }
 
@@ -215,8 +218,16 @@ public final class Diagnosis {
   private void partitions(Kind kind, List<Partition> affected) {
     affected.sort(
         Comparator.comparing(Partition::topic, USERS_FIRST).thenComparingInt(Partition::index));
-    List<Integer> missing =
-        affected.stream().flatMap(one -> missing(kind, one).stream()).distinct().sorted().toList();
+    Set<Integer> missing = new TreeSet<>();
+    Set<Finding> causes = new HashSet<>(); // Has null if something is unexplained.
+    for (Partition partition : affected) {
+      List<Integer> replicas = missing(kind, partition);
+      missing.addAll(replicas);
+      replicas.forEach(id -> causes.add(whyMissing(partition, id)));
+      if (replicas.isEmpty()) {
+        causes.add(null);
+      }
+    }
     List<Integer> down = missing.stream().filter(id -> !up.contains(id)).toList();
     String advice =
         !down.isEmpty()
@@ -246,39 +257,28 @@ public final class Diagnosis {
                         problem,
                         some(affected.stream().map(Partition::name).toList())),
                 advice,
-                missing,
+                List.copyOf(missing),
                 affected.stream().map(Partition::topic).distinct().limit(MAX_SHOWN).toList())
-            .causedBy(commonCause(kind, affected)));
+            .causedBy(causes.size() == 1 ? causes.iterator().next() : null));
   }
 
   private List<Integer> missing(Kind kind, Partition partition) {
+    List<Integer> inSync = inSync(partition);
     return Stream.concat(
             partition.replicas().stream(),
             kind == Kind.UNDER_MIN_ISR ? partition.adding().stream() : Stream.empty())
-        .filter(id -> !inSync(partition).contains(id))
+        .filter(id -> !inSync.contains(id))
         .toList();
   }
 
-  /** The one finding that explains every missing replica of these partitions, or null. */
-  private Finding commonCause(Kind kind, List<Partition> affected) {
-    Finding brokersDown = brokersDown();
-    Set<Finding> causes = new HashSet<>();
-    for (Partition partition : affected) {
-      List<Integer> missing = missing(kind, partition);
-      if (missing.isEmpty()) {
-        return null;
-      }
-      for (int id : missing) {
-        if (up.contains(id) && !partition.offline().contains(id)) {
-          return null;
-        }
-        causes.add(
-            up.contains(id)
-                ? only(one -> one.kind() == Kind.DISK_FAILED && one.nodes().contains(id))
-                : brokersDown);
-      }
+  /** The finding that explains why this broker's replica is not in sync, or null. */
+  private Finding whyMissing(Partition partition, int broker) {
+    if (!up.contains(broker)) {
+      return brokersDown();
     }
-    return causes.size() == 1 ? causes.iterator().next() : null;
+    return partition.offline().contains(broker)
+        ? only(one -> OFFLINE_DISK.contains(one.kind()) && one.nodes().contains(broker))
+        : null;
   }
 
   /** Names an unclean election only where no other can help. */

@@ -137,6 +137,24 @@ class FindingGroupTest {
   }
 
   @Test
+  void a_full_directory_explains_the_replicas_that_the_metadata_has_offline() {
+    Directory full = new Directory("/c", 100L << 30, 0, true, null);
+
+    assertThat(
+            groups(
+                List.of(running(1, GOOD), running(2, GOOD), running(3, full)),
+                quorumWithout(),
+                offlineOnThree()))
+        .containsExactly("failed: disk-full [under-replicated]");
+    assertThat(
+            groups(
+                List.of(running(1, GOOD), running(2, GOOD), running(3, full, FAILED)),
+                quorumWithout(),
+                offlineOnThree()))
+        .contains("warning: under-replicated []");
+  }
+
+  @Test
   void a_finding_with_two_causes_stays_on_its_own() {
     List<Broker> brokers = List.of(running(1, GOOD), dead(2), running(3, GOOD, FAILED));
 
