@@ -31,8 +31,8 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.internals.Topic;
 
 /**
- * The rules of health: a pure function from facts to findings. A finding gets a cause only if the
- * facts prove that the cause explains all of it. A finding about lost or corrupt records never gets
+ * The rules of health: a pure function from facts to findings. A finding gets a cause only if that
+ * cause explains all of it. A finding about lost or corrupt records never gets
  * one, so that it is never shown beneath another.
  */
 public final class Diagnosis {
@@ -223,8 +223,13 @@ public final class Diagnosis {
     for (Partition partition : affected) {
       List<Integer> replicas = missing(kind, partition);
       missing.addAll(replicas);
-      replicas.forEach(id -> causes.add(whyMissing(partition, id)));
-      if (replicas.isEmpty()) {
+      // Without a leader, a running replica cannot catch up, so it needs no cause of its own.
+      List<Integer> toExplain =
+          replicas.stream()
+              .filter(id -> kind != Kind.OFFLINE_PARTITIONS || !runs(partition, id))
+              .toList();
+      toExplain.forEach(id -> causes.add(whyMissing(partition, id)));
+      if (toExplain.isEmpty()) {
         causes.add(null);
       }
     }
@@ -259,7 +264,7 @@ public final class Diagnosis {
                 advice,
                 List.copyOf(missing),
                 affected.stream().map(Partition::topic).distinct().limit(MAX_SHOWN).toList())
-            .causedBy(causes.size() == 1 ? causes.iterator().next() : null));
+            .causedBy(sole(causes)));
   }
 
   private List<Integer> missing(Kind kind, Partition partition) {
@@ -271,14 +276,18 @@ public final class Diagnosis {
         .toList();
   }
 
+  private boolean runs(Partition partition, int broker) {
+    return up.contains(broker) && !partition.offline().contains(broker);
+  }
+
   /** The finding that explains why this broker's replica is not in sync, or null. */
   private Finding whyMissing(Partition partition, int broker) {
     if (!up.contains(broker)) {
       return brokersDown();
     }
-    return partition.offline().contains(broker)
-        ? only(one -> OFFLINE_DISK.contains(one.kind()) && one.nodes().contains(broker))
-        : null;
+    return runs(partition, broker)
+        ? null
+        : only(one -> OFFLINE_DISK.contains(one.kind()) && one.nodes().contains(broker));
   }
 
   /** Names an unclean election only where no other can help. */
@@ -476,7 +485,11 @@ public final class Diagnosis {
         String detail = "broker %d: %s".formatted(broker.id(), problem.detail());
         List<String> topics = problem.topic().isEmpty() ? List.of() : List.of(problem.topic());
         String advice = problem.advice().isEmpty() ? adviceFor(problem.kind()) : problem.advice();
-        found.add(problem.kind().found(1, detail, advice, List.of(broker.id()), topics));
+        found.add(
+            problem
+                .kind()
+                .found(1, detail, advice, List.of(broker.id()), topics)
+                .causedBy(lagsWithoutLeader(problem) ? only(Kind.OFFLINE_PARTITIONS) : null));
       }
     }
     checkIfUsed(
@@ -496,6 +509,16 @@ public final class Diagnosis {
           "Give every broker a tidelog.registry.address.");
     }
     checkIfUsed(Check.REGISTRY, "the schema registry", "the schemas can be read and written");
+  }
+
+  /** A report names the partition only in its detail. */
+  private boolean lagsWithoutLeader(FeatureReport.Problem problem) {
+    if (problem.kind() != Kind.BACKUP_LAGGING) {
+      return false;
+    }
+    List<String> words = List.of(problem.detail().split("[ :]"));
+    return facts.partitions().stream()
+        .anyMatch(one -> !up.contains(one.leader()) && words.contains(one.name()));
   }
 
   private void checkBackup() {
@@ -518,11 +541,15 @@ public final class Diagnosis {
                 : "restore point %d has the state of %d s ago"
                     .formatted(backup.point(), backup.ageMs() / 1000);
         if (backup.isStale() || backup.point() == 0 || !backup.error().isEmpty()) {
-          onBroker(
-              backup.isStale() ? Kind.BACKUP_STALE : Kind.BACKUP_FAILING,
-              broker.id(),
-              state + ": " + (backup.error().isEmpty() ? "it is still uploading" : backup.error()),
-              "Clients are served, but newer changes have no backup. Remove the cause, and the backup catches up.");
+          String why = backup.error().isEmpty() ? "it is still uploading" : backup.error();
+          String advice =
+              "Newer changes have no backup. Remove the cause, and the backup catches up.";
+          // The writer's error starts with the broker that it has waited for.
+          boolean needsSilent = silent.stream().anyMatch(id -> why.matches("broker " + id + "\\D.*"));
+          found.add(
+              (backup.isStale() ? Kind.BACKUP_STALE : Kind.BACKUP_FAILING)
+                  .found(1, state + ": " + why, advice, List.of(broker.id()), List.of())
+                  .causedBy(needsSilent ? brokersDown() : null));
         }
         ok(Check.BACKUP, state);
       }
@@ -603,8 +630,11 @@ public final class Diagnosis {
 
   /** Null unless exactly one of the findings so far matches. */
   private Finding only(Predicate<Finding> property) {
-    List<Finding> matches = found.stream().filter(property).toList();
-    return matches.size() == 1 ? matches.get(0) : null;
+    return sole(found.stream().filter(property).toList());
+  }
+
+  private static Finding sole(Collection<Finding> findings) {
+    return findings.size() == 1 ? findings.iterator().next() : null;
   }
 
   private List<Integer> brokers(Predicate<Broker> property) {
@@ -615,20 +645,23 @@ public final class Diagnosis {
   private static List<Finding> shortened(List<Finding> all) {
     List<Finding> shown = new ArrayList<>();
     Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
+    Map<Kind, Set<Finding>> causes = new EnumMap<>(Kind.class);
     for (Finding finding : all) {
       if (finding.kind() == null
           || finding.check() == Check.DISK
           || counts.merge(finding.kind(), 1, Integer::sum) <= MAX_SHOWN) {
         shown.add(finding);
+      } else {
+        causes.computeIfAbsent(finding.kind(), first -> new HashSet<>()).add(finding.cause());
       }
     }
-    counts.forEach(
-        (kind, count) -> {
-          int more = count - MAX_SHOWN;
-          if (more > 0) {
-            String advice = "Check again after the others are solved.";
-            shown.add(kind.found(more, "and " + more + " more", advice, List.of(), List.of()));
-          }
+    causes.forEach(
+        (kind, ofRest) -> {
+          int more = counts.get(kind) - MAX_SHOWN;
+          String advice = "Check again after the others are solved.";
+          shown.add(
+              kind.found(more, "and " + more + " more", advice, List.of(), List.of())
+                  .causedBy(sole(ofRest)));
         });
     return shown;
   }

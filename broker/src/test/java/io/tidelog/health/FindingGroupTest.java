@@ -11,6 +11,7 @@ import io.tidelog.health.NodeReport.Directory;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -152,6 +153,76 @@ class FindingGroupTest {
                 quorumWithout(),
                 offlineOnThree()))
         .contains("warning: under-replicated []");
+  }
+
+  private static Partition withoutLeader(int index) {
+    return new Partition("orders", index, -1, ALL, List.of(), 2);
+  }
+
+  private static Broker writer(String error, int... lagging) {
+    List<FeatureReport.Problem> lags =
+        IntStream.of(lagging)
+            .mapToObj(
+                index ->
+                    new FeatureReport.Problem(
+                        Finding.Kind.BACKUP_LAGGING,
+                        "orders",
+                        "the restore points have no complete copy of orders-" + index + ": why",
+                        "Remove the cause."))
+            .toList();
+    BackupStatus status = new BackupStatus(1, 7, 20_000, false, error);
+    return running(1, List.of(), new FeatureReport(Set.of(), lags, status), GOOD);
+  }
+
+  @Test
+  void partitions_that_wait_for_a_dead_node_after_a_crash_of_all_are_its_consequence() {
+    assertThat(
+            groups(
+                List.of(running(1, GOOD), running(2, GOOD), dead(3)),
+                quorumWithout(3),
+                withoutLeader(0)))
+        .singleElement()
+        .asString()
+        .startsWith("failed: broker-down [offline-partitions,");
+    assertThat(
+            groups(
+                List.of(running(1, GOOD), running(2, GOOD), running(3, GOOD), dead(4)),
+                quorumWithout(),
+                withoutLeader(0)))
+        .startsWith("failed: offline-partitions []");
+  }
+
+  @Test
+  void a_dead_node_explains_a_failing_backup_only_if_the_writer_waits_for_it() {
+    Quorum none = quorumWithout(2, 3);
+
+    assertThat(groups(List.of(writer("broker 3: refused"), dead(2), dead(3)), none))
+        .singleElement()
+        .asString()
+        .contains("broker-down", "backup-failing");
+    for (String error : List.of("no space left", "broker 30: refused")) {
+      assertThat(groups(List.of(writer(error), dead(2), dead(3)), none))
+          .contains("warning: backup-failing []");
+    }
+  }
+
+  @Test
+  void a_missing_leader_explains_the_lag_of_its_own_partition_in_the_backup() {
+    int[] many = IntStream.range(0, 15).toArray();
+    Partition[] offline =
+        IntStream.of(many).mapToObj(FindingGroupTest::withoutLeader).toArray(Partition[]::new);
+
+    assertThat(
+            groups(List.of(writer("", many), running(2, GOOD), dead(3)), quorumWithout(3), offline))
+        .singleElement()
+        .asString()
+        .contains("broker-down", "backup-lagging");
+    assertThat(
+            groups(
+                List.of(writer("", 10), running(2, GOOD), dead(3)),
+                quorumWithout(3),
+                withoutLeader(1)))
+        .contains("warning: backup-lagging []");
   }
 
   @Test
