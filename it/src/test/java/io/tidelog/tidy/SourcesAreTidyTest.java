@@ -90,6 +90,11 @@ class SourcesAreTidyTest {
   }
 
   @Test
+  void no_text_has_the_markers_of_a_merge_conflict() {
+    assertNowhere(project.texts(), "^(<{7}|>{7}) ");
+  }
+
+  @Test
   void no_text_names_a_directory_of_one_machine() {
     assertNowhere(project.texts(), "(?<![\\w.])/(work|root|ho" + "me)/\\w");
   }
