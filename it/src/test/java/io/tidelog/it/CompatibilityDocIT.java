@@ -41,7 +41,7 @@ class CompatibilityDocIT {
     Path wanted = Path.of("target", "compatibility.md").toAbsolutePath();
     Files.writeString(wanted, text.substring(0, start) + table + text.substring(end + 1));
     assertThat(Files.readString(wanted))
-        .as("To bring the document up to date: cp %s %s", wanted, document)
+        .withFailMessage("The table of APIs is out of date. Run: cp %s %s", wanted, document)
         .isEqualTo(text);
   }
 
