@@ -1,10 +1,9 @@
 package io.tidelog.bench;
 
-import io.tidelog.bench.load.Serving;
-
 import io.tidelog.bench.cluster.FirstMinute;
 import io.tidelog.bench.embedded.TypicalUse;
 import io.tidelog.bench.life.Start;
+import io.tidelog.bench.load.Serving;
 import io.tidelog.bench.result.Comparison;
 import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.result.Report;
@@ -50,18 +49,20 @@ public final class Baseline {
   /** The names that stand for several loads. */
   private static final Map<String, List<String>> GROUPS =
       Map.of(
-          LARGE, List.of("produce-1m", "produce-zstd", "fetch-64k", "java-consume"),
-          FETCH, List.of("fetch-16k", "fetch-64k", "fetch-256k"),
+          LARGE,
+          List.of("produce-1m", "produce-zstd", "fetch-64k", "java-consume"),
+          FETCH,
+          List.of("fetch-16k", "fetch-64k", "fetch-256k"),
           BROKER,
           List.of(
-          START,
-          "produce-1k",
-          "produce-16k",
-          "produce-1m",
-          "produce-zstd",
-          "fetch-16k",
-          "java-produce",
-          "java-consume"));
+              START,
+              "produce-1k",
+              "produce-16k",
+              "produce-1m",
+              "produce-zstd",
+              "fetch-16k",
+              "java-produce",
+              "java-consume"));
 
   private static final Set<String> FIGURES =
       Set.of("broker CPU", "first record", "resident", "shallow", "deep");
@@ -104,7 +105,8 @@ public final class Baseline {
     }
     requireKnown(names, plan);
     double maxRatio = names.contains(LARGE) || names.contains(FETCH) ? 1 : MAX_RATIO;
-    names = names.stream().flatMap(name -> GROUPS.getOrDefault(name, List.of(name)).stream()).toList();
+    names =
+        names.stream().flatMap(name -> GROUPS.getOrDefault(name, List.of(name)).stream()).toList();
     Path launcher = Path.of(args[0]);
     Path otherLauncher = Path.of(args[3]);
     Server current = new TidelogServer(launcher);
@@ -161,7 +163,9 @@ public final class Baseline {
               TypicalUse.ofProcess(theirs, warm)));
       rows.addAll(
           pairs.run(
-              "test-embedded", besideBaseline(TypicalUse.TIME, TypicalUse.CLIENT, TypicalUse.REPEATED, TypicalUse.LATER_CLIENT),
+              "test-embedded",
+              besideBaseline(
+                  TypicalUse.TIME, TypicalUse.CLIENT, TypicalUse.REPEATED, TypicalUse.LATER_CLIENT),
               TypicalUse.ofEmbedded(java, ours, warm),
               TypicalUse.ofEmbedded(java, theirs, warm)));
       return rows;

@@ -32,8 +32,8 @@ import org.apache.kafka.common.internals.Topic;
 
 /**
  * The rules of health: a pure function from facts to findings. A finding gets a cause only if that
- * cause explains all of it. A finding about lost or corrupt records never gets
- * one, so that it is never shown beneath another.
+ * cause explains all of it. A finding about lost or corrupt records never gets one, so that it is
+ * never shown beneath another.
  */
 public final class Diagnosis {
   /** Of the names in a detail, and of the findings of one kind. */
@@ -545,7 +545,8 @@ public final class Diagnosis {
           String advice =
               "Newer changes have no backup. Remove the cause, and the backup catches up.";
           // The writer's error starts with the broker that it has waited for.
-          boolean needsSilent = silent.stream().anyMatch(id -> why.matches("broker " + id + "\\D.*"));
+          boolean needsSilent =
+              silent.stream().anyMatch(id -> why.matches("broker " + id + "\\D.*"));
           found.add(
               (backup.isStale() ? Kind.BACKUP_STALE : Kind.BACKUP_FAILING)
                   .found(1, state + ": " + why, advice, List.of(broker.id()), List.of())

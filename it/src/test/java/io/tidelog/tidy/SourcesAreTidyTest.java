@@ -73,10 +73,7 @@ class SourcesAreTidyTest {
 
   @Test
   void no_test_inspects_the_stack_or_state_of_a_thread() {
-    List<Path> tests =
-        project.files(".java").stream()
-            .filter(file -> !isMain(file))
-            .toList();
+    List<Path> tests = project.files(".java").stream().filter(file -> !isMain(file)).toList();
     assertNowhere(
         tests,
         "getAllStack"

@@ -88,7 +88,8 @@ final class CachedData {
     /** Whether an offset follows within so many bytes, if the records keep their average size. */
     boolean endsWithin(long gapBytes, long offset) {
       return offset >= toOffset
-          && (double) (offset - toOffset) * (to - from) < (double) gapBytes * (toOffset - fromOffset);
+          && (double) (offset - toOffset) * (to - from)
+              < (double) gapBytes * (toOffset - fromOffset);
     }
 
     boolean beginsLike(Range other) {

@@ -88,8 +88,14 @@ final class LastBatchRepair {
     // Only a clean shutdown shows where a batch ends that has a gap before it.
     boolean isProven =
         right == expected || (checkpoints.isCleanShutdown() && files.nextBase(base).isEmpty());
-    if (!isProven || !BaseOffsetRule.isLastBatchMisplaced(
-        baseOffset, nextOffset, expected, start, end, end != LogPart.OPEN || mayBeCompacted(log))) {
+    if (!isProven
+        || !BaseOffsetRule.isLastBatchMisplaced(
+            baseOffset,
+            nextOffset,
+            expected,
+            start,
+            end,
+            end != LogPart.OPEN || mayBeCompacted(log))) {
       return Optional.empty();
     }
     int at = position + RecordBatch.BASE_OFFSET_AT;

@@ -85,7 +85,8 @@ class StartIsSavedBeforeItIsShownTest {
               () -> {
                 log.advanceStart(3);
                 answered[0] = true;
-              }, () -> Meanwhile.isAwaited(log));
+              },
+              () -> Meanwhile.isAwaited(log));
           assertThat(answered[0]).isFalse();
           assertThat(log.view().start()).isZero();
           throw new IOException("the first save fails");

@@ -1,11 +1,10 @@
 package io.tidelog.bench.load;
 
-import io.tidelog.bench.run.PageCache;
-
 import io.tidelog.bench.floor.SendfileFloor;
 import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.result.Sample;
 import io.tidelog.bench.run.Load;
+import io.tidelog.bench.run.PageCache;
 import io.tidelog.bench.run.Plan;
 import io.tidelog.bench.run.Subject;
 import io.tidelog.bench.server.RunningServer;

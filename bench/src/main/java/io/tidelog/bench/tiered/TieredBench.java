@@ -1,7 +1,5 @@
 package io.tidelog.bench.tiered;
 
-import io.tidelog.bench.server.TidelogServer;
-
 import io.tidelog.bench.result.ResultFile;
 import io.tidelog.bench.result.Surroundings;
 import io.tidelog.bench.run.Scratch;
@@ -9,6 +7,7 @@ import io.tidelog.bench.server.ConfiguredTidelog;
 import io.tidelog.bench.server.KafkaServer;
 import io.tidelog.bench.server.RunningServer;
 import io.tidelog.bench.server.Server;
+import io.tidelog.bench.server.TidelogServer;
 import io.tidelog.bench.tiered.ManySegments.Startup;
 import io.tidelog.bench.wire.Payload;
 import io.tidelog.bench.wire.Topic;

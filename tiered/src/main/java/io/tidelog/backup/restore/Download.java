@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
-import java.util.Arrays;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -73,7 +72,8 @@ final class Download implements AutoCloseable {
     }
     spans
         .values()
-        .removeIf(span -> span.runs < 2 || span.to - span.from > 4 * span.usedBytes + REQUEST_BYTES);
+        .removeIf(
+            span -> span.runs < 2 || span.to - span.from > 4 * span.usedBytes + REQUEST_BYTES);
   }
 
   /** Null if the run has no span. */

@@ -29,7 +29,8 @@ class DownloadTest {
 
   @BeforeEach
   void open(@TempDir Path store) {
-    archive = Archive.of(Map.of("tidelog.backup.location", store.toUri().toString()), new NioDisk());
+    archive =
+        Archive.of(Map.of("tidelog.backup.location", store.toUri().toString()), new NioDisk());
   }
 
   @AfterEach
