@@ -74,7 +74,7 @@ public final class Baseline {
    */
   private record Effort(int rounds, Plan plan) {
     /** More and shorter pairs than beside Kafka, because the difference to detect is small. */
-    static final Effort FULL = of("baseline", 3, 11, 6);
+    static final Effort FULL = of("baseline", 3, 11, 8);
 
     static final Effort QUICK = of("baseline-quick", 2, 5, 4);
     static final Effort TRY = new Effort(1, Plan.TRY);
