@@ -78,6 +78,14 @@ final class LastBatchRepair {
     return files.nextBase(base).orElse(wouldEndTooEarly ? reached : LogPart.OPEN);
   }
 
+  /** Only the recovery point of a clean shutdown shows where a batch after a gap ends. */
+  private boolean endedAtShutdown(PartitionDirectory files, long base, long end) {
+    return checkpoints.isCleanShutdown()
+        && checkpoints.offset(Kind.RECOVERY_POINT, target.partition()) > 0
+        && checkpoints.offset(Kind.HIGH_WATERMARK, target.partition()) <= end
+        && files.nextBase(base).isEmpty();
+  }
+
   private Optional<RepairStep> correct(PartitionDirectory files, long base) throws IOException {
     nextOffset = base;
     files.forEachHeader(base, this::visit);
@@ -85,9 +93,7 @@ final class LastBatchRepair {
     long start = checkpoints.offset(Kind.LOG_START, target.partition());
     long end = knownEnd(files, base);
     long right = end == LogPart.OPEN ? expected : end - (nextOffset - baseOffset);
-    // Only a clean shutdown shows where a batch ends that has a gap before it.
-    boolean isProven =
-        right == expected || (checkpoints.isCleanShutdown() && files.nextBase(base).isEmpty());
+    boolean isProven = right == expected || endedAtShutdown(files, base, end);
     if (!isProven
         || !BaseOffsetRule.isLastBatchMisplaced(
             baseOffset,

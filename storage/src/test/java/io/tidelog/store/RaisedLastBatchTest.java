@@ -176,6 +176,30 @@ class RaisedLastBatchTest {
     }
   }
 
+  @Test
+  void repair_takes_no_high_watermark_for_the_end_of_the_log() throws IOException {
+    write(Shape.AFTER_A_GAP);
+    new OffsetCheckpoint(disk, DATA, OffsetCheckpoint.Kind.RECOVERY_POINT).write(Map.of());
+    new OffsetCheckpoint(disk, DATA, OffsetCheckpoint.Kind.HIGH_WATERMARK)
+        .write(Map.of(Lab.ORDERS, 10L));
+
+    repair();
+
+    requireWhole(Shape.AFTER_A_GAP);
+  }
+
+  @Test
+  void repair_moves_no_batch_to_a_recovery_point_below_the_high_watermark() throws IOException {
+    write(Shape.AFTER_A_GAP);
+    new OffsetCheckpoint(disk, DATA, OffsetCheckpoint.Kind.RECOVERY_POINT)
+        .write(Map.of(Lab.ORDERS, 11L));
+    disk.delete(FOLDER.resolve("00000000000000000012.snapshot"));
+
+    repair();
+
+    assertThat(FullScan.of(disk, FOLDER).lastBatch().header().baseOffset()).isEqualTo(10);
+  }
+
   private void repair() throws IOException {
     Repair repair = new Repair(disk, DATA, VerifyOptions.batches().withThreads(1));
     assertThat(repair.apply(Path.of("/quarantine"), step -> {})).matches(Repair.Plan::isSound);
