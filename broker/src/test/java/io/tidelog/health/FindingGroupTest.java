@@ -174,6 +174,12 @@ class FindingGroupTest {
     return running(1, List.of(), new FeatureReport(Set.of(), lags, status), GOOD);
   }
 
+  /** A broker with the same backup location as the writer. */
+  private static Broker standby(int id) {
+    BackupStatus status = new BackupStatus(1, 0, 0, false, "");
+    return running(id, List.of(), new FeatureReport(Set.of(), List.of(), status), GOOD);
+  }
+
   @Test
   void partitions_that_wait_for_a_dead_node_after_a_crash_of_all_are_its_consequence() {
     assertThat(
@@ -212,16 +218,13 @@ class FindingGroupTest {
     Partition[] offline =
         IntStream.of(many).mapToObj(FindingGroupTest::withoutLeader).toArray(Partition[]::new);
 
-    assertThat(
-            groups(List.of(writer("", many), running(2, GOOD), dead(3)), quorumWithout(3), offline))
+    assertThat(groups(List.of(writer("", many), standby(2), dead(3)), quorumWithout(3), offline))
         .singleElement()
         .asString()
         .contains("broker-down", "backup-lagging");
     assertThat(
             groups(
-                List.of(writer("", 10), running(2, GOOD), dead(3)),
-                quorumWithout(3),
-                withoutLeader(1)))
+                List.of(writer("", 10), standby(2), dead(3)), quorumWithout(3), withoutLeader(1)))
         .contains("warning: backup-lagging []");
   }
 
