@@ -171,7 +171,18 @@ final class LogRecovery {
             ? SavedOffsets.endAtShutdown(disk, setting.directory(), known.recoveryPoint(), next)
             : LogPart.OPEN,
         scan.damage().stream().anyMatch(range -> range.part().endOffset() == base)
-            || mayHaveGaps());
+            || isGapOnRecord(next));
+  }
+
+  /**
+   * Compaction leaves the active segment alone, so the policy explains no gap there. Either the log
+   * is recorded to have reached the batch's end, or a replica may have copied the gap.
+   */
+  private boolean isGapOnRecord(long nextOffset) {
+    long cleanedTo =
+        SavedOffsets.cleanerOffsets(disk, setting.directory()).getOrDefault(partition, 0L);
+    boolean isReached = Math.max(known.reached(), cleanedTo) >= nextOffset;
+    return known.reached() == nextOffset || ((isReached || losses.isReplica()) && mayHaveGaps());
   }
 
   /** Reads the cleaner checkpoint, so it is called only for a log that has a gap. */

@@ -74,10 +74,10 @@ public final class BaseOffsetRule {
   /**
    * Whether the base offset of a log's last batch is too high, which no later batch can expose.
    *
-   * <p>The invariant: <b>a gap before the last batch never moves the end of a log.</b> If the batch
-   * ends beyond the known end, and would fit before it, the batch is wrong. Otherwise the gap needs
-   * an explanation, unless the batch ends exactly there. Appends leave a gap only below the log
-   * start offset.
+   * <p>The invariant: <b>an unexplained gap before the last batch never moves the end of a log.</b>
+   * If the batch ends beyond the known end, and would fit before it, the batch is wrong. Otherwise
+   * the gap needs an explanation, unless the batch ends exactly there. Appends leave a gap only
+   * below the log start offset.
    *
    * @param first the segment's base offset if the batch is its first valid one
    * @param knownEnd the log end offset if it was recorded, else {@link LogPart#OPEN}

@@ -2,6 +2,7 @@ package io.tidelog.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.checkpoint.CleanShutdownMarker;
 import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.OffsetRange;
@@ -20,6 +21,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** No later batch can contradict the base offset of a log's last batch. */
 class RaisedLastBatchTest {
@@ -101,14 +103,27 @@ class RaisedLastBatchTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"FIRST_OF_THE_LOG", "AFTER_A_BATCH", "FIRST_OF_A_SEGMENT"})
-  void after_a_crash_it_is_lost_if_the_log_is_not_compacted(Shape shape) throws IOException {
+  @EnumSource(mode = EnumSource.Mode.MATCH_NONE, names = ".*GAP")
+  void after_a_crash_it_is_lost(Shape shape) throws IOException {
     write(shape);
     raiseLastBatch(64);
     new Damage(disk).forgetCleanStop(DATA);
 
     try (Lab lab = Lab.open(disk, DATA, shape.configs()).harmed()) {
       requireLastBatchIsLost(lab.orders(), shape);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"compact", "delete"})
+  void a_single_node_keeps_a_gap_that_its_checkpoints_show(String policy) throws IOException {
+    write(Shape.AFTER_A_GAP);
+    disk.delete(DATA.resolve(CleanShutdownMarker.FILE_NAME));
+    new OffsetCheckpoint(disk, DATA, OffsetCheckpoint.Kind.CLEANER).write(Map.of());
+
+    try (Lab lab = Lab.open(disk, DATA, Map.of("cleanup.policy", policy)).harmed()) {
+      assertThat(lab.orders().lostRanges()).isEmpty();
+      assertThat(lab.orders().view().end()).isEqualTo(Shape.AFTER_A_GAP.end());
     }
   }
 
