@@ -164,10 +164,11 @@ public final class LogLosses {
             filled.add(new OffsetRange(walk.batch().baseOffset(), walk.batch().nextOffset()));
             continue;
           }
-          // The gaps in a compacted segment that is back are no loss.
+          // The gaps in a compacted segment that is back are no loss. What follows its last batch
+          // may have been another segment.
           OffsetRange read =
               log.settings().compacts() && walk.batch().nextOffset() > from
-                  ? new OffsetRange(from, view.endOf(i))
+                  ? new OffsetRange(from, walk.batch().nextOffset())
                   : new OffsetRange(walk.batch().baseOffset(), walk.batch().nextOffset());
           valid = LostRanges.with(valid, List.of(read));
         }

@@ -147,6 +147,29 @@ class LossesAreRecordedTest {
     assertThat(skippedAfterRestart()).isEmpty();
   }
 
+  @Test
+  void a_compacted_segment_that_is_put_back_does_not_restore_the_next_one() throws IOException {
+    try (Lab lab = lab()) {
+      for (int i = 10; i < 14; i++) {
+        Lab.append(lab.orders(), SimClock.START_MS + i, "value " + (i - 10));
+      }
+    }
+    byte[] records = new Damage(disk).bytes(log(4));
+    disk.delete(log(4));
+    disk.delete(log(8));
+    Map<String, String> compacted = Map.of("cleanup.policy", "compact");
+    try (Lab lab = Lab.open(disk, DATA, compacted).harmed()) {
+      assertThat(lab.orders().losses().skipped()).containsExactly(new OffsetRange(4, 12));
+    }
+
+    disk.create(log(4)).close();
+    new Damage(disk).append(log(4), records);
+
+    try (Lab lab = Lab.open(disk, DATA, compacted).harmed()) {
+      assertThat(lab.orders().losses().skipped()).containsExactly(new OffsetRange(8, 12));
+    }
+  }
+
   /** Healing writes such a batch over a corrupt range that consumers already skip. */
   @Test
   void a_filler_is_not_the_records_that_were_lost() throws IOException {
