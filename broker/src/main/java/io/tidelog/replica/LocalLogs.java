@@ -176,6 +176,14 @@ final class LocalLogs {
     }
     List<TopicPartition> names = reassigned.stream().map(PartitionLog::topicPartition).toList();
     LOG.info("Deleting the replicas of {}, which are no longer assigned to this broker", names);
+    for (PartitionLog log : reassigned) {
+      if (!log.losses().all().isEmpty()) {
+        LOG.warn(
+            "{} lost {}, and nobody gave them up. Health stops reporting that, because only this replica had it on record.",
+            log.topicPartition(),
+            Healer.describe(log.losses().all()));
+      }
+    }
     try {
       store.deleteAll(names);
     } catch (IOException e) {
