@@ -181,7 +181,10 @@ final class LogRecovery {
   private boolean isGapOnRecord(long nextOffset) {
     long cleanedTo =
         SavedOffsets.cleanerOffsets(disk, setting.directory()).getOrDefault(partition, 0L);
-    boolean isReached = Math.max(known.reached(), cleanedTo) >= nextOffset;
+    boolean isReached =
+        Math.max(known.reached(), cleanedTo) >= nextOffset
+            || disk.exists(
+                SegmentFiles.path(setting.directory(), nextOffset, SegmentFiles.SNAPSHOT));
     return known.reached() == nextOffset || ((isReached || losses.isReplica()) && mayHaveGaps());
   }
 
