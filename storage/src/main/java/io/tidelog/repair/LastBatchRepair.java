@@ -20,7 +20,7 @@ import java.util.Optional;
  * Corrects a base offset that is too high in the last batch of a log, which no later batch can
  * contradict. A gap before it proves the error if the log is not compacted and its end is unknown.
  * Otherwise the batch must end where a clean shutdown says, or fit exactly between its predecessor
- * and the next segment.
+ * and the next segment. A replica may have copied the gap, so it needs that exact fit.
  */
 final class LastBatchRepair {
   private final Target target;
@@ -93,7 +93,10 @@ final class LastBatchRepair {
     long start = checkpoints.offset(Kind.LOG_START, target.partition());
     long end = knownEnd(files, base);
     long right = end == LogPart.OPEN ? expected : end - (nextOffset - baseOffset);
-    boolean isProven = right == expected || endedAtShutdown(files, base, end);
+    boolean isProven =
+        checkpoints.hasReplicas()
+            ? right == expected && end != LogPart.OPEN
+            : right == expected || endedAtShutdown(files, base, end);
     if (!isProven
         || !BaseOffsetRule.isLastBatchMisplaced(
             baseOffset,

@@ -3,6 +3,7 @@ package io.tidelog.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.checkpoint.CleanShutdownMarker;
+import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.OffsetRange;
@@ -18,6 +19,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -63,9 +65,13 @@ class RaisedLastBatchTest {
 
   /** A follower writes the log, because only it can append after a gap. */
   private void write(Shape shape) throws IOException {
-    try (Replica replica = Replica.open(disk, DATA, shape.configs())) {
+    write(shape.configs(), shape.bases);
+  }
+
+  private void write(Map<String, String> configs, List<Long> bases) throws IOException {
+    try (Replica replica = Replica.open(disk, DATA, configs)) {
       replica.log.replica().becomeFollower(0);
-      for (long base : shape.bases) {
+      for (long base : bases) {
         ByteBuffer batch = Lab.batch(Compression.NONE, SimClock.START_MS + base, "a:1", "b:2");
         batch.putLong(RecordBatch.BASE_OFFSET_AT, base);
         batch.putInt(RecordBatch.PARTITION_LEADER_EPOCH_AT, 0);
@@ -124,6 +130,19 @@ class RaisedLastBatchTest {
     try (Lab lab = Lab.open(disk, DATA, Map.of("cleanup.policy", policy)).harmed()) {
       assertThat(lab.orders().lostRanges()).isEmpty();
       assertThat(lab.orders().view().end()).isEqualTo(Shape.AFTER_A_GAP.end());
+    }
+  }
+
+  /** A restore from a backup can leave such a log. */
+  @Test
+  void a_producer_snapshot_shows_the_gap_if_the_recovery_point_is_lost() throws IOException {
+    Shape shape = Shape.AFTER_A_GAP;
+    write(shape);
+    new Damage(disk).forgetCleanStop(DATA);
+
+    try (Lab lab = Lab.open(disk, DATA, shape.configs()).harmed()) {
+      assertThat(lab.orders().lostRanges()).isEmpty();
+      assertThat(lab.orders().view().end()).isEqualTo(shape.end());
     }
   }
 
@@ -211,6 +230,23 @@ class RaisedLastBatchTest {
     disk.delete(FOLDER.resolve("00000000000000000012.snapshot"));
 
     repair();
+
+    assertThat(FullScan.of(disk, FOLDER).lastBatch().header().baseOffset()).isEqualTo(10);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void repair_moves_no_batch_that_a_follower_may_have_copied(boolean isInCluster)
+      throws IOException {
+    write(Map.of(), isInCluster ? List.of(0L, 10L) : List.of(0L, 2L, 5L, 10L));
+    new MetaProperties("MkU3OEVBNTcwNTJENDM2Qk", 1, Optional.empty(), Map.of())
+        .withInCluster(isInCluster)
+        .write(disk, DATA);
+    new Damage(disk).forgetCleanStop(DATA);
+    new OffsetCheckpoint(disk, DATA, OffsetCheckpoint.Kind.HIGH_WATERMARK).write(Map.of());
+    new OffsetCheckpoint(disk, DATA, OffsetCheckpoint.Kind.CLEANER).write(Map.of());
+
+    new Repair(disk, DATA, VerifyOptions.batches()).apply(Path.of("/quarantine"), step -> {});
 
     assertThat(FullScan.of(disk, FOLDER).lastBatch().header().baseOffset()).isEqualTo(10);
   }
