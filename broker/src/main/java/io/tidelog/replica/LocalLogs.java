@@ -9,6 +9,7 @@ import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.metadata.Ids;
 import io.tidelog.metrics.TopicTraffic;
+import io.tidelog.producer.OffsetRange;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.NewPartition;
@@ -179,9 +180,9 @@ final class LocalLogs {
     for (PartitionLog log : reassigned) {
       if (!log.losses().all().isEmpty()) {
         LOG.warn(
-            "{} lost {}, and nobody gave them up. Health stops reporting that, because only this replica had it on record.",
+            "{} has a loss that nobody gave up. Health stops reporting it, because only this replica had it on record. Consumers skip: {}",
             log.topicPartition(),
-            Healer.describe(log.losses().all()));
+            log.losses().skipped().stream().map(OffsetRange::describe).toList());
       }
     }
     try {
