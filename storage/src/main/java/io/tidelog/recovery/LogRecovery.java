@@ -171,21 +171,24 @@ final class LogRecovery {
             ? SavedOffsets.endAtShutdown(disk, setting.directory(), known.recoveryPoint(), next)
             : LogPart.OPEN,
         scan.damage().stream().anyMatch(range -> range.part().endOffset() == base)
-            || isGapOnRecord(next));
+            || isGapOnRecord(next, scan.last().gap()));
   }
 
   /**
    * Compaction leaves the active segment alone, so the policy explains no gap there. Either the log
-   * is recorded to have reached the batch's end, or a replica may have copied the gap.
+   * is recorded to have reached the batch's end, or a replica may have copied the gap. It has not
+   * if its checkpoints are exactly where the batch would end without the gap.
    */
-  private boolean isGapOnRecord(long nextOffset) {
+  private boolean isGapOnRecord(long nextOffset, long gap) {
     long cleanedTo =
         SavedOffsets.cleanerOffsets(disk, setting.directory()).getOrDefault(partition, 0L);
+    // Repair writes a snapshot at any end, so it only stands in for a lost recovery point.
+    Path snapshot = SegmentFiles.path(setting.directory(), nextOffset, SegmentFiles.SNAPSHOT);
     boolean isReached =
         Math.max(known.reached(), cleanedTo) >= nextOffset
-            || disk.exists(
-                SegmentFiles.path(setting.directory(), nextOffset, SegmentFiles.SNAPSHOT));
-    return known.reached() == nextOffset || ((isReached || losses.isReplica()) && mayHaveGaps());
+            || (known.recoveryPoint() == 0 && disk.exists(snapshot));
+    boolean mayBeCopied = losses.isReplica() && known.reached() != nextOffset - gap;
+    return known.reached() == nextOffset || ((isReached || mayBeCopied) && mayHaveGaps());
   }
 
   /** Reads the cleaner checkpoint, so it is called only for a log that has a gap. */
