@@ -20,7 +20,7 @@ import java.util.Optional;
  * Corrects a base offset that is too high in the last batch of a log, which no later batch can
  * contradict. A gap before it proves the error if the log is not compacted and its end is unknown.
  * Otherwise the batch must end where a clean shutdown says, or fit exactly between its predecessor
- * and the next segment. A replica may have copied the gap, so it needs that exact fit.
+ * and the next segment. A replica may have copied the gap, so there the gap alone proves nothing.
  */
 final class LastBatchRepair {
   private final Target target;
@@ -94,8 +94,8 @@ final class LastBatchRepair {
     long end = knownEnd(files, base);
     long right = end == LogPart.OPEN ? expected : end - (nextOffset - baseOffset);
     boolean isProven =
-        checkpoints.hasReplicas()
-            ? right == expected && end != LogPart.OPEN
+        end == LogPart.OPEN
+            ? !checkpoints.hasReplicas()
             : right == expected || endedAtShutdown(files, base, end);
     if (!isProven
         || !BaseOffsetRule.isLastBatchMisplaced(

@@ -133,6 +133,33 @@ class RaisedLastBatchTest {
     }
   }
 
+  @ParameterizedTest
+  @EnumSource(mode = EnumSource.Mode.MATCH_NONE, names = ".*GAP")
+  void after_a_crash_a_replica_finds_it_by_its_checkpoints(Shape shape) throws IOException {
+    write(shape);
+    raiseLastBatch(1);
+    disk.delete(DATA.resolve(CleanShutdownMarker.FILE_NAME));
+
+    try (Replica replica = Replica.open(disk, DATA, shape.configs())) {
+      requireLastBatchIsLost(replica.log, shape);
+    }
+  }
+
+  @Test
+  void a_snapshot_that_repair_writes_does_not_confirm_it() throws IOException {
+    Shape shape = Shape.FIRST_OF_A_COMPACTED_SEGMENT;
+    write(shape);
+    raiseLastBatch(64);
+    disk.delete(DATA.resolve(CleanShutdownMarker.FILE_NAME));
+    disk.rename(
+        FOLDER.resolve("00000000000000000006.snapshot"),
+        FOLDER.resolve("00000000000000000070.snapshot"));
+
+    try (Lab lab = Lab.open(disk, DATA, shape.configs()).harmed()) {
+      requireLastBatchIsLost(lab.orders(), shape);
+    }
+  }
+
   /** A restore from a backup can leave such a log. */
   @Test
   void a_producer_snapshot_shows_the_gap_if_the_recovery_point_is_lost() throws IOException {
@@ -173,6 +200,24 @@ class RaisedLastBatchTest {
       assertThat(lab.orders().view().end()).isEqualTo(4);
       assertThat(Lab.values(lab.orders())).isEmpty();
     }
+  }
+
+  @ParameterizedTest
+  @EnumSource(Shape.class)
+  void repair_moves_it_back_in_a_cluster(Shape shape) throws IOException {
+    write(shape);
+    markDirectory(true);
+    raiseLastBatch(1);
+
+    repair();
+
+    requireWhole(shape);
+  }
+
+  private void markDirectory(boolean isInCluster) throws IOException {
+    new MetaProperties("MkU3OEVBNTcwNTJENDM2Qk", 1, Optional.empty(), Map.of())
+        .withInCluster(isInCluster)
+        .write(disk, DATA);
   }
 
   @ParameterizedTest
@@ -239,9 +284,7 @@ class RaisedLastBatchTest {
   void repair_moves_no_batch_that_a_follower_may_have_copied(boolean isInCluster)
       throws IOException {
     write(Map.of(), isInCluster ? List.of(0L, 10L) : List.of(0L, 2L, 5L, 10L));
-    new MetaProperties("MkU3OEVBNTcwNTJENDM2Qk", 1, Optional.empty(), Map.of())
-        .withInCluster(isInCluster)
-        .write(disk, DATA);
+    markDirectory(isInCluster);
     new Damage(disk).forgetCleanStop(DATA);
     new OffsetCheckpoint(disk, DATA, OffsetCheckpoint.Kind.HIGH_WATERMARK).write(Map.of());
     new OffsetCheckpoint(disk, DATA, OffsetCheckpoint.Kind.CLEANER).write(Map.of());
