@@ -5,6 +5,7 @@ import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.Limits;
 import io.tidelog.disk.Disk;
+import io.tidelog.log.LogLosses;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.metadata.Ids;
@@ -178,11 +179,14 @@ final class LocalLogs {
     List<TopicPartition> names = reassigned.stream().map(PartitionLog::topicPartition).toList();
     LOG.info("Deleting the replicas of {}, which are no longer assigned to this broker", names);
     for (PartitionLog log : reassigned) {
-      if (!log.losses().all().isEmpty()) {
+      LogLosses losses = log.losses();
+      if (!losses.all().isEmpty()) {
         LOG.warn(
-            "{} has a loss that nobody gave up. Health stops reporting it, because only this replica had it on record. Consumers skip: {}",
+            "{} has a loss that nobody gave up. Health stops reporting it, because only this replica had it on record. Lost: {}, reused: {}{}",
             log.topicPartition(),
-            log.losses().skipped().stream().map(OffsetRange::describe).toList());
+            losses.skipped().stream().map(OffsetRange::describe).toList(),
+            losses.reused().stream().map(OffsetRange::describe).toList(),
+            losses.hasRestarted() ? ", restarted at offset " + losses.restartedAt() : "");
       }
     }
     try {
