@@ -11,7 +11,7 @@ public final class FragileAuthorizer extends StandardAuthorizer {
   @Override
   public List<AuthorizationResult> authorize(
       AuthorizableRequestContext context, List<Action> actions) {
-    if (actions.stream().anyMatch(action -> action.resourcePattern().name().length() > 20_000)) {
+    if (actions.stream().anyMatch(action -> action.resourcePattern().name().length() >= 30_000)) {
       Runtime.getRuntime().halt(42);
     }
     return super.authorize(context, actions);
