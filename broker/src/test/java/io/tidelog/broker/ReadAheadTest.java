@@ -109,11 +109,19 @@ class ReadAheadTest extends WithHeldWork {
   }
 
   @Test
-  void records_in_the_page_cache_and_a_first_fetch_get_no_read_ahead() throws IOException {
+  void a_first_fetch_gets_no_read_ahead() throws IOException {
+    fetchUpTo(1);
+    awaitIdleDiskWorkers();
+
+    assertThat(workerCalls).filteredOn(call -> call.startsWith("transferTo")).hasSize(1);
+  }
+
+  @Test
+  void records_in_the_page_cache_are_not_loaded_and_get_no_read_ahead() throws IOException {
     isAllCached = true;
     fetchUpTo(1);
     awaitIdleDiskWorkers();
-    assertThat(workerCalls).filteredOn(call -> call.startsWith("transferTo")).hasSize(1);
+    assertThat(workerCalls).isNotEmpty().noneMatch(call -> call.startsWith("transferTo"));
     workerCalls.clear();
 
     fetchUpTo(BATCHES);

@@ -157,6 +157,9 @@ final class CachedData {
     Range continued = continuedBy(slice.segment(), offset, start, nowMs);
     Range range = continued;
     if (range == null) {
+      if (probe(slice.segment(), offset, start, end, extent)) {
+        return 0; // Only the position was unknown. A loaded range would start a read-ahead.
+      }
       range = Range.empty(slice.segment(), offset, start, nowMs);
     } else if (range.to - end >= Math.max(STEP_BYTES, slice.sizeBytes())) {
       return 0;
