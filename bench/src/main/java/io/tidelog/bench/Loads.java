@@ -110,6 +110,7 @@ final class Loads {
                 RawFigures.PER_REQUEST.atMost(1),
                 RawFigures.RATE,
                 RawFigures.PER_GIB.besideFloor().atMost(1.15))));
+    all.add(new RawFetch("fetch-wide", FOUR, 1, 100, perRequest(1)));
     all.add(new JavaProduce());
     all.add(new JavaConsume());
     all.add(new EndToEnd());

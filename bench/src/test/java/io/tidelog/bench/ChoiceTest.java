@@ -21,7 +21,7 @@ class ChoiceTest {
         .containsExactly("start", "idle", "restart", "crash");
     assertThat(all.ofRequests())
         .extracting(Load::name)
-        .hasSize(24)
+        .hasSize(25)
         .startsWith("produce-1k")
         .endsWith("compact-lz4");
   }

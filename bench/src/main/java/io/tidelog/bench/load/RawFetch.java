@@ -25,19 +25,26 @@ import java.util.Optional;
  * @param name what it is called
  * @param connections over how many connections; a floor has one
  * @param batches how many 16 KiB batches a request asks for
+ * @param partitions how many a request names, without a fetch session; only the first has records
  * @param figures what is asked of it
  */
-public record RawFetch(String name, int connections, int batches, List<Figure> figures)
+public record RawFetch(
+    String name, int connections, int batches, int partitions, List<Figure> figures)
     implements Load.OfRequests {
   private static final int DEPTH = 16;
 
   /** Reading writes nothing, so there may be more of it than there is memory. */
   private static final long NO_BOUND = Long.MAX_VALUE;
 
+  /** A fetch of one partition. */
+  public RawFetch(String name, int connections, int batches, List<Figure> figures) {
+    this(name, connections, batches, 1, figures);
+  }
+
   @Override
   public Subject on(RunningServer server, Plan plan) throws Exception {
     Serving serving = Serving.of(server, plan);
-    Written written = Written.fill(serving, plan.sizes().mostBytes());
+    Written written = Written.fill(serving, plan.sizes().mostBytes(), partitions);
     PageCache.writeBack();
     return new Running(serving, written);
   }

@@ -11,7 +11,7 @@ import java.time.Duration;
 import java.util.Map;
 
 /**
- * A topic of one partition that was filled with 16 KiB batches, to be read.
+ * A topic whose first partition was filled with 16 KiB batches, to be read.
  *
  * @param topic the topic
  * @param batchBytes exact size of each batch
@@ -32,10 +32,15 @@ record Written(Topic topic, int batchBytes, long records) {
   }
 
   static Written fill(Serving serving, long bytes) throws Exception {
+    return fill(serving, bytes, 1);
+  }
+
+  static Written fill(Serving serving, long bytes, int partitions) throws Exception {
     // One segment, because a fetch ends at the end of a segment and would be too short.
-    Topic topic = serving.shortLivedTopic(1, Map.of("segment.bytes", "" + Integer.MAX_VALUE));
+    Topic topic =
+        serving.shortLivedTopic(partitions, Map.of("segment.bytes", "" + Integer.MAX_VALUE));
     var batch = Payload.KIB_16.batch();
-    Pipeline pipeline = new Pipeline(serving.connect(1), ProduceWork.toAll(topic, batch), DEPTH);
+    Pipeline pipeline = new Pipeline(serving.connect(1), ProduceWork.toFirst(topic, batch), DEPTH);
     Tally tally = pipeline.run(Duration.ofMinutes(5), (bytes - 1) / batch.sizeInBytes());
     long records = tally.requests() * Payload.KIB_16.records();
     EndOffsets.requireAdded(topic, 0, records);

@@ -3,6 +3,7 @@ package io.tidelog.bench.wire;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
@@ -11,7 +12,10 @@ import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
-/** Fetches the first partition of a topic from its beginning, again and again, in equal steps. */
+/**
+ * Fetches the first partition of a topic from its beginning, again and again, in equal steps. Each
+ * request also names the other partitions, which are empty.
+ */
 public final class FetchWork implements Work {
   private static final short VERSION = 17;
   private static final int NO_SESSION = -1;
@@ -20,6 +24,7 @@ public final class FetchWork implements Work {
 
   private final ByteBuffer frame;
   private final int offsetAt;
+  private final int partitions;
   private final Step step;
   private final long steps;
   private long asked;
@@ -40,14 +45,18 @@ public final class FetchWork implements Work {
    */
   public FetchWork(Topic topic, Step step, long end) {
     this.step = step;
+    this.partitions = topic.partitions();
     this.steps = end / step.records;
     this.frame = frame(topic, step.bytes);
     this.offsetAt = Frame.find(frame, ByteBuffer.allocate(Long.BYTES).putLong(MARK).flip());
   }
 
   private static ByteBuffer frame(Topic topic, int bytes) {
-    FetchPartition partition =
-        new FetchPartition().setPartition(0).setFetchOffset(MARK).setPartitionMaxBytes(bytes);
+    List<FetchPartition> partitions =
+        IntStream.range(0, topic.partitions())
+            .mapToObj(index -> new FetchPartition().setPartition(index).setPartitionMaxBytes(bytes))
+            .toList();
+    partitions.get(0).setFetchOffset(MARK);
     return Frame.of(
         ApiKeys.FETCH,
         VERSION,
@@ -57,9 +66,7 @@ public final class FetchWork implements Work {
             .setMaxBytes(bytes)
             .setSessionId(0)
             .setSessionEpoch(NO_SESSION)
-            .setTopics(
-                List.of(
-                    new FetchTopic().setTopicId(topic.id()).setPartitions(List.of(partition)))));
+            .setTopics(List.of(new FetchTopic().setTopicId(topic.id()).setPartitions(partitions))));
   }
 
   @Override
@@ -73,8 +80,9 @@ public final class FetchWork implements Work {
     FetchResponseData response =
         new FetchResponseData(RawConnection.body(answer, ApiKeys.FETCH, VERSION), VERSION);
     RefusedException.throwIfError("Fetch", response.errorCode(), null);
-    if (response.responses().size() != 1 || response.responses().get(0).partitions().size() != 1) {
-      throw new RefusedException("Fetch did not answer one partition: " + response);
+    if (response.responses().size() != 1
+        || response.responses().get(0).partitions().size() != partitions) {
+      throw new RefusedException("Fetch did not answer each partition: " + response);
     }
     PartitionData partition = response.responses().get(0).partitions().get(0);
     RefusedException.throwIfError("Fetch", partition.errorCode(), null);

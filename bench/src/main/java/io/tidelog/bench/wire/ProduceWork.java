@@ -50,6 +50,11 @@ public final class ProduceWork implements Work {
         List.of(frame(topic, all, batch)), topic.partitions(), batch.sizeInBytes());
   }
 
+  /** Every request has a batch for the first partition alone. */
+  public static ProduceWork toFirst(Topic topic, MemoryRecords batch) {
+    return new ProduceWork(List.of(frame(topic, List.of(0), batch)), 1, batch.sizeInBytes());
+  }
+
   static ByteBuffer frame(Topic topic, List<Integer> partitions, MemoryRecords batch) {
     return Frame.of(ApiKeys.PRODUCE, VERSION, request(topic, partitions, batch));
   }
