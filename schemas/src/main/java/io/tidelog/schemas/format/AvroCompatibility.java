@@ -88,8 +88,8 @@ final class AvroCompatibility {
     if (scaleOf(reader) != null
         && scaleOf(writer) != null
         && !scaleOf(reader).equals(scaleOf(writer))) {
-      return List.of(
-          "%s is a decimal with the scale %s in %s and %s in %s"
+      check.warn(
+          "%s is a decimal with the scale %s in %s and %s in %s, so consumers read other values"
               .formatted(place, scaleOf(writer), check.writer, scaleOf(reader), check.reader));
     }
     return switch (reader.getType()) {

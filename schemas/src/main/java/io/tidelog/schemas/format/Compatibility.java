@@ -1,6 +1,8 @@
 package io.tidelog.schemas.format;
 
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /** One check of a schema against others, with a limit on all its work. Not thread-safe. */
@@ -14,6 +16,7 @@ public final class Compatibility {
 
   String writer;
 
+  private final Set<String> warnings = new LinkedHashSet<>();
   private long steps;
 
   /**
@@ -39,6 +42,17 @@ public final class Compatibility {
           .toList();
     } catch (StackOverflowError e) {
       throw new SchemaException("its types refer to each other too deeply to be compared");
+    }
+  }
+
+  /** The changes seen so far that count as compatible, but can change what a consumer reads. */
+  public List<String> warnings() {
+    return List.copyOf(warnings);
+  }
+
+  void warn(String warning) {
+    if (warnings.size() < MAX_PROBLEMS) {
+      warnings.add(SchemaException.shorten(warning, 1000));
     }
   }
 

@@ -101,10 +101,12 @@ final class ProtobufCompatibility {
       differs(nameOf(reader), typeOf(reader), typeOf(writer));
     } else if (reader.isRepeated() != writer.isRepeated()
         && reader.getLiteType().getWireType() != WireFormat.WIRETYPE_LENGTH_DELIMITED) {
-      differs(
-          nameOf(reader),
-          reader.isRepeated() ? "repeated" : "a single number",
-          writer.isRepeated() ? "repeated" : "a single number");
+      check.warn(
+          "%s is repeated in %s and a single number in %s, whose consumers lose the repeated values"
+              .formatted(
+                  nameOf(reader),
+                  reader.isRepeated() ? check.reader : check.writer,
+                  reader.isRepeated() ? check.writer : check.reader));
     } else if (reader.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
       compareMessages(reader.getMessageType(), writer.getMessageType());
     }

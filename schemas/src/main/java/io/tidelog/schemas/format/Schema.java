@@ -57,6 +57,25 @@ public abstract class Schema {
     }
   }
 
+  /** A way to compare schemas. Two schemas match if they have the same {@link #key}. */
+  public enum Key {
+    /** Ignores layout and comments. */
+    PRINTED,
+    /**
+     * Also ignores what normalizing changes, except for Protobuf's message indexes. Avro's
+     * references are written out.
+     */
+    EQUIVALENT,
+    /** Also ignores the custom options that a Protobuf descriptor loses when it is printed. */
+    DESCRIPTOR,
+    /** The text that release 0.4 stored. */
+    PRINTED_0_4,
+    /** The text that release 0.4 stored when it normalized. */
+    NORMALIZED_0_4,
+    /** What release 0.4 compared when a client sent a Protobuf descriptor. */
+    DESCRIPTOR_0_4
+  }
+
   /** Writes the encoding of a JSON text. */
   public interface Writer {
     void write(JsonValue value, ByteArrayOutputStream out) throws SchemaException, IOException;
@@ -119,7 +138,26 @@ public abstract class Schema {
 
   abstract String print(boolean isNormalized) throws SchemaException;
 
-  /** Rejects what decoding tolerates, such as a missing import that no field needs. */
+  /** A text that matching schemas share. It need not be a schema. */
+  public final String key(Key key) throws SchemaException {
+    return guarded(type, () -> printKey(key));
+  }
+
+  String printKey(Key key) throws SchemaException {
+    return print(key != Key.PRINTED && key != Key.PRINTED_0_4);
+  }
+
+  /** How a request with this schema finds a stored version, with the strictest key first. */
+  public List<Key> lookupKeys(boolean isNormalized) {
+    return List.of(Key.PRINTED, Key.EQUIVALENT);
+  }
+
+  /** How a request with this schema found a stored version in release 0.4. */
+  public Key keyOfRelease04(boolean isNormalized) {
+    return isNormalized ? Key.NORMALIZED_0_4 : Key.PRINTED_0_4;
+  }
+
+  /** Applies the rules for new schemas. Parsing does not, because stored ones may break them. */
   public final void requireComplete() throws SchemaException {
     guarded(
         type,
