@@ -19,6 +19,7 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.Endpoint;
+import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 
 /** Reads and validates the settings of a node of a cluster, by Kafka's rules. */
@@ -180,7 +181,7 @@ final class ClusterParser {
 
   /** Nodes log in to each other with the same settings. */
   private void requireEnabled(ClusterSettings.Route route, String setting) {
-    String override = ListenerProtocols.prefixOf(route.listener()) + MECHANISMS;
+    String override = new ListenerName(route.listener()).configPrefix() + MECHANISMS;
     List<String> enabled =
         server.explicit().containsKey(override) ? items(override) : items(MECHANISMS);
     if (route.usesSasl() && !enabled.contains(route.saslMechanism())) {

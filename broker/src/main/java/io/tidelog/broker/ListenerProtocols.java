@@ -9,6 +9,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 
 /** The security protocol of each listener that is opened, and the settings that depend on it. */
@@ -81,7 +82,7 @@ final class ListenerProtocols {
 
   private boolean isUsed(String setting) {
     for (String listener : byListener.keySet()) {
-      String prefix = prefixOf(listener);
+      String prefix = new ListenerName(listener).configPrefix();
       boolean isOverride = setting.startsWith(prefix);
       String name = isOverride ? setting.substring(prefix.length()) : setting;
       if (isSecured(listener)
@@ -103,7 +104,8 @@ final class ListenerProtocols {
   private boolean isSecured(String listener) {
     String builder =
         values.getOrDefault(
-            prefixOf(listener) + PRINCIPAL_BUILDER, values.getOrDefault(PRINCIPAL_BUILDER, ""));
+            new ListenerName(listener).configPrefix() + PRINCIPAL_BUILDER,
+            values.getOrDefault(PRINCIPAL_BUILDER, ""));
     return !byListener.get(listener).equals(PLAINTEXT) || !builder.isEmpty();
   }
 
@@ -142,9 +144,10 @@ final class ListenerProtocols {
       throw unprotected(CLIENT_AUTH, "no listener uses TLS");
     }
     for (String listener : withoutTls) {
-      if (asksForCertificates(prefixOf(listener) + CLIENT_AUTH)) {
+      if (asksForCertificates(new ListenerName(listener).configPrefix() + CLIENT_AUTH)) {
         throw unprotected(
-            prefixOf(listener) + CLIENT_AUTH, "listener " + listener + " does not use TLS");
+            new ListenerName(listener).configPrefix() + CLIENT_AUTH,
+            "listener " + listener + " does not use TLS");
       }
     }
   }
@@ -164,9 +167,5 @@ final class ListenerProtocols {
         StartupError.UNSUPPORTED_SECURITY,
         "%s=%s cannot be honored: %s. Correct listeners, or remove the setting."
             .formatted(setting, values.get(setting), reason));
-  }
-
-  static String prefixOf(String listener) {
-    return "listener.name." + listener.toLowerCase(Locale.ROOT) + ".";
   }
 }

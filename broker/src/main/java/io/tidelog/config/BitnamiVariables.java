@@ -10,6 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.apache.kafka.common.network.ListenerName;
 
 /**
  * The variables of the image {@code bitnami/kafka} that stand for several settings: users,
@@ -334,7 +335,7 @@ public final class BitnamiVariables {
           if (!protocol.startsWith("SASL")) {
             return;
           }
-          String prefix = "listener.name." + listener.toLowerCase(Locale.ROOT) + ".";
+          String prefix = new ListenerName(listener).configPrefix();
           if (upperItems("controller.listener.names").contains(listener)) {
             String mechanism = setting("sasl.mechanism.controller.protocol");
             fill(prefix + MECHANISMS, mechanism, origin);

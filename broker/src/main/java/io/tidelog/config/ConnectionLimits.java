@@ -5,8 +5,8 @@ import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
+import org.apache.kafka.common.network.ListenerName;
 
 /**
  * The broker configs that limit connections. An invalid value counts as not set and is listed in
@@ -122,7 +122,7 @@ public final class ConnectionLimits {
 
   /** Open connections of one listener. */
   public int max(String listener) {
-    return numbers.getOrDefault(prefix(listener) + MAX, max());
+    return numbers.getOrDefault(new ListenerName(listener).configPrefix() + MAX, max());
   }
 
   /** The highest limit that is set for the broker or a listener; 0 if none is set. */
@@ -143,7 +143,7 @@ public final class ConnectionLimits {
 
   /** New connections per second of one listener. */
   public int rate(String listener) {
-    return numbers.getOrDefault(prefix(listener) + RATE, rate());
+    return numbers.getOrDefault(new ListenerName(listener).configPrefix() + RATE, rate());
   }
 
   /** Open connections of an address that has no override. */
@@ -161,9 +161,5 @@ public final class ConnectionLimits {
     return numbers.equals(other.numbers)
         && overrides.equals(other.overrides)
         && problems.equals(other.problems);
-  }
-
-  private static String prefix(String listener) {
-    return LISTENER_PREFIX + listener.toLowerCase(Locale.ROOT) + ".";
   }
 }

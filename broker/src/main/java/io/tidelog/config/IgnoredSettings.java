@@ -1,5 +1,6 @@
 package io.tidelog.config;
 
+import io.tidelog.text.Suggestion;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -128,7 +129,7 @@ public final class IgnoredSettings {
     int fewest = Math.min(MAX_EDITS, plain.length() / CHARS_PER_EDIT) + 1;
     for (String candidate : known) {
       if (Math.abs(candidate.length() - plain.length()) < fewest) {
-        int edits = edits(plain, candidate);
+        int edits = Suggestion.edits(plain, candidate);
         if (edits < fewest) {
           fewest = edits;
           best = candidate;
@@ -136,24 +137,6 @@ public final class IgnoredSettings {
       }
     }
     return best;
-  }
-
-  /** The Levenshtein distance. */
-  private static int edits(String from, String to) {
-    int[] row = new int[to.length() + 1];
-    for (int j = 0; j < row.length; j++) {
-      row[j] = j;
-    }
-    for (int i = 0; i < from.length(); i++) {
-      int diagonal = row[0];
-      row[0] = i + 1;
-      for (int j = 1; j < row.length; j++) {
-        int replace = diagonal + (from.charAt(i) == to.charAt(j - 1) ? 0 : 1);
-        diagonal = row[j];
-        row[j] = Math.min(replace, Math.min(row[j], row[j - 1]) + 1);
-      }
-    }
-    return row[to.length()];
   }
 
   private static Set<String> readKafkaNames() {

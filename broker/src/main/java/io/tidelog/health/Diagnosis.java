@@ -12,6 +12,7 @@ import io.tidelog.health.NodeReport.Damage;
 import io.tidelog.health.NodeReport.Directory;
 import io.tidelog.health.NodeReport.OpenTransaction;
 import io.tidelog.replica.Healer;
+import io.tidelog.text.Plural;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -26,7 +27,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.internals.Topic;
 
@@ -102,7 +102,7 @@ public final class Diagnosis {
       found.add(Kind.NO_BROKER.found(1, detail, advice, down, List.of()));
     } else if (!down.isEmpty()) {
       String advice =
-          "Start %s, or look for the cause in the log.".formatted(named("broker", down));
+          "Start %s, or look for the cause in the log.".formatted(Plural.named("broker", down));
       // A removal needs a controller.
       if (facts.quorum().state() != Quorum.State.NO_CONTROLLER) {
         advice += " " + ifGone(down.get(0));
@@ -136,10 +136,10 @@ public final class Diagnosis {
               .formatted(
                   voters - down.size(),
                   voters,
-                  survives == 0 ? "no further failure" : counted(survives, "more failure"));
+                  survives == 0 ? "no further failure" : Plural.count(survives, "more failure"));
       if (!down.isEmpty()) {
-        String advice = "Start %s. %s".formatted(named("node", down), ifGone(down.get(0)));
-        String detail = "down or lagging: " + named("voter", down);
+        String advice = "Start %s. %s".formatted(Plural.named("node", down), ifGone(down.get(0)));
+        String detail = "down or lagging: " + Plural.named("voter", down);
         found.add(
             Kind.VOTER_DOWN
                 .found(down.size(), detail, advice, down, List.of())
@@ -166,14 +166,15 @@ public final class Diagnosis {
     List<Integer> voters = quorum.voters().stream().map(Quorum.Voter::id).toList();
     String detail = "no active controller";
     if (!voters.isEmpty()) {
-      detail += "; it takes %d of %s".formatted(voters.size() / 2 + 1, named("voter", voters));
+      detail +=
+          "; it takes %d of %s".formatted(voters.size() / 2 + 1, Plural.named("voter", voters));
     }
     if (!down.isEmpty()) {
-      detail += "; no response from " + named("node", down);
+      detail += "; no response from " + Plural.named("node", down);
     }
     String advice =
         "Start %s. Until a majority of the voters runs, no leader or ISR changes, and the partitions are shown as they last were."
-            .formatted(down.isEmpty() ? "the controllers" : named("node", down));
+            .formatted(down.isEmpty() ? "the controllers" : Plural.named("node", down));
     int others = (int) voters.stream().filter(id -> !silent.contains(id)).count();
     boolean isExplained = !voters.isEmpty() && Quorum.survives(voters.size(), others) < 0;
     found.add(
@@ -236,11 +237,11 @@ public final class Diagnosis {
     List<Integer> down = missing.stream().filter(id -> !up.contains(id)).toList();
     String advice =
         !down.isEmpty()
-            ? "Start " + named("broker", down) + "."
+            ? "Start " + Plural.named("broker", down) + "."
             : missing.isEmpty()
                 ? "Check the disks of the brokers that hold them."
                 : "Wait for %s to catch up, or look for the cause in the log."
-                    .formatted(named("broker", missing));
+                    .formatted(Plural.named("broker", missing));
     String problem = "under-replicated";
     if (kind == Kind.OFFLINE_PARTITIONS) {
       problem = "without a leader that responds";
@@ -317,7 +318,8 @@ public final class Diagnosis {
     if (!above.isEmpty()) {
       String detail =
           "%s on %s is more than the cluster's %s"
-              .formatted(setting, named("broker", above), counted(registered, "broker"));
+              .formatted(
+                  setting, Plural.named("broker", above), Plural.count(registered, "broker"));
       String advice =
           "%s fail, because the topic cannot be created. Add brokers, or set %s=%d and restart the nodes."
               .formatted(users, setting, registered);
@@ -340,7 +342,7 @@ public final class Diagnosis {
           Kind.TOO_FEW_REPLICAS.found(
               topics.size(),
               "%s with too few replicas to survive the loss of a broker: %s"
-                  .formatted(counted(topics.size(), "topic"), some(topics)),
+                  .formatted(Plural.count(topics.size(), "topic"), some(topics)),
               "Run `tidelog cluster rebalance --replication-factor %d`, and set default.replication.factor=%d on the controllers. A topic with fewer replicas than min.insync.replicas rejects acks=all while it is copied."
                   .formatted(wanted, wanted),
               List.of(),
@@ -473,7 +475,7 @@ public final class Diagnosis {
           "broker %d, %s: %s %s at %s"
               .formatted(
                   broker.id(),
-                  named("listener", listeners),
+                  Plural.named("listener", listeners),
                   certificate.subject(),
                   leftMs < 0 ? "expired" : "expires",
                   Instant.ofEpochMilli(certificate.notAfterMs())),
@@ -525,7 +527,7 @@ public final class Diagnosis {
     FeatureReport.Problem first = problems.get(0);
     String detail = "broker %d: %s".formatted(broker, first.detail());
     if (problems.size() > 1) {
-      detail += "; the same in " + counted(problems.size() - 1, "more partition");
+      detail += "; the same in " + Plural.count(problems.size() - 1, "more partition");
     }
     found.add(
         first
@@ -630,10 +632,10 @@ public final class Diagnosis {
       skipped(
           check,
           "unknown for %s: Kafka and earlier versions do not report %s"
-              .formatted(named("broker", other), what));
+              .formatted(Plural.named("broker", other), what));
     }
     if (!none.isEmpty()) {
-      String why = "no report from " + named("broker", none);
+      String why = "no report from " + Plural.named("broker", none);
       found.add(Finding.of(check, Status.SKIPPED, why).causedBy(ifSilent(none)));
     }
   }
@@ -693,16 +695,5 @@ public final class Diagnosis {
   private static String some(List<String> names) {
     return String.join(", ", names.subList(0, Math.min(MAX_SHOWN, names.size())))
         + (names.size() > MAX_SHOWN ? ", ..." : "");
-  }
-
-  /** Such as "broker 2" or "brokers 2, 3". */
-  private static String named(String noun, Collection<?> names) {
-    return noun
-        + (names.size() == 1 ? " " : "s ")
-        + names.stream().map(String::valueOf).collect(Collectors.joining(", "));
-  }
-
-  private static String counted(int count, String noun) {
-    return count + " " + noun + (count == 1 ? "" : "s");
   }
 }

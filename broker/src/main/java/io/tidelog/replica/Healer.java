@@ -7,6 +7,7 @@ import io.tidelog.log.LogChangedException;
 import io.tidelog.log.LogHealing;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.SourceId;
+import io.tidelog.pace.Backoff;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.producer.OffsetRanges;
 import io.tidelog.replica.HealingRules.Consent;
@@ -126,7 +127,7 @@ public final class Healer {
     final List<Order> orders = new ArrayList<>();
     boolean isRunning;
     Situation tried;
-    long pauseMs;
+    final Backoff backoff = new Backoff(SCAN_MS);
     long dueMs = Long.MIN_VALUE;
     Object logged;
     volatile boolean haveAllResponded;
@@ -563,10 +564,12 @@ public final class Healer {
     boolean isSettled =
         failure == null && task.haveAllResponded && partition.log().healing().isSole();
     long maxPauseMs = isSettled ? MAX_SOLE_PAUSE_MS : MAX_PAUSE_MS;
-    task.pauseMs = before.equals(task.tried) ? Math.min(maxPauseMs, 2 * task.pauseMs) : SCAN_MS;
+    if (!before.equals(task.tried)) {
+      task.backoff.reset();
+    }
     task.tried = before;
     // A round may read much and restore nothing, and must then not take all of the disk's time.
-    task.dueMs = now + Math.max(task.pauseMs, now - startMs);
+    task.dueMs = now + Math.max(task.backoff.nextMs(maxPauseMs), now - startMs);
     if (partition.isClosed() || failure instanceof LogChangedException) {
       return;
     }

@@ -10,6 +10,7 @@ import io.tidelog.log.LogView;
 import io.tidelog.log.OffsetOutOfRangeException;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.metrics.ShareWindow;
+import io.tidelog.pace.Backoff;
 import io.tidelog.protocol.SliceRecords;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.PartitionListener;
@@ -100,7 +101,7 @@ public final class SharePartition implements PartitionListener {
 
   private boolean isWritingLetters;
   private long lettersDueMs = Long.MIN_VALUE;
-  private long lettersBackoffMs;
+  private final Backoff lettersBackoff = new Backoff(MIN_BACKOFF_MS);
   private String lettersError;
 
   SharePartition(ShareHost host, SharePartitions.Group owner, PartitionId id, Partition source) {
@@ -645,7 +646,7 @@ public final class SharePartition implements PartitionListener {
     if (failure == null) {
       state.deadLettersWritten(due, last, host.nowMs());
       lettersError = null;
-      lettersBackoffMs = 0;
+      lettersBackoff.reset();
       return;
     }
     Throwable cause = Errors.maybeUnwrapException(failure);
@@ -655,8 +656,7 @@ public final class SharePartition implements PartitionListener {
     }
     lettersError = error;
     host.counters().deadLetterErrors.increment();
-    lettersBackoffMs = Math.min(Math.max(MIN_BACKOFF_MS, 2 * lettersBackoffMs), MAX_BACKOFF_MS);
-    lettersDueMs = host.nowMs() + lettersBackoffMs;
+    lettersDueMs = host.nowMs() + lettersBackoff.nextMs(MAX_BACKOFF_MS);
   }
 
   private Void closeAfterBug(Throwable cause) {

@@ -3,6 +3,7 @@ package io.tidelog.cluster;
 import io.tidelog.broker.BrokerStartException;
 import io.tidelog.broker.ClusterHost;
 import io.tidelog.broker.StartupError;
+import io.tidelog.pace.LogInterval;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
@@ -25,7 +26,7 @@ final class StartupWait {
   private final ClusterHost host;
   private final Time time;
   private String reason = "";
-  private long nextWarningMs;
+  private final LogInterval warnings = new LogInterval(WARNING_INTERVAL_MS);
 
   StartupWait(ClusterHost host, Time time) {
     this.host = host;
@@ -34,7 +35,7 @@ final class StartupWait {
 
   /** Sets what the following waits are for, such as "the controller quorum at HOST:PORT". */
   void expect(String subject) {
-    nextWarningMs = nowMs() + FIRST_WARNING_MS;
+    warnings.dueAt(nowMs() + FIRST_WARNING_MS);
     explain(subject, "");
   }
 
@@ -70,8 +71,7 @@ final class StartupWait {
       if (host.isCancelled()) {
         throw cancelled();
       }
-      if (nowMs() >= nextWarningMs) {
-        nextWarningMs = nowMs() + WARNING_INTERVAL_MS;
+      if (warnings.tryLog(nowMs())) {
         LOG.warn(reason);
       }
       try {

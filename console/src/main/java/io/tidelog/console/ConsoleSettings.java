@@ -9,6 +9,7 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.apache.kafka.common.network.ListenerName;
 
 /**
  * The settings of a broker's HTTP addresses. They are checked before the broker starts, so that a
@@ -159,7 +160,7 @@ public final class ConsoleSettings {
   boolean usesTls() {
     return protocols.get(listener).equals("SASL_SSL")
         && (!HttpSettings.isLoopback(console)
-            || http.text(HttpSettings.prefixOf(listener) + HttpSettings.CLIENT_AUTH)
+            || http.text(new ListenerName(listener).configPrefix() + HttpSettings.CLIENT_AUTH)
                 .equalsIgnoreCase("required"));
   }
 }

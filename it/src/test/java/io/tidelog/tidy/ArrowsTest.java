@@ -29,7 +29,7 @@ class ArrowsTest {
   /** The packages by level, the lowest first. A package may use those of lower levels. */
   private static final List<Set<String>> LEVELS =
       List.of(
-          Set.of("text", "security.certificate"),
+          Set.of("text", "pace", "security.certificate"),
           Set.of("schemas.format", "schemas.source"),
           Set.of("schemas", "registry.store"),
           Set.of("disk", "record", "limit", "embedded.bridge", "testkit.fuzz"),
@@ -90,6 +90,7 @@ class ArrowsTest {
 
   private static final String[] WITHOUT_KAFKA = {
     "io.tidelog.text..",
+    "io.tidelog.pace..",
     "io.tidelog.disk..",
     "io.tidelog.record..",
     "io.tidelog.checkpoint..",

@@ -8,6 +8,7 @@ import io.tidelog.log.CompactionSettings;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.LogView;
 import io.tidelog.segment.DamagedStretch;
+import io.tidelog.text.Plural;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -184,7 +185,7 @@ public final class CompactionExplanation {
             .formatted(
                 settings.compacts() ? "The next pass removes" : "Compaction would remove",
                 count.removed(),
-                Spoken.count(count.records(), "record"));
+                Plural.count(count.records(), "record"));
     if (hasHorizon) {
       why +=
           " A pass after %s (%s) removes the tombstones and markers that have a delete horizon."

@@ -13,6 +13,7 @@ import io.tidelog.segment.CorruptLogException;
 import io.tidelog.segment.LegacyBatch;
 import io.tidelog.segment.LogPart;
 import io.tidelog.segment.SegmentInspector;
+import io.tidelog.text.Plural;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -106,7 +107,7 @@ final class LogBytes {
     text.append("offsets %d to %d".formatted(batch.baseOffset(), batch.lastOffset()));
     text.append(
         ", %s in %d bytes"
-            .formatted(Spoken.count(batch.recordCount(), "record"), batch.sizeBytes()));
+            .formatted(Plural.count(batch.recordCount(), "record"), batch.sizeBytes()));
     text.append(", compression ").append(compression(batch));
     text.append(", leader epoch ").append(batch.leaderEpoch());
     if (batch.hasProducerId()) {

@@ -4,16 +4,11 @@ import io.tidelog.log.LogSettings;
 import java.time.Duration;
 import java.time.Instant;
 
-/** Formats times, counts and settings for use in a sentence. */
+/** Formats times and settings for use in a sentence. */
 final class Spoken {
   private static final long SECOND_MS = 1_000;
 
   private Spoken() {}
-
-  /** A number and its noun, in the singular or plural. */
-  static String count(long number, String noun) {
-    return number + " " + noun + (number == 1 ? "" : "s");
-  }
 
   /** The value of cleanup.policy. */
   static String policy(LogSettings settings) {

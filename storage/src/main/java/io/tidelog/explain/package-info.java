@@ -8,7 +8,7 @@
  * io.tidelog.explain.RetentionExplanation}.
  *
  * <p>Uses: compaction, retention, recovery, log, segment, producer, checkpoint, record,
- * record.compress, disk.
+ * record.compress, disk, text.
  *
  * <p>Threads: one for each question.
  */

@@ -1,5 +1,6 @@
 package io.tidelog.limit;
 
+import io.tidelog.pace.LogInterval;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -20,7 +21,7 @@ import java.util.function.LongSupplier;
  * <p>Thread-safe.
  */
 public final class Limit {
-  private static final long LOG_INTERVAL_NANOS = 10_000_000_000L;
+  private static final long LOG_INTERVAL_MS = 10_000;
 
   private static final long RECENT_NANOS = 600_000_000_000L;
 
@@ -47,7 +48,7 @@ public final class Limit {
   private final int unitBytes;
   private final AtomicLong used = new AtomicLong();
   private final AtomicLong rejections = new AtomicLong();
-  private final AtomicLong nextLogNanos;
+  private final LogInterval logLines = new LogInterval(LOG_INTERVAL_MS);
   private volatile long loggedRejections;
   private volatile long ceiling;
   private volatile boolean followsPool;
@@ -98,7 +99,6 @@ public final class Limit {
     this.pool = pool;
     this.unitBytes = unitBytes;
     this.followsPool = pool != null;
-    this.nextLogNanos = new AtomicLong(reporting.nanoTime().getAsLong());
   }
 
   /**
@@ -315,8 +315,7 @@ public final class Limit {
     long count = rejections.incrementAndGet();
     long now = reporting.nanoTime().getAsLong();
     lastRejection = new Rejection(now, ceiling, max() - used());
-    long due = nextLogNanos.get();
-    if (now - due >= 0 && nextLogNanos.compareAndSet(due, now + LOG_INTERVAL_NANOS)) {
+    if (logLines.tryLog(now / 1_000_000)) {
       long suppressed = count - loggedRejections - 1;
       loggedRejections = count;
       // Only the log names the largest holder: a client must not learn of other principals.

@@ -4,7 +4,7 @@
  *
  * <p>Start reading at: {@link io.tidelog.limit.Limit}.
  *
- * <p>Uses: nothing of ours.
+ * <p>Uses: pace.
  *
  * <p>Threads: any thread may use a limit. Only the shares of clients take a lock.
  */

@@ -1,5 +1,6 @@
 package io.tidelog.log;
 
+import io.tidelog.pace.Backoff;
 import java.io.IOException;
 
 /**
@@ -32,10 +33,10 @@ final class RollFlush {
       }
       isScheduled = true;
     }
-    host.later(0, () -> run(FIRST_RETRY_MS));
+    host.later(0, () -> run(new Backoff(FIRST_RETRY_MS)));
   }
 
-  private void run(long retryMs) {
+  private void run(Backoff backoff) {
     int bytes = takeSealedBytes();
     try {
       log.flush();
@@ -44,14 +45,14 @@ final class RollFlush {
       return;
     } catch (IOException | RuntimeException | VirtualMachineError | LinkageError e) {
       if (!log.isClosed()) {
-        host.later(retryMs, () -> run(Math.min(2 * retryMs, MAX_RETRY_MS)));
+        host.later(backoff.nextMs(MAX_RETRY_MS), () -> run(backoff));
         host.noticed(
             log.topicPartition() + " could not be flushed and will be retried: " + e.getMessage());
       }
       return;
     }
     if (continues()) {
-      host.later(0, () -> run(FIRST_RETRY_MS));
+      host.later(0, () -> run(new Backoff(FIRST_RETRY_MS)));
     }
   }
 

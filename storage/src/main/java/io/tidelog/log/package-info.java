@@ -4,7 +4,7 @@
  *
  * <p>Start reading at: {@link io.tidelog.log.PartitionLog}, then {@link io.tidelog.log.LogView}.
  *
- * <p>Uses: limit, segment, producer, checkpoint, record, record.compress, disk.
+ * <p>Uses: limit, pace, segment, producer, checkpoint, record, record.compress, disk.
  *
  * <p>Threads: only {@code PartitionLog} takes a log's locks and publishes its view. Appends, rolls,
  * truncation and deletion exclude each other. Reads take no lock and work on one {@link

@@ -1,5 +1,6 @@
 /**
- * Job: makes text from clients and files safe for logs, metrics and terminals, and suggests names.
+ * Job: makes text from clients and files safe for logs, metrics and terminals, writes plurals, and
+ * suggests names.
  *
  * <p>Start reading at: {@link io.tidelog.text.Escape}.
  *

@@ -15,6 +15,7 @@ import io.tidelog.log.PartitionLog;
 import io.tidelog.metrics.BackupProbe;
 import io.tidelog.objectstore.StoreWatch;
 import io.tidelog.objectstore.owner.NewEpochs;
+import io.tidelog.pace.Backoff;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replication.RestoreSource;
 import io.tidelog.replication.StoredCopy;
@@ -70,7 +71,7 @@ public final class BackupAgent implements BackupProbe, StoredCopy, NodeFeature {
 
   private final AtomicBoolean isClosed = new AtomicBoolean();
   private final AtomicBoolean expectsPoints = new AtomicBoolean();
-  private long retryMs = FIRST_RETRY_MS;
+  private final Backoff backoff = new Backoff(FIRST_RETRY_MS);
 
   /** Null after a round that succeeded. */
   private Long failingSinceMs;
@@ -201,8 +202,7 @@ public final class BackupAgent implements BackupProbe, StoredCopy, NodeFeature {
     } catch (IOException | RuntimeException e) {
       failed(e);
       cleanUp(0); // The store may be full.
-      delayMs = retryMs;
-      retryMs = Math.min(2 * retryMs, Math.min(intervalMs, STALE_MS) / 2);
+      delayMs = backoff.nextMs(Math.min(intervalMs, STALE_MS) / 2);
     } finally {
       schedule(delayMs);
     }
@@ -224,7 +224,7 @@ public final class BackupAgent implements BackupProbe, StoredCopy, NodeFeature {
     point = number;
     error = "";
     lastGoodMs = elapsedMs();
-    retryMs = FIRST_RETRY_MS;
+    backoff.reset();
   }
 
   private void failed(Exception failure) {

@@ -18,8 +18,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.backup.write.Backup}.
  *
- * <p>Uses: backup.format, health, coordinator.txn, replica, metrics, metadata, config, store, log,
- * segment, checkpoint, record, disk, feature, security.acl, objectstore.owner, objectstore,
+ * <p>Uses: backup.format, health, coordinator.txn, pace, replica, metrics, metadata, config, store,
+ * log, segment, checkpoint, record, disk, feature, security.acl, objectstore.owner, objectstore,
  * producer, replication.
  *
  * <p>Threads: one, {@code tidelog-backup}, does all reading and uploading for points, and {@code

@@ -2,6 +2,7 @@ package io.tidelog.coordinator.share;
 
 import io.tidelog.coordinator.LazyCoordinator;
 import io.tidelog.coordinator.share.StateApi.Result;
+import io.tidelog.pace.Backoff;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.Leaders;
 import io.tidelog.replica.Topic;
@@ -44,7 +45,7 @@ final class StateCalls<P, R> {
     private final P body;
     private final long deadlineMs = nowMs() + RETRY_MS;
     private final CompletableFuture<R> result = new CompletableFuture<>();
-    private long backoffMs = FIRST_BACKOFF_MS;
+    private final Backoff backoff = new Backoff(FIRST_BACKOFF_MS);
 
     Call(String group, Key key, P body) {
       this.group = group;
@@ -197,8 +198,7 @@ final class StateCalls<P, R> {
         && result.error() != Errors.FENCED_LEADER_EPOCH
         && nowMs() < call.deadlineMs
         && !host.isClosed()) {
-      long delayMs = call.backoffMs;
-      call.backoffMs = Math.min(2 * delayMs, MAX_BACKOFF_MS);
+      long delayMs = call.backoff.nextMs(MAX_BACKOFF_MS);
       around.scheduler().lane(Scheduler.Lane.TIMERS).after(delayMs, () -> attempt(call));
     } else {
       call.result.complete(result.body());

@@ -1,6 +1,7 @@
 package io.tidelog.coordinator.txn;
 
 import io.tidelog.coordinator.TransactionErrors;
+import io.tidelog.pace.Backoff;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
 import io.tidelog.producer.TransactionProtocol;
@@ -124,7 +125,7 @@ final class TransactionCompleter {
 
     private boolean hasAllMarkers;
 
-    private long backoffMs = FIRST_BACKOFF_MS;
+    private final Backoff backoff = new Backoff(FIRST_BACKOFF_MS);
     private volatile boolean isRejected;
     private volatile Map<TopicPartition, CompletableFuture<Void>> attempt = Map.of();
 
@@ -190,7 +191,7 @@ final class TransactionCompleter {
               TransactionErrors.cause(failure).getMessage());
         }
         default -> {
-          if (backoffMs == FIRST_BACKOFF_MS) {
+          if (backoff.isAtStart()) {
             LOG.info(
                 "{} could not write its marker to {} and will retry: {}",
                 this,
@@ -239,13 +240,12 @@ final class TransactionCompleter {
 
     private void again(Runnable step) {
       timer.add(
-          new TimerTask(backoffMs) {
+          new TimerTask(backoff.nextMs(MAX_BACKOFF_MS)) {
             @Override
             public void run() {
               step.run();
             }
           });
-      backoffMs = Math.min(MAX_BACKOFF_MS, 2 * backoffMs);
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.tidelog.coordinator.txn.Inquiry.Result;
 import io.tidelog.coordinator.txn.Inquiry.Verdict;
 import io.tidelog.log.DoubtedTransaction;
 import io.tidelog.log.LogClosedException;
+import io.tidelog.pace.Backoff;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
 import io.tidelog.producer.TransactionProtocol;
@@ -144,7 +145,7 @@ final class TransactionResolver {
     private long beforeMs = around.clock().millis();
     private boolean isSuspect;
     private boolean hasMetOtherSoftware;
-    private long backoffMs = FIRST_BACKOFF_MS;
+    private final Backoff backoff = new Backoff(FIRST_BACKOFF_MS);
     private volatile boolean isUndecided;
 
     Doubt(DoubtedTransaction open) {
@@ -170,8 +171,8 @@ final class TransactionResolver {
         examined.complete(null);
         return;
       }
-      around.scheduler().after(backoffMs, this::attempt);
-      backoffMs = Math.min(2 * backoffMs, isUndecided ? MAX_UNDECIDED_BACKOFF_MS : MAX_BACKOFF_MS);
+      long pauseMs = backoff.nextMs(isUndecided ? MAX_UNDECIDED_BACKOFF_MS : MAX_BACKOFF_MS);
+      around.scheduler().after(pauseMs, this::attempt);
       Partition partition = partition().orElse(null);
       if (partition == null) {
         return;

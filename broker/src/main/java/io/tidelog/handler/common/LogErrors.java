@@ -7,6 +7,7 @@ import io.tidelog.log.FencedLogException;
 import io.tidelog.log.LogClosedException;
 import io.tidelog.log.NoRoomException;
 import io.tidelog.log.OffsetOutOfRangeException;
+import io.tidelog.pace.LogInterval;
 import io.tidelog.producer.ProducerStateException;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.replica.MetadataCache;
@@ -24,13 +25,13 @@ import org.slf4j.LoggerFactory;
 /** Maps exceptions from a partition's log to Kafka's error codes. */
 public final class LogErrors {
   private static final Logger LOG = LoggerFactory.getLogger(LogErrors.class);
-  private static final long LOG_INTERVAL_NANOS = 10_000_000_000L;
+  private static final long LOG_INTERVAL_MS = 10_000;
 
   /** The rate-limit key for failures that affect all partitions. */
   private static final TopicPartition ANY_PARTITION = new TopicPartition("any", 0);
 
   private final MetadataCache cache;
-  private final Map<TopicPartition, Long> lastLoggedNanos = new ConcurrentHashMap<>();
+  private final Map<TopicPartition, LogInterval> logLines = new ConcurrentHashMap<>();
 
   public LogErrors(MetadataCache cache) {
     this.cache = cache;
@@ -109,12 +110,7 @@ public final class LogErrors {
 
   /** Clients retry, so one line per partition and interval is enough. */
   private boolean shouldLog(TopicPartition key) {
-    long now = cache.limits().reportingClock().getAsLong();
-    Long last = lastLoggedNanos.get(key);
-    if (last != null && now - last < LOG_INTERVAL_NANOS) {
-      return false;
-    }
-    lastLoggedNanos.put(key, now);
-    return true;
+    long nowMs = cache.limits().reportingClock().getAsLong() / 1_000_000;
+    return logLines.computeIfAbsent(key, first -> new LogInterval(LOG_INTERVAL_MS)).tryLog(nowMs);
   }
 }

@@ -7,6 +7,7 @@ import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
 import io.tidelog.store.LogStore;
+import io.tidelog.text.Plural;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -75,9 +76,7 @@ public record DirectoryStats(
     try {
       if (disk.isDirectory(path)) {
         String failure =
-            offline == 0
-                ? null
-                : "a disk failure has closed " + offline + (offline == 1 ? " log" : " logs");
+            offline == 0 ? null : "a disk failure has closed " + Plural.count(offline, "log");
         return new DirectoryStats(
             path, disk.totalBytes(path), disk.usableBytes(path), isFull, offline, failure);
       }

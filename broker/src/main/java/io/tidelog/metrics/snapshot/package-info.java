@@ -6,8 +6,8 @@
  * <p>Start reading at: {@link io.tidelog.metrics.snapshot.BrokerMonitor}.
  *
  * <p>Uses: controller, metadata, metrics, coordinator.group, coordinator.txn, replica, replication,
- * net, config, protocol, store, limit, compaction, log, checkpoint, disk, Kafka's message classes,
- * slf4j.
+ * net, config, protocol, store, limit, compaction, log, checkpoint, disk, text, Kafka's message
+ * classes, slf4j.
  *
  * <p>Threads: it runs none. Any thread except an event loop may call it. It takes no lock that an
  * append or a fetch needs, and gives a coordinator only a few reads at a time.

@@ -4,11 +4,11 @@ import io.tidelog.cli.terminal.Paragraph;
 import io.tidelog.cli.terminal.Table;
 import io.tidelog.repair.Repair;
 import io.tidelog.repair.RepairStep;
+import io.tidelog.text.Plural;
 import io.tidelog.verify.Finding;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
 
 /** The output for a terminal: the steps, the lost offsets and their total as aligned tables. */
 final class RepairTables implements RepairOutput {
@@ -96,7 +96,7 @@ final class RepairTables implements RepairOutput {
                     RepairOutput.text(ranges)));
     table.print(out);
     long total = RepairOutput.lostRecords(plan);
-    String count = String.format(Locale.ROOT, "%,d %s", total, total == 1 ? "record" : "records");
+    String count = Plural.grouped(total, "record");
     if (plan.hasUnknownLoss()) {
       count = total == 0 ? "an unknown number of records" : count + " and an unknown number more";
     }

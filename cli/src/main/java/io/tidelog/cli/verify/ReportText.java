@@ -3,6 +3,7 @@ package io.tidelog.cli.verify;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Rows;
 import io.tidelog.disk.Disk;
+import io.tidelog.text.Plural;
 import io.tidelog.tiered.inspect.BucketCheck;
 import io.tidelog.verify.Finding;
 import io.tidelog.verify.FindingKind;
@@ -53,27 +54,27 @@ final class ReportText {
       out.printf(
           PLAIN,
           "Compared the replicas of %s: %s%n",
-          counted(comparison.get().partitions(), "partition", "partitions"),
-          counted(comparison.get().batches(), "pair of equal batches", "pairs of equal batches"));
+          Plural.grouped(comparison.get().partitions(), "partition"),
+          Plural.grouped(comparison.get().batches(), "pair") + " of equal batches");
     }
     if (bucket.isPresent()) {
       out.printf(
           PLAIN,
           "Checked %s with %s in %s%s%n",
-          counted(bucket.get().segments(), "remote segment", "remote segments"),
-          counted(bucket.get().bytes(), "byte", "bytes"),
+          Plural.grouped(bucket.get().segments(), "remote segment"),
+          Plural.grouped(bucket.get().bytes(), "byte"),
           bucket.get().location(),
           bucket.get().orphanBytes() == 0
               ? ""
-              : "; orphans take " + counted(bucket.get().orphanBytes(), "byte", "bytes"));
+              : "; orphans take " + Plural.grouped(bucket.get().orphanBytes(), "byte"));
     }
     out.printf(
         PLAIN,
         "Checked %s, %s, %s, %s: %s%n",
-        counted(report.partitions(), "partition", "partitions"),
-        counted(report.segments(), "segment", "segments"),
-        counted(report.batches(), "batch", "batches"),
-        counted(report.logBytes(), "byte", "bytes"),
+        Plural.grouped(report.partitions(), "partition"),
+        Plural.grouped(report.segments(), "segment"),
+        Plural.grouped(report.batches(), "batch"),
+        Plural.grouped(report.logBytes(), "byte"),
         verdict());
   }
 
@@ -101,7 +102,7 @@ final class ReportText {
     }
     finding.offsets().ifPresent(range -> line.append(", ").append(range.describe()));
     if (finding.kind() == FindingKind.OFFSETS_GIVEN_UP) {
-      line.append(" (").append(counted(lostRecords(finding), "record", "records")).append(')');
+      line.append(" (").append(Plural.grouped(lostRecords(finding), "record")).append(')');
     }
     return line.toString();
   }
@@ -123,16 +124,10 @@ final class ReportText {
     return (report.isSound() ? "valid; " : "")
         + count(Severity.DAMAGE)
         + " damaged, "
-        + counted(count(Severity.WARNING), "warning", "warnings")
+        + Plural.grouped(count(Severity.WARNING), "warning")
         + ", "
-        + counted(count(Severity.NOTE), "note", "notes")
-        + (givenUp == 0
-            ? ""
-            : "; earlier repairs gave up " + counted(givenUp, "record", "records"));
-  }
-
-  private static String counted(long count, String one, String many) {
-    return String.format(PLAIN, "%,d %s", count, count == 1 ? one : many);
+        + Plural.grouped(count(Severity.NOTE), "note")
+        + (givenUp == 0 ? "" : "; earlier repairs gave up " + Plural.grouped(givenUp, "record"));
   }
 
   private long recordsGivenUp() {

@@ -2,6 +2,7 @@ package io.tidelog.cluster.broker;
 
 import io.tidelog.cluster.net.ControllerChannel;
 import io.tidelog.cluster.net.NodeContext;
+import io.tidelog.pace.LogInterval;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -56,7 +57,7 @@ final class BrokerLifecycle {
 
   private boolean isStopped;
   private boolean isLost;
-  private long nextWarningMs;
+  private final LogInterval warnings = new LogInterval(WARNING_INTERVAL_MS);
 
   BrokerLifecycle(NodeContext context, ControllerChannel channel, MetadataFeed feed) {
     this.context = context;
@@ -258,9 +259,11 @@ final class BrokerLifecycle {
   }
 
   private synchronized void failed(String problem) {
-    if (!isStopped && (!isLost || nowMs() >= nextWarningMs)) {
+    if (!isLost) {
+      warnings.dueAt(nowMs());
+    }
+    if (!isStopped && warnings.tryLog(nowMs())) {
       isLost = true;
-      nextWarningMs = nowMs() + WARNING_INTERVAL_MS;
       LOG.warn(
           "Broker {} cannot reach the controller quorum at {}. {}",
           context.nodeId(),

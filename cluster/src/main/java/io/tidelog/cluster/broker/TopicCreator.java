@@ -6,6 +6,7 @@ import io.tidelog.controller.Controller;
 import io.tidelog.controller.CreatedTopic;
 import io.tidelog.controller.NewTopic;
 import io.tidelog.controller.Outcome;
+import io.tidelog.pace.LogInterval;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.errors.LeaderNotAvailableException;
@@ -31,7 +32,7 @@ final class TopicCreator {
 
   private final NodeContext context;
   private final Forwarder forwarder;
-  private volatile long nextWarningMs = Long.MIN_VALUE;
+  private final LogInterval warnings = new LogInterval(WARNING_INTERVAL_MS);
 
   TopicCreator(NodeContext context, Forwarder forwarder) {
     this.context = context;
@@ -98,8 +99,7 @@ final class TopicCreator {
           new CreatedTopic(result.topicId(), result.numPartitions(), topic.configs()));
     }
     long nowMs = context.time().hiResClockMs();
-    if (error != Errors.TOPIC_ALREADY_EXISTS && nowMs >= nextWarningMs) {
-      nextWarningMs = nowMs + WARNING_INTERVAL_MS;
+    if (error != Errors.TOPIC_ALREADY_EXISTS && warnings.tryLog(nowMs)) {
       LOG.warn(
           "The controller did not create topic {}: {}: {}",
           Printable.of(topic.name()),

@@ -6,7 +6,7 @@
  *
  * <p>Start reading at: {@link io.tidelog.cluster.broker.KraftControl}.
  *
- * <p>Uses: broker, checkpoint, cluster.net, cluster.raft, config, controller, log, metadata,
+ * <p>Uses: broker, checkpoint, cluster.net, cluster.raft, config, controller, log, metadata, pace,
  * protocol, replica, replication, store, Kafka's image and request classes, slf4j.
  *
  * <p>Threads: metadata is applied on the loader's thread. Responses arrive on the threads of the

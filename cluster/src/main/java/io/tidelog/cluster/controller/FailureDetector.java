@@ -1,5 +1,6 @@
 package io.tidelog.cluster.controller;
 
+import io.tidelog.pace.Backoff;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -54,7 +55,7 @@ final class FailureDetector {
     long heardMs = NEVER;
     long overdueMs = MIN_OVERDUE_MS;
     long nextProbeMs = NEVER;
-    long backoffMs = PROBE_INTERVAL_MS / 4;
+    final Backoff backoff = new Backoff(PROBE_INTERVAL_MS / 2);
   }
 
   /**
@@ -157,8 +158,8 @@ final class FailureDetector {
     long nowMs = clockMs.getAsLong();
     broker.isProbing = false;
     broker.trustsProbe |= port == Port.OPEN;
-    broker.backoffMs = Math.min(MAX_PROBE_INTERVAL_MS, broker.backoffMs * 2);
-    broker.nextProbeMs = nowMs + (broker.trustsProbe ? PROBE_INTERVAL_MS : broker.backoffMs);
+    long backoffMs = broker.backoff.nextMs(MAX_PROBE_INTERVAL_MS);
+    broker.nextProbeMs = nowMs + (broker.trustsProbe ? PROBE_INTERVAL_MS : backoffMs);
     if (port == Port.GONE
         && isTrusted
         && broker.heartbeats == heartbeats

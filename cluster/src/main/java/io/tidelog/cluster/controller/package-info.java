@@ -7,7 +7,7 @@
  * ControllerApis}.
  *
  * <p>Uses: broker, cluster.net, cluster.raft, config, controller, coordinator.group, disk, handler,
- * handler.admin, handler.config, handler.token, limit, metadata, protocol, quota, replica,
+ * handler.admin, handler.config, handler.token, limit, metadata, pace, protocol, quota, replica,
  * security.acl, store, checkpoint, Kafka's controller and request classes, slf4j.
  *
  * <p>Threads: handlers run on the listener's event loop. The controller's thread decides every

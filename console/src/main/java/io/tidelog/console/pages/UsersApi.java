@@ -15,10 +15,10 @@ import io.tidelog.security.acl.Permission;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -88,10 +88,10 @@ final class UsersApi {
     String ofAll = given.getOrDefault("sasl.enabled.mechanisms", "");
     return BrokerInternals.protocolsOf(settings).entrySet().stream()
         .filter(listener -> listener.getValue().startsWith("SASL"))
-        .map(listener -> "listener.name." + listener.getKey().toLowerCase(Locale.ROOT))
+        .map(listener -> new ListenerName(listener.getKey()).configPrefix())
         .anyMatch(
             prefix ->
-                given.getOrDefault(prefix + ".sasl.enabled.mechanisms", ofAll).contains(mechanism));
+                given.getOrDefault(prefix + "sasl.enabled.mechanisms", ofAll).contains(mechanism));
   }
 
   private Reply add(Call call) {

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import org.apache.kafka.common.network.ListenerName;
 
 /**
  * What all HTTP addresses of a broker read from its settings: hosts, and the listeners' security.
@@ -140,11 +141,7 @@ public final class HttpSettings {
   }
 
   private String ofListener(String name, String setting) {
-    return values.getOrDefault(prefixOf(name) + setting, text(setting));
-  }
-
-  public static String prefixOf(String name) {
-    return "listener.name." + name.toLowerCase(Locale.ROOT) + ".";
+    return values.getOrDefault(new ListenerName(name).configPrefix() + setting, text(setting));
   }
 
   public static List<String> items(String list) {

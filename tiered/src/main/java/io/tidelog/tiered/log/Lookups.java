@@ -8,6 +8,7 @@ import io.tidelog.log.OffsetOutOfRangeException;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.metrics.RemoteProbe.Counters;
+import io.tidelog.pace.LogInterval;
 import io.tidelog.segment.AbortedTransaction;
 import io.tidelog.segment.CorruptLogException;
 import io.tidelog.tiered.log.Lineage.Piece;
@@ -45,7 +46,7 @@ final class Lookups {
   private final long maxHeapBytes = Runtime.getRuntime().maxMemory() / 8;
 
   private final AtomicLong heapBytes = new AtomicLong();
-  private volatile long nextWarningMs = Long.MIN_VALUE;
+  private final LogInterval warnings = new LogInterval(WARNING_INTERVAL_MS);
 
   /** This broker's copy of the metadata has no segment for an offset, and may be out of date. */
   private static final class Unknown extends IOException {
@@ -244,8 +245,7 @@ final class Lookups {
       }
       long gapEnd = next == null ? view.localStart() : next.from();
       log.losses().missing(offset, gapEnd);
-      if (services.elapsedMs() >= nextWarningMs) {
-        nextWarningMs = services.elapsedMs() + WARNING_INTERVAL_MS;
+      if (warnings.tryLog(services.elapsedMs())) {
         LOG.warn(
             "{}: offsets {} to {} are neither local nor remote; consumers skip them",
             log.topicPartition(),

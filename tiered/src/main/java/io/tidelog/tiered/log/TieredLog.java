@@ -6,6 +6,7 @@ import io.tidelog.log.LogView;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.SegmentInfo;
 import io.tidelog.metrics.RemoteProbe.Uploads;
+import io.tidelog.pace.Backoff;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.replica.Partition;
 import io.tidelog.retention.Verdict;
@@ -70,7 +71,7 @@ final class TieredLog {
   /** When waiting work is tried again before the next round. */
   private long retryAtMs = NEVER;
 
-  private long pauseMs = Tier.TICK_MS;
+  private final Backoff backoff = new Backoff(Tier.TICK_MS);
 
   /** Old records expire as they arrive, and would each get a segment. */
   private long nextRollMs = Long.MIN_VALUE;
@@ -161,13 +162,13 @@ final class TieredLog {
   }
 
   private void retrySoon() {
-    pauseMs = Tier.TICK_MS;
+    backoff.reset();
     retryAtMs = Long.MIN_VALUE;
   }
 
   private void retryLater() {
+    long pauseMs = backoff.nextMs(services.setting(Tier.INTERVAL));
     retryAtMs = Math.min(retryAtMs, services.elapsedMs() + pauseMs);
-    pauseMs = Math.min(2 * pauseMs, services.setting(Tier.INTERVAL));
   }
 
   private void setDue(boolean isDue) {

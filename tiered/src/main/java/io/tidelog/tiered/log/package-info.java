@@ -26,7 +26,7 @@
  * <p>Start reading at: {@link io.tidelog.tiered.log.Tier}, then {@code TierPlanner} and {@code
  * Lineage}.
  *
- * <p>Uses: checkpoint, config, log, metadata, metrics, producer, replica, retention, segment,
+ * <p>Uses: checkpoint, config, log, metadata, metrics, pace, producer, replica, retention, segment,
  * store, tiered.layout, tiered.metadata, tiered.read, objectstore, feature, health, security.acl,
  * objectstore.owner, replication, Kafka's storage API, slf4j.
  *

@@ -1,5 +1,6 @@
 package io.tidelog.tiered.metadata;
 
+import io.tidelog.pace.Backoff;
 import io.tidelog.store.Platform;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -60,7 +61,7 @@ final class Attempts implements Executor {
   <T> CompletableFuture<T> retrying(Supplier<CompletableFuture<T>> attempt) {
     CompletableFuture<T> result = newResult();
     long startNs = platform.nanoTime();
-    execute(() -> run(attempt, result, startNs, FIRST_PAUSE_MS));
+    execute(() -> run(attempt, result, startNs, new Backoff(FIRST_PAUSE_MS)));
     return result;
   }
 
@@ -68,7 +69,7 @@ final class Attempts implements Executor {
       Supplier<CompletableFuture<T>> attempt,
       CompletableFuture<T> result,
       long startNs,
-      long pauseMs) {
+      Backoff backoff) {
     CompletableFuture<?> unused =
         start(attempt)
             .whenCompleteAsync(
@@ -78,9 +79,9 @@ final class Attempts implements Executor {
                   } else if (platform.nanoTime() - startNs >= GIVE_UP_MS * 1_000_000) {
                     result.completeExceptionally(cause(failure));
                   } else {
-                    long nextPauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS);
+                    long pauseMs = backoff.nextMs(LONGEST_PAUSE_MS);
                     Future<?> unusedRetry =
-                        after(pauseMs, () -> run(attempt, result, startNs, nextPauseMs));
+                        after(pauseMs, () -> run(attempt, result, startNs, backoff));
                   }
                 },
                 this);

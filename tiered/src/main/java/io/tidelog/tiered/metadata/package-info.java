@@ -6,7 +6,7 @@
  *
  * <p>Start reading at: {@link io.tidelog.tiered.metadata.RemoteMetadata}.
  *
- * <p>Uses: limit, replica, controller, config, store.
+ * <p>Uses: limit, pace, replica, controller, config, store.
  *
  * <p>Threads: {@code tidelog-remote-metadata} reads and writes the topic. Any thread may look up
  * segments.

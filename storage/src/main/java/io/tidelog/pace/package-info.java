@@ -1,0 +1,13 @@
+/**
+ * Job: spaces out retries and repeated log lines.
+ *
+ * <p>Start reading at: {@link io.tidelog.pace.Backoff}.
+ *
+ * <p>Uses: nothing of ours.
+ *
+ * <p>Threads: the caller's. It reads no clock.
+ */
+@Internal
+package io.tidelog.pace;
+
+import io.tidelog.disk.Internal;
