@@ -17,12 +17,14 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.ConfigKey;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Generates docs/reference/configuration.md from the table of settings and the prose in the
  * resource configuration.template. Run it with -Dtidelog.docs.write=true to rewrite the page.
  */
+@Tag("check")
 class ConfigurationDocTest {
   private static final Path PAGE = Path.of("../docs/reference/configuration.md");
 

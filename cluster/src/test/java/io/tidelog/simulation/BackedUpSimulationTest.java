@@ -8,11 +8,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** The {@link Simulation} with a {@link BackupWorkload}. */
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
+@Tag("simulated")
 class BackedUpSimulationTest {
   @Test
   void no_point_splits_a_transaction_and_no_consumer_skips_what_a_point_has() {

@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the {@link Simulation} with a {@link ShareWorkload}. */
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
+@Tag("simulated")
 class ShareSimulationTest {
 
   /** Mistakes in what a leader sends to other brokers. */

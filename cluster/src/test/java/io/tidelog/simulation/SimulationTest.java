@@ -19,6 +19,8 @@ import org.junit.jupiter.api.Timeout;
 /**
  * Runs the {@link Simulation} of the real code. {@code ./dev sim} runs more seeds, or repeats one.
  */
+@Tag("windows")
+@Tag("simulated")
 class SimulationTest {
   @Test
   @Timeout(value = 30, unit = TimeUnit.MINUTES)

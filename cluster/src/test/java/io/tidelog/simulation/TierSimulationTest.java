@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** The {@link Simulation} with a {@link TierWorkload}. */
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
+@Tag("simulated")
 class TierSimulationTest {
   @Test
   void no_record_is_lost_or_wrongly_exposed_and_no_object_is_leaked() {

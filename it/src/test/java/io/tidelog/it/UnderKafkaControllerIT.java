@@ -53,6 +53,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tidelog brokers join a controller of Apache Kafka that was formatted with Kafka's defaults. */
 @Tag("long")
+@Tag("cluster")
 class UnderKafkaControllerIT {
   private static final String CLUSTER_ID = "MkU3OEVBNTcwNTJENDM2Qk";
 

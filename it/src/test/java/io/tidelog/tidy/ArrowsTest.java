@@ -20,9 +20,11 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Who may use whom. Arrows point only downward. */
+@Tag("check")
 class ArrowsTest {
   private static final String ROOT = "io.tidelog.";
 

@@ -15,9 +15,11 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks the links, class names, commands and messages of the manual against the project. */
+@Tag("check")
 class DocsAreTrueTest {
   private static final Pattern LINK = Pattern.compile("\\[[^]]*]\\(([^)#\\s]+)(#[^)]*)?\\)");
   private static final Pattern SECTION_LINK = Pattern.compile("]\\(([^)#:\\s]*)#([^)]+)\\)");

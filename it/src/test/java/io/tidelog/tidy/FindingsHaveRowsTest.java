@@ -12,9 +12,11 @@ import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Every stable code has a row in {@code docs/reference/errors.md}, and every row has a code. */
+@Tag("check")
 class FindingsHaveRowsTest {
   private static final Pattern FINDINGS =
       Pattern.compile("(?m)^\\| code \\| severity \\|.*\\n\\| --- .*\\n((?:\\|.*\\n)*)");

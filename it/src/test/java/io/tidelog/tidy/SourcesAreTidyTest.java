@@ -10,9 +10,11 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Rules for all source files that the compiler and the formatter do not check. */
+@Tag("check")
 class SourcesAreTidyTest {
   private static Project project;
   private static List<Source> mainSources;

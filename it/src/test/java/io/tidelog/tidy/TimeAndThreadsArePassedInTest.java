@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * A node gets its monotonic clock and its threads from {@code Platform}, so that the simulation can
  * run it on one thread. {@link ArrowsTest} has the same rule for the wall clock.
  */
+@Tag("check")
 class TimeAndThreadsArePassedInTest {
   private static final Pattern DIRECT_USE =
       Pattern.compile(

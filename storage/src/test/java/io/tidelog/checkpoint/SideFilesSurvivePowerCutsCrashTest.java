@@ -10,9 +10,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A power cut or a failing call at any moment leaves the old or the new contents. */
+@Tag("simulated")
 class SideFilesSurvivePowerCutsCrashTest {
   private static final Path DATA = Path.of("/data");
   private static final TopicPartition PARTITION = new TopicPartition("orders", 3);

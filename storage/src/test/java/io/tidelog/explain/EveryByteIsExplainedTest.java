@@ -13,9 +13,11 @@ import java.util.EnumSet;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@link ByteExplanation} has an answer for every byte of every file, sound or not. */
+@Tag("simulated")
 class EveryByteIsExplainedTest {
   private static final Path PARTITION = SampleDirectory.DATA.resolve("orders-0");
   private static final Path LOG = PARTITION.resolve("00000000000000000000.log");

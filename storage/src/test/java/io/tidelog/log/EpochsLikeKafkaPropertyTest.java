@@ -18,10 +18,12 @@ import org.apache.kafka.server.util.Scheduler;
 import org.apache.kafka.storage.internals.checkpoint.LeaderEpochCheckpointFile;
 import org.apache.kafka.storage.internals.epoch.LeaderEpochFileCache;
 import org.apache.kafka.storage.internals.log.LogDirFailureChannel;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Leader epochs answer as Kafka's cache of them does, whatever is appended and cut. */
+@Tag("simulated")
 class EpochsLikeKafkaPropertyTest {
   private static final Path FOLDER = Path.of("/orders-0");
   private static final int EPOCHS = 7;

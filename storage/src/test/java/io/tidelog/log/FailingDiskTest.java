@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Each disk call of a log's life fails once: opening, appends, rolls, reads, flushes, retention and
  * the stop. What was taken stays, in order; nothing that was refused appears.
  */
+@Tag("simulated")
 class FailingDiskTest {
   private static final Path DATA = Path.of("/data");
   private static final Path FOLDER = DATA.resolve("orders-0");

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Batches that are appended together get the answers, and leave the files, that they do one by one;
  * of which other tests show that they are Kafka's.
  */
+@Tag("simulated")
 class SharedWritesPropertyTest {
   private static final Path DATA = Path.of("/data");
   private static final long TRANSACTIONAL_ID = 2;

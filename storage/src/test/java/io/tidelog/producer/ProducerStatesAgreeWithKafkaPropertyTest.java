@@ -28,10 +28,12 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.storage.internals.log.AppendOrigin;
 import org.apache.kafka.storage.internals.log.ProducerStateEntry;
 import org.apache.kafka.storage.internals.log.ProducerStateManager;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The same random life of a partition under Kafka's ProducerStateManager and under ours. */
+@Tag("simulated")
 class ProducerStatesAgreeWithKafkaPropertyTest {
   private static final int EXPIRATION_MS = 1000;
 

@@ -29,12 +29,14 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Whatever happened to a {@code .txnindex} after a clean stop, a read_committed reader is told of
  * the transactions that the log's markers abort, and of no others.
  */
+@Tag("simulated")
 class AbortedIndexIsCheckedTest {
   private static final Path DATA = Path.of("/data");
   private static final Path FOLDER = DATA.resolve("orders-0");

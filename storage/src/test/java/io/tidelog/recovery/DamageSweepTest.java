@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Damage at any byte of a log costs the batches that it touches and no other: only what was written
  * is served, no offset is given out twice, and another restart changes nothing.
  */
+@Tag("simulated")
 class DamageSweepTest {
   private static DamagedLog log;
 

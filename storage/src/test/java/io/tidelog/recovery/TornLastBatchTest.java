@@ -21,6 +21,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * After a crash a log ends at its last whole batch, wherever the file was torn, and goes on from
  * there.
  */
+@Tag("simulated")
 class TornLastBatchTest {
   private static final Path DATA = Path.of("/data");
   private static final Path FOLDER = DATA.resolve("orders-0");

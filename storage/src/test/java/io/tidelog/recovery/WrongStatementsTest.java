@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * names it, a repair settles it. Only where two possible offsets contradict each other deleted
  * records may be shown, and after a crash some hidden, which is told.
  */
+@Tag("simulated")
 class WrongStatementsTest {
   private static final VerifyOptions OPTIONS =
       VerifyOptions.batches().withThreads(1).withTopics(StatedStore.TOPICS);

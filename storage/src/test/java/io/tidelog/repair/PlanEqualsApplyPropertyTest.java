@@ -26,12 +26,14 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * On any damaged directory the plan lists the steps that the repair then runs, and the offsets that
  * it calls lost are those that a reader no longer gets.
  */
+@Tag("simulated")
 class PlanEqualsApplyPropertyTest {
   private static final Path PARTITION = SmallDirectory.DATA.resolve("orders-0");
   private static final Path RECOVERY_POINTS = checkpoint(Kind.RECOVERY_POINT);

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.LongPredicate;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
  * verifies, no record that could be read is lost, and what was cut is in quarantine. After two of
  * these cuts, or all with {@code ./dev sweep cuts}, it is cut at every call of the next repair too.
  */
+@Tag("simulated")
 class RepairCrashTest {
   private static final Path PARTITION = SmallDirectory.DATA.resolve("orders-0");
   private static final Path FIRST = PARTITION.resolve("00000000000000000000.log");

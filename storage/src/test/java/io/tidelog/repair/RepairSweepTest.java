@@ -20,12 +20,14 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.LongPredicate;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Whatever byte of whatever file is changed or cut off: after repair the directory verifies and
  * opens, no record is lost but those of the damaged batch, and there is life after it.
  */
+@Tag("simulated")
 class RepairSweepTest {
   private static final Path STARTS =
       SmallDirectory.DATA.resolve(OffsetCheckpoint.Kind.LOG_START.fileName());

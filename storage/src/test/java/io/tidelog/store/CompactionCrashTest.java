@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -21,6 +22,8 @@ import org.junit.jupiter.api.Test;
  * stopped; and again at every call of the start that finds what such a cut left. Each key keeps its
  * latest value, no offset is another record's, and nothing is left over.
  */
+@Tag("windows")
+@Tag("simulated")
 class CompactionCrashTest {
   private static final Path DATA = Path.of("/data");
   private static final Map<String, String> SETTINGS =

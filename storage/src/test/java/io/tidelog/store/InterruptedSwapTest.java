@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -28,6 +29,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * A start settles a swap of segments that a crash has interrupted, whatever damage came on top, and
  * costs no record that could be read before.
  */
+@Tag("simulated")
 class InterruptedSwapTest {
   private static final String LEFTOVER = ".*\\.(cleaned|swap|deleted|new|tmp)";
 

@@ -15,12 +15,15 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Power cuts at every disk call of a log's life. Record n has the value "value n" and its own
  * timestamp.
  */
+@Tag("windows")
+@Tag("simulated")
 class LogCrashTest {
   private static final Path DATA = Path.of("/data");
   private static final Map<String, String> FSYNC =

@@ -7,6 +7,7 @@ import io.tidelog.testkit.Property;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * and of either isolation, for searches by time, for producers, and after every stop and power cut.
  * {@code ./dev fuzz ops} looks longer.
  */
+@Tag("simulated")
 class LogOperationsPropertyTest {
   private static final int RUNS = 150;
   private static final int OPERATIONS = 80;

@@ -13,12 +13,15 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Wherever the power goes while a partition is moved to another data directory, the next start
  * finds it in exactly one of them, with all that was acknowledged and nothing that was deleted.
  */
+@Tag("windows")
+@Tag("simulated")
 class MovedPartitionCrashTest {
   private static final Map<String, String> FSYNC =
       Map.of(

@@ -37,6 +37,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -44,6 +45,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A replica finds what it has lost, and restores it in place from another one. */
+@Tag("windows")
+@Tag("simulated")
 class RangeRestoreTest {
   private static final Path DATA = Path.of("/data");
   private static final Path FOLDER = DATA.resolve(Lab.ORDERS.folderName());

@@ -11,9 +11,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What is not read again after a crash, or a cut, is complete. */
+@Tag("simulated")
 class RecoveryPointCrashTest {
   private static final Path DATA = Path.of("/data");
   private static final Map<String, String> SMALL =

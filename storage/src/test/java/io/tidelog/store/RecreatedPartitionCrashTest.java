@@ -16,12 +16,15 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * A partition that was deleted and made again under the same name is another one: nothing that the
  * checkpoints said of the old one holds for it, wherever the power goes.
  */
+@Tag("windows")
+@Tag("simulated")
 class RecreatedPartitionCrashTest {
   private static final Path DATA = Path.of("/data");
   private static final TopicId SECOND_ID = new TopicId(1, 2);

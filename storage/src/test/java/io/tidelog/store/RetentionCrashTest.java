@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.Test;
  * again at every call of the start that finds what such a cut left. What is young enough stays,
  * what a reader was told is gone does not come back, and nothing is left over.
  */
+@Tag("simulated")
 class RetentionCrashTest {
   private static final Path DATA = Path.of("/data");
   private static final long RECORDS = 24;

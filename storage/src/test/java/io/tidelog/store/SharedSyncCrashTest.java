@@ -21,11 +21,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Creation and shutdown are as safe with syncs of the file system as with an fsync of each file.
  */
+@Tag("simulated")
 class SharedSyncCrashTest {
   private static final Path DATA = Path.of("/data");
   private static final List<NewPartition> THREE =

@@ -15,12 +15,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Power cuts at every disk call of a log with transactions: what is left afterwards (last stable
  * offset, aborted lists, {@code .txnindex}) is what a reading of the whole log says.
  */
+@Tag("simulated")
 class TransactionCrashTest {
   private static final Path DATA = Path.of("/data");
   private static final Path FOLDER = DATA.resolve("orders-0");

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * hands and in ours: offsets, aborted lists and files are the same at any moment, and each opens
  * what the other left.
  */
+@Tag("simulated")
 class TransactionsAgreeWithKafkaPropertyTest {
   @TempDir Path temporary;
   private int round;

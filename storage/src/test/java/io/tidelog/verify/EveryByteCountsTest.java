@@ -35,6 +35,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -46,6 +47,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * transactions mean something else with any byte changed, an index does if an entry has changed,
  * and a text file if it reads differently, but for what {@link #harm} excuses.
  */
+@Tag("simulated")
 class EveryByteCountsTest {
   private static final Map<String, String> SETTINGS =
       Map.of("segment.bytes", "900", "index.interval.bytes", "100");

@@ -53,6 +53,7 @@ import java.util.TreeSet;
 import java.util.stream.LongStream;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -60,6 +61,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Every listed point restores to the state of its cut, whatever the logs and the store do. */
+@Tag("simulated")
 class BackupSimulationTest {
   private static final long RETENTION_MS = 120_000;
   private static final long HOUR_MS = 3_600_000;

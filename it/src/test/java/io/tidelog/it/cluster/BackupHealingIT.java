@@ -37,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A single node is killed under load and damaged, and heals itself from its backup. */
 @Tag("long")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
+@Tag("cluster")
 class BackupHealingIT {
   private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
 

@@ -44,6 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Brokers are killed under an exactly-once load, lose their disks, and are restored. */
 @Tag("long")
 @Timeout(value = 60, unit = TimeUnit.MINUTES)
+@Tag("cluster")
 class BackupKillLoopIT {
   private static final int ROUNDS = Integer.getInteger("backup.kills", 3);
   private static final long SEED = Long.getLong("backup.seed", 1);

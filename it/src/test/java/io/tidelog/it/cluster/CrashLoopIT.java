@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * client fails for good. {@code ./dev cluster crashes} sets the properties.
  */
 @Timeout(value = 1, unit = TimeUnit.DAYS) // Each wait has a limit of its own.
+@Tag("cluster")
 class CrashLoopIT {
   private static final int KILLS = Integer.getInteger("crashes.kills", 1);
   private static final long SEED = Long.getLong("crashes.seed", 1);

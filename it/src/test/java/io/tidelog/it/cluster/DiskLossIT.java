@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Nodes lose files, whole disks and free space, under idempotent and exactly-once load. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("long")
+@Tag("cluster")
 class DiskLossIT {
   private static final int DISK_MEGABYTES = 48;
   private static final long RESERVED_BYTES = 8 << 20;

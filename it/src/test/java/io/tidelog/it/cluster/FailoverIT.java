@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Kills leaders under the default timeouts. It prints the producer's waits, and asserts none. */
 @Tag("long")
+@Tag("cluster")
 class FailoverIT {
   private static final int KILLS = 6;
   private static final Pattern FENCED = Pattern.compile("Fencing broker (\\d): its heartbeat");

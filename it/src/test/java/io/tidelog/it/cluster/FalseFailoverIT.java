@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("long")
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
+@Tag("cluster")
 class FalseFailoverIT {
   private static final int BUSY_SECONDS = Integer.getInteger("cluster.busy.seconds", 120);
   private static final int SPINNERS_PER_PROCESSOR = 4;

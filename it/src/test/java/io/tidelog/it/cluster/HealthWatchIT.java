@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A {@link HealthWatch} with the real command and a single node. */
 @Tag("long")
+@Tag("cluster")
 class HealthWatchIT {
   private static final int RECORDS = 20;
 

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Kafka's broker, tools and controller work with Tidelog's controllers. */
 @Tag("long")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
+@Tag("cluster")
 class KafkaWithControllersIT {
   private static final String NEVER_MS = "600000";
   private static final String RETENTION = "log.retention.ms";

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * the clients had to wait, and asserts nothing about it. {@link DiskLossIT} has the short form.
  */
 @Tag("long")
+@Tag("cluster")
 class KillLoopIT {
   private static final int KILLS = Integer.getInteger("cluster.kills", 50);
 

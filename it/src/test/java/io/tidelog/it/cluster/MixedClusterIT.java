@@ -30,6 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** One Tidelog broker in a cluster whose controller and other broker are Apache Kafka. */
+@Tag("cluster")
 class MixedClusterIT {
   private static final int KAFKA = 1;
   private static final int TIDELOG = 2;

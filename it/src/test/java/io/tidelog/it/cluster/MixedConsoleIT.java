@@ -34,6 +34,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** The console of a node whose only peer has all the data, and is Kafka or the last release. */
 @Tag("long")
+@Tag("cluster")
 class MixedConsoleIT {
   private static final int PEER = 2;
   private static final String RECORDS = "/api/topics/payments/records";

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Three nodes that are brokers and controllers change their program, one at a time. */
 @Tag("long")
+@Tag("cluster")
 class MixedRollingIT {
   private static final String TOPIC = "numbers";
   private static final int PARTITIONS = 3;

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Share groups in a cluster with a node of Kafka, or of the last release. */
 @Tag("long")
 @Timeout(900)
+@Tag("cluster")
 class MixedSharesIT {
   private static final int KAFKA = 1;
   private static final int TIDELOG = 2;

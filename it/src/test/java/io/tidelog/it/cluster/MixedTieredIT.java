@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tiered topics in a cluster whose nodes run different programs. */
 @Tag("long")
 @Timeout(600)
+@Tag("cluster")
 class MixedTieredIT {
   private static final int KAFKA = 1;
   private static final int TIDELOG = 2;

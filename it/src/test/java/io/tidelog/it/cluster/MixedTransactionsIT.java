@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * the transaction coordinator and as the group coordinator.
  */
 @Tag("long")
+@Tag("cluster")
 class MixedTransactionsIT {
   private static final int TIDELOG = 1;
   private static final int KAFKA = 2;

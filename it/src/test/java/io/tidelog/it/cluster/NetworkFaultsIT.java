@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("long")
+@Tag("cluster")
 class NetworkFaultsIT {
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path root;

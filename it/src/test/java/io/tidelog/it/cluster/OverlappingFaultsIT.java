@@ -43,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
  * seed repeats the choices but not the timing. {@code ./dev cluster faults} sets the properties.
  */
 @Tag("long")
+@Tag("cluster")
 class OverlappingFaultsIT {
   private static final int MINUTES = Integer.getInteger("faults.minutes", 2);
   private static final long SEED = Long.getLong("faults.seed", 1);

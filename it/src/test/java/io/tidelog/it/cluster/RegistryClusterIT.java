@@ -44,6 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Eight clients register on three nodes, whose leaders are killed. */
 @Tag("long")
+@Tag("cluster")
 class RegistryClusterIT {
   private static final int CLIENTS = 8;
   private static final int KILLS = Integer.getInteger("tidelog.rounds", 4);

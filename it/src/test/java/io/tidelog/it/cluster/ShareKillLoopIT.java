@@ -39,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
  * leader of the dead letters in turn, on three nodes under load.
  */
 @Tag("long")
+@Tag("cluster")
 class ShareKillLoopIT {
   private static final int ROUNDS = Integer.getInteger("tidelog.share.kills", 4);
   private static final int PARTITIONS = 3;

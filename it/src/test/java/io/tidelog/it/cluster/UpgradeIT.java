@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Three nodes of a release are replaced by this build, one at a time and under load. */
 @Tag("long")
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
+@Tag("cluster")
 class UpgradeIT {
   /** The crash at the end makes this build recover from files that the release wrote. */
   @ParameterizedTest

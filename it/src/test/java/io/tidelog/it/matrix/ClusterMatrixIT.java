@@ -14,6 +14,7 @@ import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -22,6 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * The rows of {@link ClientMatrixIT} against three nodes, with three replicas of every partition.
  * Only a long run takes all clients; {@code -Dmatrix.clients=REGEX} chooses some.
  */
+@Tag("cluster")
 class ClusterMatrixIT {
   /** It starts quickly, and has groups, transactions and admin rows. */
   private static final String SAMPLE = "python confluent";

@@ -61,6 +61,7 @@ class KafkaStreamsIT {
   @Tag("long")
   @ParameterizedTest
   @MethodSource("protocols")
+  @Tag("cluster")
   void so_does_one_on_three_nodes(String protocol) throws Exception {
     countWords(protocol, MatrixBroker.startCluster(directory));
   }
