@@ -14,6 +14,7 @@ import io.tidelog.feature.NodeFeature.Phase;
 import io.tidelog.handler.BrokerApis;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.metrics.BrokerMetrics;
+import io.tidelog.metrics.QuorumMetrics;
 import io.tidelog.net.Server;
 import io.tidelog.protocol.Dispatcher;
 import io.tidelog.protocol.Request;
@@ -384,6 +385,12 @@ public final class Broker implements AutoCloseable {
   @Internal
   public Optional<String> whyNotReady() {
     return member == null ? Optional.empty() : member.whyNotReady();
+  }
+
+  /** The metrics of this node's part in the quorum; empty on a single node. */
+  @Internal
+  public Optional<QuorumMetrics> quorum() {
+    return member == null ? Optional.empty() : member.quorumMetrics();
   }
 
   /**

@@ -2,6 +2,7 @@ package io.tidelog.broker;
 
 import io.tidelog.disk.Internal;
 import io.tidelog.metadata.NodeIdentity;
+import io.tidelog.metrics.QuorumMetrics;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.store.LogStore;
@@ -54,6 +55,9 @@ public interface ClusterMember extends Closeable {
 
   /** Why the node does not serve its cluster now, as a sentence; empty if it does. */
   Optional<String> whyNotReady();
+
+  /** Empty in a simulation, which has no Raft client. */
+  Optional<QuorumMetrics> quorumMetrics();
 
   /**
    * The controlled shutdown: waits, for a limited time, until other brokers lead the partitions.

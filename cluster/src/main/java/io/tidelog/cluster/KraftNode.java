@@ -22,6 +22,7 @@ import io.tidelog.cluster.raft.VoteGuard;
 import io.tidelog.config.ClusterSettings;
 import io.tidelog.metadata.MetadataDirectory;
 import io.tidelog.metadata.NodeIdentity;
+import io.tidelog.metrics.QuorumMetrics;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
@@ -310,6 +311,7 @@ class KraftNode implements ClusterMember {
   @Override
   public Closeable serve(CombinedNode node, LogStore store) throws IOException {
     Parts serving = parts.add(new Parts());
+    quorumMetrics().ifPresent(node.features()::add);
     control.publishTo(node, store);
     serving.add(control::stopPublishing);
     serving.add(Fetchers.start(context, node, fetchers));
@@ -358,6 +360,11 @@ class KraftNode implements ClusterMember {
       return Optional.of(("The controller quorum has no leader. " + raft.problems()).trim());
     }
     return joined.isDone() ? Optional.empty() : Optional.of("The controller is not a voter yet.");
+  }
+
+  @Override
+  public Optional<QuorumMetrics> quorumMetrics() {
+    return raft instanceof RaftNode node ? Optional.of(node.metrics()) : Optional.empty();
   }
 
   @Override

@@ -98,7 +98,8 @@ public final class NodeClients {
    * @param receiveBufferBytes -1 leaves it to the operating system
    */
   public NetworkClient toBrokers(String name, int requestTimeoutMs, int receiveBufferBytes) {
-    return client(cluster.interBroker(), name, requestTimeoutMs, receiveBufferBytes);
+    return client(
+        cluster.interBroker(), name, requestTimeoutMs, receiveBufferBytes, new Metrics(time));
   }
 
   /** Builds connections to inter-broker listeners, for a caller with its own selector. */
@@ -108,8 +109,17 @@ public final class NodeClients {
 
   /** A client for controller listeners. */
   public NetworkClient toControllers(String name, int requestTimeoutMs) {
+    return toControllers(name, requestTimeoutMs, new Metrics(time));
+  }
+
+  /** A client for controller listeners that counts its traffic in the group node-metrics. */
+  public NetworkClient toControllers(String name, int requestTimeoutMs, Metrics metrics) {
     return client(
-        cluster.toControllers(), name, requestTimeoutMs, Selectable.USE_DEFAULT_BUFFER_SIZE);
+        cluster.toControllers(),
+        name,
+        requestTimeoutMs,
+        Selectable.USE_DEFAULT_BUFFER_SIZE,
+        metrics);
   }
 
   /** The inter-broker endpoint of a registered broker. */
@@ -119,13 +129,17 @@ public final class NodeClients {
   }
 
   private NetworkClient client(
-      ClusterSettings.Route route, String name, int requestTimeoutMs, int receiveBufferBytes) {
+      ClusterSettings.Route route,
+      String name,
+      int requestTimeoutMs,
+      int receiveBufferBytes,
+      Metrics metrics) {
     LogContext log = new LogContext("[" + name + "] ");
     Selector selector =
         new Selector(
             NetworkReceive.UNLIMITED,
             MAX_IDLE_MS,
-            new Metrics(time),
+            metrics,
             time,
             "node",
             Map.of(),

@@ -86,7 +86,8 @@ final class RaftChannel implements NetworkChannel {
             () ->
                 context
                     .clients()
-                    .toControllers("raft-client-" + context.nodeId(), requestTimeoutMs),
+                    .toControllers(
+                        "raft-client-" + context.nodeId(), requestTimeoutMs, context.metrics()),
             context.time(),
             context.fatal());
   }

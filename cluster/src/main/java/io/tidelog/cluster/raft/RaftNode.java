@@ -8,6 +8,7 @@ import io.tidelog.cluster.net.NodeContext;
 import io.tidelog.cluster.net.Threads;
 import io.tidelog.config.BrokerConfigDef;
 import io.tidelog.config.ClusterSettings;
+import io.tidelog.metrics.QuorumMetrics;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -78,6 +79,7 @@ public final class RaftNode implements MetadataSource, Closeable {
   private final RaftChannel channel;
   private final KafkaRaftClient<ApiMessageAndVersion> client;
   private final MetadataLoader loader;
+  private final QuorumMetrics metrics;
   private final Thread thread;
   private final Parts parts = new Parts();
   private final AtomicReference<String> snapshotsDisabled = new AtomicReference<>();
@@ -93,6 +95,7 @@ public final class RaftNode implements MetadataSource, Closeable {
   public RaftNode(NodeContext context, Path directory, VoteGuard votes) throws IOException {
     this.context = context;
     this.votes = votes;
+    this.metrics = new QuorumMetrics(context.metrics());
     this.logDirectory = directory.toAbsolutePath().resolve(PARTITION.toString());
     this.listener = new ListenerName(context.cluster().toControllers().listener());
     try {
@@ -233,6 +236,10 @@ public final class RaftNode implements MetadataSource, Closeable {
           @Override
           public void onMetadataUpdate(
               MetadataDelta delta, MetadataImage next, LoaderManifest manifest) {
+            // Only the active controller counts, so that a sum over all nodes is right.
+            if (delta.topicsDelta() != null && leaderAndEpoch().isLeader(context.nodeId())) {
+              metrics.countElections(delta.topicsDelta());
+            }
             image = next;
           }
 
@@ -275,6 +282,10 @@ public final class RaftNode implements MetadataSource, Closeable {
   @Override
   public String problems() {
     return (votes.whyNotVoting().orElse("") + " " + channel.problems()).trim();
+  }
+
+  public QuorumMetrics metrics() {
+    return metrics;
   }
 
   public MetadataLoader loader() {
