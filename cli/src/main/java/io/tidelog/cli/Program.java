@@ -139,6 +139,7 @@ final class Program {
   private static CommandLine parser(Streams streams, Collection<Supplier<Object>> commands) {
     CommandLine program = new CommandLine(new Program());
     commands.forEach(command -> program.addSubcommand(command.get()));
+    OptionSynonyms.addTo(program);
     return program
         .setParameterExceptionHandler((error, args) -> UsageErrors.report(error))
         .setOut(new PrintWriter(streams.out(), true, StandardCharsets.UTF_8))

@@ -31,6 +31,7 @@ class CliDocTest {
 
       Run `tidelog COMMAND`, or `./tidelog COMMAND` in a checkout. Every command accepts `-h` or `--help`.
       `tidelog --version` (or `-V`) prints the version.
+      A command with `--execute` or `--apply` accepts both, and so does a command with `--data` or `--dir`.
       """;
 
   private static final String OUTPUT =
