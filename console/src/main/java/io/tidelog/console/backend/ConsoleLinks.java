@@ -12,12 +12,15 @@ import org.apache.kafka.common.Endpoint;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.metadata.BrokerRegistration;
 
 /** Finds the consoles of other brokers from their settings. */
 final class ConsoleLinks {
-  static final String SETTING = "tidelog.console.address";
+  private static final String ADDRESS_SETTING = "tidelog.console.address";
+  private static final String LISTENER_SETTING = "tidelog.console.listener.name";
+  static final List<String> SETTINGS = List.of(ADDRESS_SETTING, LISTENER_SETTING);
 
   private static final Pattern ADDRESS =
       Pattern.compile("(?:\\[([\\w:.]+)]|([\\w.-]*)):([1-9][0-9]{0,4})");
@@ -45,25 +48,42 @@ final class ConsoleLinks {
           new DescribeConfigsRequestData.DescribeConfigsResource()
               .setResourceType(ConfigResource.Type.BROKER.id())
               .setResourceName(Integer.toString(id))
-              .setConfigurationKeys(List.of(SETTING));
+              .setConfigurationKeys(SETTINGS);
       round.send(
           id,
           new DescribeConfigsRequestData().setResources(List.of(resource)),
           4,
           DescribeConfigsResponseData.class,
-          (node, response) ->
-              response.results().stream()
-                  .flatMap(result -> result.configs().stream())
-                  .filter(config -> config.name().equals(SETTING) && config.value() != null)
-                  .flatMap(config -> url(config.value().strip(), host).stream())
-                  .forEach(url -> urls.put(node, url)));
+          (node, response) -> {
+            boolean hasTls = hasTls(endpoints.values(), valueOf(LISTENER_SETTING, response));
+            url(valueOf(ADDRESS_SETTING, response), host, hasTls)
+                .ifPresent(url -> urls.put(node, url));
+          });
     }
     round.await();
     return urls;
   }
 
+  private static String valueOf(String setting, DescribeConfigsResponseData response) {
+    return response.results().stream()
+        .flatMap(result -> result.configs().stream())
+        .filter(config -> config.name().equals(setting) && config.value() != null)
+        .map(config -> config.value().strip())
+        .findAny()
+        .orElse("");
+  }
+
+  /** A console has the TLS of a SASL_SSL listener, and prefers one unless it names another. */
+  static boolean hasTls(Collection<Endpoint> endpoints, String namedListener) {
+    return endpoints.stream()
+        .filter(
+            endpoint ->
+                namedListener.isEmpty() || namedListener.equalsIgnoreCase(endpoint.listener()))
+        .anyMatch(endpoint -> endpoint.securityProtocol() == SecurityProtocol.SASL_SSL);
+  }
+
   /** Empty if the system chose the port, or the console listens on another machine's loopback. */
-  static Optional<String> url(String setting, String advertisedHost) {
+  static Optional<String> url(String setting, String advertisedHost, boolean hasTls) {
     Matcher address = ADDRESS.matcher(setting);
     if (!address.matches()) {
       return Optional.empty();
@@ -75,10 +95,9 @@ final class ConsoleLinks {
           ? Optional.of("http://" + Utils.formatAddress(host, port))
           : Optional.empty();
     }
-    // Beyond loopback, a console starts only with TLS.
     return Optional.of(
             Utils.formatAddress(ANY_ADDRESS.contains(host) ? advertisedHost : host, port))
         .filter(ADDRESS.asMatchPredicate())
-        .map(found -> "https://" + found);
+        .map(found -> (hasTls ? "https://" : "http://") + found);
   }
 }

@@ -10,7 +10,6 @@ import static io.tidelog.security.acl.Permission.WRITE_TOPIC;
 
 import io.tidelog.http.User;
 import io.tidelog.share.InFlight;
-import java.util.List;
 import java.util.stream.Stream;
 import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
@@ -105,7 +104,7 @@ final class NodeAccess {
         || request instanceof ListTransactionsRequestData
         || (request instanceof DescribeConfigsRequestData configs
             && configs.resources().stream()
-                .allMatch(one -> List.of(ConsoleLinks.SETTING).equals(one.configurationKeys())));
+                .allMatch(one -> ConsoleLinks.SETTINGS.equals(one.configurationKeys())));
   }
 
   /** Removes from a response what the broker would have hidden from the user, and returns it. */

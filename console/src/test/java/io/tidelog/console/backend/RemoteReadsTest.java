@@ -6,12 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import io.tidelog.console.backend.FetchCache.Fetched;
 import io.tidelog.record.RecordBatch;
 import java.nio.ByteBuffer;
+import java.util.EnumSet;
 import java.util.List;
+import org.apache.kafka.common.Endpoint;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.junit.jupiter.api.Test;
 
 class RemoteReadsTest {
@@ -58,13 +61,27 @@ class RemoteReadsTest {
 
   @Test
   void a_console_is_linked_only_at_an_address_that_can_work() {
-    assertThat(ConsoleLinks.url("0.0.0.0:9080", "node2")).contains("https://node2:9080");
-    assertThat(ConsoleLinks.url(":9080", "fd00::2")).contains("https://[fd00::2]:9080");
-    assertThat(ConsoleLinks.url("10.0.0.2:9443", "node2")).contains("https://10.0.0.2:9443");
-    assertThat(ConsoleLinks.url("127.0.0.1:9081", "localhost")).contains("http://127.0.0.1:9081");
-    assertThat(ConsoleLinks.url("127.0.0.1:9080", "node2")).isEmpty();
-    assertThat(ConsoleLinks.url("127.0.0.1:0", "localhost")).isEmpty();
-    assertThat(ConsoleLinks.url("", "node2")).isEmpty();
-    assertThat(ConsoleLinks.url(":9080", "a/b?c")).isEmpty();
+    assertThat(ConsoleLinks.url("0.0.0.0:9080", "node2", true)).contains("https://node2:9080");
+    assertThat(ConsoleLinks.url(":9080", "fd00::2", true)).contains("https://[fd00::2]:9080");
+    assertThat(ConsoleLinks.url("10.0.0.2:9443", "node2", true)).contains("https://10.0.0.2:9443");
+    assertThat(ConsoleLinks.url("127.0.0.1:9081", "localhost", true))
+        .contains("http://127.0.0.1:9081");
+    assertThat(ConsoleLinks.url("127.0.0.1:9080", "node2", true)).isEmpty();
+    assertThat(ConsoleLinks.url("127.0.0.1:0", "localhost", true)).isEmpty();
+    assertThat(ConsoleLinks.url("", "node2", true)).isEmpty();
+    assertThat(ConsoleLinks.url(":9080", "a/b?c", true)).isEmpty();
+  }
+
+  @Test
+  void a_link_says_https_only_if_the_listener_of_that_console_is_sasl_ssl() {
+    Endpoint secured = new Endpoint("SECURED", SecurityProtocol.SASL_SSL, "node2", 9093);
+    for (SecurityProtocol protocol : EnumSet.complementOf(EnumSet.of(SecurityProtocol.SASL_SSL))) {
+      Endpoint other = new Endpoint("OTHER", protocol, "node2", 9092);
+      assertThat(ConsoleLinks.hasTls(List.of(other), "")).isFalse();
+      assertThat(ConsoleLinks.hasTls(List.of(other, secured), "")).isTrue();
+      assertThat(ConsoleLinks.hasTls(List.of(other, secured), "secured")).isTrue();
+      assertThat(ConsoleLinks.hasTls(List.of(other, secured), "other")).isFalse();
+    }
+    assertThat(ConsoleLinks.url("0.0.0.0:9080", "node2", false)).contains("http://node2:9080");
   }
 }
