@@ -27,6 +27,11 @@ public final class QuorumMetrics {
     return uncleanElections.get();
   }
 
+  /** The node's role in Kafka's words, such as leader or observer; empty after shutdown. */
+  public Optional<String> state() {
+    return value("raft-metrics", "current-state").map(Object::toString);
+  }
+
   /** A metric of Kafka's Raft client or its connections; empty while that part is not running. */
   public Optional<Object> value(String group, String name) {
     return Optional.ofNullable(ofKafka.metric(ofKafka.metricName(name, group)))

@@ -8,6 +8,7 @@ import io.tidelog.config.ClusterSettings;
 import io.tidelog.console.Console;
 import io.tidelog.console.ConsoleSettings;
 import io.tidelog.console.HealthOnly;
+import io.tidelog.disk.NioDisk;
 import io.tidelog.quota.ConnectionQuotas;
 import io.tidelog.registry.RegistryServer;
 import java.io.IOException;
@@ -50,7 +51,15 @@ final class ServedConsole implements AutoCloseable {
   /** A node of a cluster serves health checks while it waits for the others. */
   void gateOpened(ConnectionQuotas connections) {
     try {
-      health = isCluster ? new HealthOnly(settings, connections, this::whyNotReady) : null;
+      health =
+          isCluster
+              ? new HealthOnly(
+                  settings,
+                  connections,
+                  this::whyNotReady,
+                  () -> Optional.ofNullable(controller).flatMap(Broker::quorum),
+                  new NioDisk())
+              : null;
     } catch (IOException e) {
       throw cannotListen(e);
     }

@@ -45,6 +45,12 @@ class LostDirectoryTest {
     return cluster.broker(id).internals().node().cache().find("t").orElseThrow().partitions();
   }
 
+  private static List<Long> uncleanElections(TestCluster cluster) {
+    return cluster.ids().stream()
+        .map(id -> cluster.broker(id).quorum().orElseThrow().uncleanElections())
+        .toList();
+  }
+
   private static void await(TestCluster cluster, int id, Predicate<Partition> condition) {
     Awaitility.await()
         .atMost(Duration.ofSeconds(60))
@@ -74,8 +80,11 @@ class LostDirectoryTest {
 
       assertThat(partitions(cluster, 2)).noneMatch(Partition::isLeader);
       Set<TopicPartition> both = Set.of(new TopicPartition("t", 0), new TopicPartition("t", 1));
+      assertThat(uncleanElections(cluster)).containsExactly(0L, 0L, 0L);
       cluster.admin().electLeaders(ElectionType.UNCLEAN, both).all().get();
       assertBothHaveAllRecords(cluster);
+      await(cluster, 1, partition -> partition.state().isr.length == 2);
+      assertThat(uncleanElections(cluster)).containsExactly(2L, 0L, 0L);
     }
   }
 

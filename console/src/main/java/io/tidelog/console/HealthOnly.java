@@ -1,5 +1,7 @@
 package io.tidelog.console;
 
+import io.tidelog.console.metrics.MetricsRoutes;
+import io.tidelog.disk.Disk;
 import io.tidelog.http.Reply;
 import io.tidelog.http.Routes;
 import io.tidelog.http.access.Gate;
@@ -10,6 +12,7 @@ import io.tidelog.http.server.Site;
 import io.tidelog.http.server.Site.Mode;
 import io.tidelog.http.server.WebServer;
 import io.tidelog.http.server.WebServer.Endpoint;
+import io.tidelog.metrics.QuorumMetrics;
 import io.tidelog.net.ListenException;
 import io.tidelog.quota.ConnectionQuotas;
 import java.io.IOException;
@@ -21,7 +24,7 @@ import java.util.function.Supplier;
 
 /**
  * Serves /healthz and /readyz while there is no broker: on a node that waits for its quorum, and on
- * one that is only a controller.
+ * one that is only a controller. The controller also serves /metrics.
  */
 public final class HealthOnly implements AutoCloseable {
   private static final String TEXT = "text/plain; charset=utf-8";
@@ -33,11 +36,14 @@ public final class HealthOnly implements AutoCloseable {
    * Listens on the metrics address, and on the console's unless that has the TLS of a listener.
    *
    * @param whyNotReady a sentence that anybody may read; empty if the node is ready
+   * @param controller empty unless the node has started and is only a controller
    */
   public HealthOnly(
       ConsoleSettings settings,
       ConnectionQuotas connections,
-      Supplier<Optional<String>> whyNotReady)
+      Supplier<Optional<String>> whyNotReady,
+      Supplier<Optional<QuorumMetrics>> controller,
+      Disk disk)
       throws IOException {
     this.connections = connections;
     Routes routes = new Routes();
@@ -51,6 +57,14 @@ public final class HealthOnly implements AutoCloseable {
                 .get()
                 .map(why -> Reply.text(503, TEXT, why + "\n"))
                 .orElseGet(() -> Reply.text(200, TEXT, "The node is ready.\n")));
+    routes.metrics(
+        "/metrics",
+        "Returns the metrics of a controller.",
+        call ->
+            controller
+                .get()
+                .map(quorum -> MetricsRoutes.scrapeController(quorum, disk))
+                .orElseGet(() -> Reply.text(503, TEXT, "The node is starting.\n")));
     try {
       if (settings.metrics() != null) {
         serve(settings, settings.metrics(), routes);

@@ -70,20 +70,35 @@ public final class BrokerMonitor {
 
   /** All topics by name, including the internal ones. */
   public List<TopicStats> topics() {
+    boolean reportsLeaderless = unfencedBrokers().getMin() == nodeId();
     return cache.all().stream()
         .sorted(Comparator.comparing(Topic::name))
-        .map(this::statsOf)
+        .map(topic -> statsOf(topic, reportsLeaderless))
         .toList();
   }
 
-  private TopicStats statsOf(Topic topic) {
+  private TopicStats statsOf(Topic topic, boolean reportsLeaderless) {
     return new TopicStats(
         topic.name(),
         topic.traffic().read(),
         topic.partitionCount(),
         topic.localPartitions().stream()
             .map(partition -> PartitionStats.of(partition, isOffline(topic, partition)))
+            .toList(),
+        ReplicaSet.evenOfSingleNode(cache, topic).stream()
+            .filter(set -> set.isOffline() ? reportsLeaderless : set.leader() == nodeId())
             .toList());
+  }
+
+  public int nodeId() {
+    return cache.node().nodeId();
+  }
+
+  private IntSummaryStatistics unfencedBrokers() {
+    return cache.image().cluster().brokers().values().stream()
+        .filter(broker -> !broker.fenced())
+        .mapToInt(BrokerRegistration::id)
+        .summaryStatistics();
   }
 
   private boolean isOffline(Topic topic, Partition partition) {
@@ -94,12 +109,8 @@ public final class BrokerMonitor {
     if (cluster.isEmpty()) {
       return ClusterStats.SINGLE_NODE;
     }
-    int nodeId = cache.node().nodeId();
-    IntSummaryStatistics unfenced =
-        cache.image().cluster().brokers().values().stream()
-            .filter(broker -> !broker.fenced())
-            .mapToInt(BrokerRegistration::id)
-            .summaryStatistics();
+    int nodeId = nodeId();
+    IntSummaryStatistics unfenced = unfencedBrokers();
     int leaderless = 0;
     int underReplicated = 0;
     for (Topic topic : cache.all()) {

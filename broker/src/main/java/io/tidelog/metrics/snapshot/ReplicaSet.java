@@ -40,6 +40,10 @@ public record ReplicaSet(
     if (topic.partitions().isEmpty() || topic.partitions().get(0) instanceof SoleReplica) {
       return List.of();
     }
+    return evenOfSingleNode(cache, topic);
+  }
+
+  static List<ReplicaSet> evenOfSingleNode(MetadataCache cache, Topic topic) {
     int minIsr = minIsr(cache, topic.name());
     return topic.partitions().stream().map(partition -> of(partition, minIsr)).toList();
   }

@@ -13,12 +13,10 @@ import java.util.List;
 /**
  * The replication of one broker's partitions.
  *
- * @param led the partitions that it leads
- * @param followed those that it follows, once their leader has responded
+ * @param followed the partitions that it follows, once their leader has responded
  * @param stalled how many followers keep failing to fetch
  */
 public record ReplicationStats(
-    List<Led> led,
     List<Followed> followed,
     int stalled,
     long isrShrinks,
@@ -26,9 +24,7 @@ public record ReplicationStats(
     List<Healer.Unavailable> unavailable,
     long givenUpOffsets) {
   static final ReplicationStats SINGLE_NODE =
-      new ReplicationStats(List.of(), List.of(), 0, 0, 0, List.of(), 0);
-
-  public record Led(String topic, ReplicaSet replicas) {}
+      new ReplicationStats(List.of(), 0, 0, 0, List.of(), 0);
 
   /**
    * A partition that this broker follows.
@@ -38,7 +34,6 @@ public record ReplicationStats(
   public record Followed(String topic, int partition, long lag) {}
 
   static ReplicationStats of(MetadataCache cache, ReplicaManager manager) {
-    List<Led> led = new ArrayList<>();
     List<Followed> followed = new ArrayList<>();
     int stalled = 0;
     for (Topic topic : cache.all().stream().sorted(Comparator.comparing(Topic::name)).toList()) {
@@ -46,15 +41,12 @@ public record ReplicationStats(
         Partition partition = topic.partitions().get(replicas.partition());
         long lag = partition instanceof FollowerReplica following ? following.follower().lag() : -1;
         stalled += replicas.stallReason() == null ? 0 : 1;
-        if (partition.isLeader()) {
-          led.add(new Led(topic.name(), replicas));
-        } else if (lag >= 0) {
+        if (lag >= 0) {
           followed.add(new Followed(topic.name(), partition.index(), lag));
         }
       }
     }
     return new ReplicationStats(
-        led,
         followed,
         stalled,
         manager.isrShrinks(),

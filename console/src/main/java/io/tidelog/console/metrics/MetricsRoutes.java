@@ -1,14 +1,17 @@
 package io.tidelog.console.metrics;
 
 import io.tidelog.broker.BrokerInternals;
+import io.tidelog.disk.Disk;
 import io.tidelog.health.NodeSurvey;
 import io.tidelog.http.Call;
 import io.tidelog.http.Reply;
 import io.tidelog.http.Routes;
 import io.tidelog.http.Source;
+import io.tidelog.metrics.QuorumMetrics;
 import io.tidelog.metrics.snapshot.Health;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 import java.util.zip.Deflater;
@@ -57,6 +60,19 @@ public final class MetricsRoutes {
         "/readyz",
         "Returns 200 while the broker serves clients.",
         call -> reply(broker.components().monitor().readiness()));
+  }
+
+  /** The response to /metrics on a node that is only a controller. */
+  public static Reply scrapeController(QuorumMetrics quorum, Disk disk) {
+    return Reply.stream(
+        Exposition.CONTENT_TYPE,
+        target -> {
+          Exposition out = new Exposition(target, topic -> true);
+          QuorumFamilies.writeActiveController(out, quorum.state().equals(Optional.of("leader")));
+          new QuorumFamilies(out, quorum).write();
+          new ProcessFamilies(disk).write(out);
+          out.flush();
+        });
   }
 
   private static Reply reply(Health health) {

@@ -75,9 +75,14 @@ final class NetworkFamilies {
         "How long the current round of an event loop has taken; 0 while it is idle.",
         loops,
         loop -> loop.roundNanos() / Exposition.NANOS_PER_SECOND);
+    double idleShare = idle.update(loops.stream().map(Row::value).toList());
     out.gauge(
         "kafka_network_socketserver_networkprocessoravgidle_percent",
         "The recent idle share of all event loops, from 0 to 1.",
-        idle.update(loops.stream().map(Row::value).toList()));
+        idleShare);
+    out.gauge(
+        "kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent",
+        "The recent idle share of the event loops, which also handle the requests.",
+        idleShare);
   }
 }

@@ -16,15 +16,11 @@ import java.lang.management.OperatingSystemMXBean;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.OptionalDouble;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** The basic metrics of the JVM and the process, under the names of Prometheus's Java client. */
 final class ProcessFamilies {
-  private static final Path STATUS = Path.of("/proc/self/status");
-  private static final Pattern RESIDENT = Pattern.compile("VmRSS:\\s+(\\d+) kB");
-  private static final int STATUS_BYTES = 8 << 10;
+  private static final int PROC_FILE_BYTES = 8 << 10;
 
   private final Disk disk;
   private final MemoryMXBean memory = ManagementFactory.getMemoryMXBean();
@@ -59,10 +55,21 @@ final class ProcessFamilies {
           (double) unix.getMaxFileDescriptorCount());
       out.gauge("process_open_fds", "Open file descriptors.", openDescriptors(unix));
     }
-    OptionalDouble resident = residentBytes();
-    if (resident.isPresent()) {
-      out.gauge("process_resident_memory_bytes", "Resident memory.", resident.getAsDouble());
-    }
+    out.gauge(
+        "process_resident_memory_bytes",
+        "Resident memory.",
+        procField("status", "VmRSS"),
+        kibibytes -> kibibytes * 1024);
+    out.gauge(
+        "kafka_server_kafkaserver_linux_disk_read_bytes",
+        "Bytes that the process has read from disks, without those from the page cache.",
+        procField("io", "read_bytes"),
+        bytes -> bytes);
+    out.gauge(
+        "kafka_server_kafkaserver_linux_disk_write_bytes",
+        "Bytes that the process has written to disks.",
+        procField("io", "write_bytes"),
+        bytes -> bytes);
   }
 
   private void writeJvm(Exposition out) throws IOException {
@@ -71,6 +78,7 @@ final class ProcessFamilies {
             new Row<>(Labels.of("area", "heap"), memory.getHeapMemoryUsage()),
             new Row<>(Labels.of("area", "nonheap"), memory.getNonHeapMemoryUsage()));
     out.gauge("jvm_memory_used_bytes", "Memory in use.", areas, MemoryUsage::getUsed);
+    out.gauge("jvm_memory_bytes_used", "Memory in use (older name).", areas, MemoryUsage::getUsed);
     out.gauge(
         "jvm_memory_committed_bytes",
         "Memory that the JVM has committed.",
@@ -107,17 +115,18 @@ final class ProcessFamilies {
     }
   }
 
-  /** Empty on systems other than Linux. */
-  private OptionalDouble residentBytes() {
-    try (DiskFile status = disk.openReadOnly(STATUS)) {
-      ByteBuffer text = ByteBuffer.allocate(STATUS_BYTES);
-      int length = status.read(text, 0);
-      Matcher kibibytes = RESIDENT.matcher(new String(text.array(), 0, length, ISO_8859_1));
-      return kibibytes.find()
-          ? OptionalDouble.of(Double.parseDouble(kibibytes.group(1)) * 1024)
-          : OptionalDouble.empty();
+  /** A number in a file of /proc/self, as one row; no row on systems other than Linux. */
+  private List<Row<Double>> procField(String fileName, String field) {
+    try (DiskFile file = disk.openReadOnly(Path.of("/proc/self", fileName))) {
+      ByteBuffer text = ByteBuffer.allocate(PROC_FILE_BYTES);
+      int length = file.read(text, 0);
+      return Pattern.compile("(?m)^" + field + ":\\s+(\\d+)")
+          .matcher(new String(text.array(), 0, length, ISO_8859_1))
+          .results()
+          .map(found -> new Row<>(Labels.EMPTY, Double.valueOf(found.group(1))))
+          .toList();
     } catch (IOException unavailable) {
-      return OptionalDouble.empty();
+      return List.of();
     }
   }
 }

@@ -4,8 +4,10 @@ import io.tidelog.console.metrics.Exposition.Row;
 import io.tidelog.metrics.snapshot.ReplicaSet;
 import io.tidelog.metrics.snapshot.ReplicationStats;
 import io.tidelog.metrics.snapshot.ReplicationStats.Followed;
+import io.tidelog.metrics.snapshot.TopicStats;
 import io.tidelog.replica.Healer.Unavailable;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 
@@ -13,11 +15,15 @@ import java.util.function.Predicate;
 final class ReplicationFamilies {
   private ReplicationFamilies() {}
 
-  static void write(Exposition out, ReplicationStats stats) throws IOException {
-    List<Row<ReplicaSet>> led =
-        stats.led().stream()
-            .map(one -> new Row<>(labels(one.topic(), one.replicas().partition()), one.replicas()))
-            .toList();
+  static void write(Exposition out, List<TopicStats> topics, ReplicationStats stats)
+      throws IOException {
+    List<Row<ReplicaSet>> reported = new ArrayList<>();
+    for (TopicStats topic : topics) {
+      reported.addAll(
+          Exposition.rows(topic.reported(), set -> labels(topic.name(), set.partition())));
+    }
+    writeAsExporter(out, reported);
+    List<Row<ReplicaSet>> led = reported.stream().filter(row -> !row.value().isOffline()).toList();
     writePartitions(out, led);
     out.gauge(
         "kafka_server_replicamanager_underminisrpartitioncount",
@@ -96,6 +102,28 @@ final class ReplicationFamilies {
         "1 if exactly min.insync.replicas are in sync.",
         led,
         set -> set.isAtMinIsr() ? 1 : 0);
+  }
+
+  /** Unlike Kafka's own metrics, those of kafka_exporter include partitions without a leader. */
+  private static void writeAsExporter(Exposition out, List<Row<ReplicaSet>> rows)
+      throws IOException {
+    out.gauge(
+        "kafka_topic_partition_replicas", "Assigned replicas.", rows, set -> set.replicas().size());
+    out.gauge(
+        "kafka_topic_partition_in_sync_replica",
+        "Replicas in the ISR.",
+        rows,
+        set -> set.isr().size());
+    out.gauge(
+        "kafka_topic_partition_under_replicated_partition",
+        "1 if a replica is not in sync, even one that a reassignment adds.",
+        rows,
+        set -> set.isr().size() < set.replicas().size() ? 1 : 0);
+    out.gauge(
+        "kafka_topic_partition_leader_is_preferred",
+        "1 if the first replica leads.",
+        rows,
+        set -> set.leader() == set.replicas().get(0) ? 1 : 0);
   }
 
   private static Labels labels(String topic, int partition) {

@@ -4,6 +4,7 @@ import io.tidelog.disk.Disk;
 import io.tidelog.health.NodeSurvey;
 import io.tidelog.http.User;
 import io.tidelog.metrics.BackupProbe;
+import io.tidelog.metrics.QuorumMetrics;
 import io.tidelog.metrics.RemoteProbe;
 import io.tidelog.metrics.ShareProbe;
 import io.tidelog.metrics.snapshot.BrokerMonitor;
@@ -51,7 +52,15 @@ final class Scraper {
     HealthFamilies.write(out, survey.withoutWaiting());
     List<TopicStats> topics = monitor.topics();
     TopicFamilies.write(out, monitor.totalTraffic(), topics, monitor.cluster());
-    ReplicationFamilies.write(out, monitor.replication());
+    ReplicationFamilies.write(out, topics, monitor.replication());
+    out.gauge(
+        "kafka_broker_info",
+        "1, with this broker's id as a label.",
+        Exposition.rows(List.of(monitor.nodeId()), id -> Labels.of("id", id.toString())),
+        id -> 1);
+    for (QuorumMetrics quorum : monitor.features().all(QuorumMetrics.class)) {
+      new QuorumFamilies(out, quorum).write();
+    }
     RequestFamilies.write(out, monitor.apis());
     network.write(out, monitor.listeners());
     out.counter(

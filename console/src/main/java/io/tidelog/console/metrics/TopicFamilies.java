@@ -18,8 +18,13 @@ final class TopicFamilies {
     List<Row<TopicStats>> byTopic =
         Exposition.rows(topics, topic -> Labels.of("topic", topic.name()));
     writeTraffic(out, total, byTopic);
+    // Dashboards add this up, so only the broker that reports partition 0 has it.
+    List<Row<TopicStats>> reported =
+        byTopic.stream()
+            .filter(row -> row.value().reported().stream().anyMatch(set -> set.partition() == 0))
+            .toList();
     out.gauge(
-        "kafka_topic_partitions", "Partitions of the topic.", byTopic, TopicStats::partitionCount);
+        "kafka_topic_partitions", "Partitions of the topic.", reported, TopicStats::partitionCount);
     List<Row<PartitionStats>> partitions = new ArrayList<>();
     for (Row<TopicStats> topic : byTopic) {
       for (PartitionStats partition : topic.value().partitions()) {
@@ -126,10 +131,7 @@ final class TopicFamilies {
       throws IOException {
     double offline = (double) partitions.stream().filter(row -> row.value().isOffline()).count();
     out.gauge("kafka_brokers", "Brokers in the cluster.", cluster.brokers());
-    out.gauge(
-        "kafka_controller_kafkacontroller_activecontrollercount",
-        "1 on the active controller.",
-        cluster.isActiveController() ? 1 : 0);
+    QuorumFamilies.writeActiveController(out, cluster.isActiveController());
     out.gauge(
         "kafka_controller_kafkacontroller_globaltopiccount",
         "Topics, including internal ones.",

@@ -12,8 +12,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.tidelog.console.testing.ApiClient;
 import io.tidelog.console.testing.FakeProbes;
 import io.tidelog.console.testing.TestConsole;
+import io.tidelog.disk.Disk;
+import io.tidelog.disk.DiskFile;
+import io.tidelog.disk.ForwardingDisk;
+import io.tidelog.disk.NioDisk;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.metrics.LoopStats;
+import io.tidelog.metrics.QuorumMetrics;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -38,6 +43,8 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.metrics.Gauge;
+import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.security.plain.PlainLoginModule;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -56,13 +63,7 @@ class MetricsRoutesTest {
   /** ClusterPagesTest and GiveUpTest scrape these. */
   private static final List<String> ONLY_IN_A_CLUSTER =
       List.of(
-          "kafka_cluster_partition_replicascount",
-          "kafka_cluster_partition_insyncreplicascount",
-          "kafka_cluster_partition_underreplicated",
-          "kafka_cluster_partition_underminisr",
-          "kafka_cluster_partition_atminisr",
-          "kafka_server_fetcherlagmetrics_consumerlag",
-          "tidelog_partition_unavailable_offsets");
+          "kafka_server_fetcherlagmetrics_consumerlag", "tidelog_partition_unavailable_offsets");
 
   @TempDir static Path data;
   private static TestConsole console;
@@ -89,6 +90,11 @@ class MetricsRoutesTest {
             Map.of("offsets.topic.num.partitions", "1", "tidelog.registry.address", "127.0.0.1:0"));
     new ApiClient(console.registryUrl()).send("PUT", "/mode", Map.of("mode", "READWRITE"));
     probes = FakeProbes.in(console);
+    Metrics raft = new Metrics();
+    raft.addMetric(
+        raft.metricName("current-state", "raft-metrics"),
+        (Gauge<String>) (config, now) -> "leader");
+    console.broker().internals().node().features().add(new QuorumMetrics(raft));
     var log =
         console
             .broker()
@@ -230,6 +236,7 @@ class MetricsRoutesTest {
     Set<String> known = words(scrape(), "(?m)^(?:# TYPE )?(\\w+)");
     known.addAll(ONLY_IN_A_CLUSTER);
     known.add("kafka_exporter"); // A program that the manual mentions.
+    known.add("kafka_exporter_build_info"); // The manual says that it is not served.
     for (Path file :
         List.of(
             MANUAL,
@@ -272,6 +279,37 @@ class MetricsRoutesTest {
     numbers.forEach(
         n -> expected.append("m{n=\"ü" + n + "\"} " + n / 2 + (n % 2 == 0 ? "\n" : ".5\n")));
     assertThat(bytes.toByteArray()).isEqualTo(expected.toString().getBytes(UTF_8));
+  }
+
+  @Test
+  void a_single_node_reports_its_replicas_by_which_dashboards_select_a_topic() throws Exception {
+    String orders = "{topic=\"orders\",partition=\"1\"} ";
+    assertThat(scrape().lines())
+        .contains(
+            "kafka_cluster_partition_replicascount" + orders + 1,
+            "kafka_topic_partition_under_replicated_partition" + orders + 0);
+  }
+
+  @Test
+  void the_disk_bytes_are_the_kernels_counts(@TempDir Path proc) throws IOException {
+    Files.writeString(
+        proc.resolve("io"),
+        "rchar: 1\nread_bytes: 20\nwrite_bytes: 300\ncancelled_write_bytes: 4\n");
+    Disk disk =
+        new ForwardingDisk(new NioDisk()) {
+          @Override
+          public DiskFile openReadOnly(Path file) throws IOException {
+            return super.openReadOnly(proc.resolve(file.getFileName()));
+          }
+        };
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    Exposition out = new Exposition(bytes, topic -> true);
+    new ProcessFamilies(disk).write(out);
+    out.flush();
+    assertThat(bytes.toString(UTF_8).lines().filter(line -> line.startsWith("kafka")))
+        .containsExactly(
+            "kafka_server_kafkaserver_linux_disk_read_bytes 20",
+            "kafka_server_kafkaserver_linux_disk_write_bytes 300");
   }
 
   @Test

@@ -260,9 +260,65 @@ class ClusterPagesTest {
         .doesNotContain(pair);
   }
 
+  /** The values of the series that begin with this text, on broker 1 and then on broker 2. */
+  private static List<Double> values(String scrapes, String series) {
+    return scrapes
+        .lines()
+        .filter(line -> line.startsWith(series))
+        .map(line -> Double.valueOf(line.substring(line.lastIndexOf(' '))))
+        .toList();
+  }
+
+  @Test
+  void the_exporters_metrics_have_each_topic_and_partition_once_even_without_a_leader() {
+    String scrapes = one.get("/metrics").text() + two.get("/metrics").text();
+    assertThat(scrapes).containsOnlyOnce("kafka_broker_info{id=\"2\"} 1\n");
+    assertThat(values(scrapes, "kafka_topic_partitions{topic=\"orders\"")).containsExactly(2.0);
+    String orders = "kafka_topic_partition_%s{topic=\"orders\"";
+    assertThat(values(scrapes, orders.formatted("replicas"))).containsExactly(3.0, 3.0);
+    assertThat(values(scrapes, orders.formatted("in_sync_replica"))).containsExactly(2.0, 2.0);
+    assertThat(values(scrapes, orders.formatted("under_replicated_partition")))
+        .containsExactly(1.0, 1.0);
+    assertThat(values(scrapes, "kafka_topic_partition_leader_is_preferred{topic=\"remote\""))
+        .containsExactly(0.0, 1.0);
+  }
+
+  @Test
+  void the_leader_and_an_observer_report_their_own_part_in_the_quorum() {
+    String scrapes = one.get("/metrics").text() + two.get("/metrics").text();
+    String raft = "kafka_server_raftmetrics_";
+    assertThat(scrapes)
+        .containsSubsequence("{current_state=\"leader\"} 1", "{current_state=\"observer\"} 1");
+    assertThat(values(scrapes, raft + "current_leader")).containsExactly(1.0, 1.0);
+    assertThat(values(scrapes, raft + "current_vote")).containsExactly(1.0, -1.0);
+    for (String name : List.of("current_epoch", "high_watermark", "log_end_offset")) {
+      assertThat(values(scrapes, raft + name)).as(name).hasSize(2).allMatch(value -> value > 0);
+    }
+    assertThat(values(scrapes, raft + "append_records_rate").get(0)).isPositive();
+    assertThat(values(scrapes, raft + "commit_latency_avg").get(0)).isNotNaN();
+    assertThat(values(scrapes, raft + "fetch_records_rate").get(1)).isPositive();
+    assertThat(values(two.get("/metrics").text(), "kafka_server_raftchannelmetrics_"))
+        .hasSize(4)
+        .allMatch(value -> value > 0);
+  }
+
   @Nested
   class InTheBrowser {
     @RegisterExtension final Browser browser = Browser.shared();
+
+    @Test
+    void a_page_behind_a_tls_proxy_links_to_other_consoles_with_tls() {
+      browser.open(one.url("/cluster"));
+      String links =
+          """
+          const main = document.querySelector('script[type=module]').src
+          return import(new URL('bytes/elsewhere.js', main)).then(({ linkTo }) => [
+            linkTo('http://a:1', 'https:'), linkTo('http://b:1', 'http:'),
+            linkTo('https://c:1', 'http:'), linkTo('http://127.0.0.1:1', 'https:')].join(' '))
+          """;
+      assertThat(browser.script(links))
+          .isEqualTo("https://a:1 http://b:1 https://c:1 http://127.0.0.1:1");
+    }
 
     @Test
     void the_cluster_page_leads_to_the_replicas_of_a_partition() {
