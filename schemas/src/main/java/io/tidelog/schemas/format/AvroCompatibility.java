@@ -1,6 +1,5 @@
 package io.tidelog.schemas.format;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.tidelog.schemas.format.Compatibility.Same;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -160,24 +159,11 @@ final class AvroCompatibility {
         : null;
   }
 
-  /** Only its top level is checked, because the work of Avro's own check has no limit. */
+  /** Avro accepts any string as the default of an enum, but a consumer needs a symbol. */
   private boolean hasUsableDefault(Schema.Field field) throws SchemaException {
-    JsonNode value = Accessor.defaultValue(field);
-    List<Schema> branches =
-        field.schema().isUnion() ? field.schema().getTypes() : List.of(field.schema());
-    check.step(branches.size());
-    return value != null
-        && branches.stream()
-            .anyMatch(
-                branch ->
-                    switch (branch.getType()) {
-                      case NULL -> value.isNull();
-                      case BOOLEAN -> value.isBoolean();
-                      case INT, LONG, FLOAT, DOUBLE -> value.isNumber();
-                      case ENUM -> branch.hasEnumSymbol(value.asText());
-                      case ARRAY -> value.isArray();
-                      case MAP, RECORD -> value.isObject();
-                      default -> value.isTextual();
-                    });
+    Schema type = field.schema();
+    return AvroDefaults.isValid(field, check)
+        && (type.getType() != Type.ENUM
+            || type.hasEnumSymbol(Accessor.defaultValue(field).asText()));
   }
 }

@@ -1,5 +1,6 @@
 package io.tidelog.schemas.format;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -7,9 +8,11 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.apache.avro.AvroRuntimeException;
 import org.apache.avro.NameValidator;
 import org.apache.avro.Schema.Parser;
@@ -35,7 +38,8 @@ final class AvroSchema extends Schema {
    *
    * @param files returns the text that defines a type, or null
    */
-  static Schema of(String text, Collection<String> references, UnaryOperator<String> files) {
+  static Schema of(String text, Collection<String> references, UnaryOperator<String> files)
+      throws SchemaException {
     List<String> before = new ArrayList<>(new LinkedHashSet<>(references));
     for (int attempt = 0; ; attempt++) {
       try {
@@ -43,6 +47,9 @@ final class AvroSchema extends Schema {
         before.forEach(parser::parse);
         return new AvroSchema(text, parser);
       } catch (AvroRuntimeException e) {
+        if (e.getCause() instanceof JsonProcessingException syntax) {
+          throw JsonValue.notJson(syntax);
+        }
         Matcher undefined = UNDEFINED.matcher(String.valueOf(e.getMessage()));
         String found =
             undefined.find() && attempt < MAX_REFERENCES ? files.apply(undefined.group(1)) : null;
@@ -59,8 +66,63 @@ final class AvroSchema extends Schema {
   @SuppressWarnings("deprecation") // Its replacement cannot leave the referenced types out.
   String print(boolean isNormalized) throws SchemaException {
     String printed = root.toString(imported, false);
-    JsonNode tree = JsonValue.parse(printed.getBytes(StandardCharsets.UTF_8)).node;
-    return isNormalized ? JsonValue.sorted(tree).toString() : printed;
+    return isNormalized ? normalized(printed) : printed;
+  }
+
+  private String normalized(String printed) throws SchemaException {
+    try {
+      JsonNode json = JsonValue.MAPPER.readTree(printed);
+      AvroNormalizer.normalize(root, json);
+      return json.toString();
+    } catch (JsonProcessingException e) {
+      throw JsonValue.notJson(e);
+    }
+  }
+
+  @Override
+  String printKey(Key key) throws SchemaException {
+    return switch (key) {
+      case PRINTED, PRINTED_0_4 -> print(false);
+      case EQUIVALENT, DESCRIPTOR -> writtenOut();
+      case NORMALIZED_0_4, DESCRIPTOR_0_4 -> JsonValue.sorted(tree()).toString();
+    };
+  }
+
+  private JsonNode tree() throws SchemaException {
+    return JsonValue.parse(print(false).getBytes(StandardCharsets.UTF_8)).node;
+  }
+
+  /** Avro defines each type once, so this is no larger than the schema and its references. */
+  private String writtenOut() throws SchemaException {
+    try {
+      return normalized(root.toString());
+    } catch (SchemaException | AvroRuntimeException tooDeep) {
+      // No request can hold it written out, so only those with references need to find it.
+      return print(true);
+    }
+  }
+
+  /** Java's clients reject other names and defaults. */
+  @Override
+  void checkForRegistry() throws SchemaException {
+    tree(); // Applies the limits on JSON.
+    Parser strict = new Parser().setValidateDefaults(false).addTypes(imported);
+    Set<String> importedNames =
+        imported.stream().map(type -> type.getFullName()).collect(Collectors.toSet());
+    strict.parse(text());
+    Compatibility work = new Compatibility("checking its defaults");
+    for (org.apache.avro.Schema type : strict.getTypes().values()) {
+      if (type.getType() == org.apache.avro.Schema.Type.RECORD
+          && !importedNames.contains(type.getFullName())) {
+        for (org.apache.avro.Schema.Field field : type.getFields()) {
+          if (field.hasDefaultValue() && !AvroDefaults.isValid(field, work)) {
+            throw new SchemaException(
+                "the default of the field %s.%s is not a valid %s"
+                    .formatted(type.getName(), field.name(), field.schema().getName()));
+          }
+        }
+      }
+    }
   }
 
   @Override

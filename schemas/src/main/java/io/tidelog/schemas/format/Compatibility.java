@@ -17,7 +17,16 @@ public final class Compatibility {
   String writer;
 
   private final Set<String> warnings = new LinkedHashSet<>();
+  private final String task;
   private long steps;
+
+  public Compatibility() {
+    this("comparing it with the earlier versions");
+  }
+
+  Compatibility(String task) {
+    this.task = task;
+  }
 
   /**
    * Why a consumer with one schema cannot read all data of another; empty if it can.
@@ -64,9 +73,22 @@ public final class Compatibility {
   void step(long count) throws SchemaException {
     steps += count;
     if (steps > MAX_STEPS) {
-      throw new SchemaException(
-          "comparing it with the earlier versions takes more than " + MAX_STEPS + " steps");
+      throw new SchemaException(task + " takes more than " + MAX_STEPS + " steps");
     }
+  }
+
+  /** A predicate that may reach the limit. */
+  interface Test<T> {
+    boolean holds(T part) throws SchemaException;
+  }
+
+  static <T> boolean any(Iterable<T> parts, Test<T> test) throws SchemaException {
+    for (T part : parts) {
+      if (test.holds(part)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Objects that are compared by identity, as the key of a map. */

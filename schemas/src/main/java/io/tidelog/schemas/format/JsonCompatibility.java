@@ -33,27 +33,8 @@ final class JsonCompatibility {
   private static final List<String> TYPES =
       List.of("null", "boolean", "string", "integer", "number", "array", "object");
 
-  /** By keyword, the type that it restricts. The writer must have these with the same value. */
-  private static final Map<String, String> UNCHANGED =
-      Map.of(
-          "propertyNames",
-          "object",
-          "unevaluatedProperties",
-          "object",
-          "contains",
-          "array",
-          "minContains",
-          "array",
-          "maxContains",
-          "array",
-          "unevaluatedItems",
-          "array",
-          "if",
-          "",
-          "then",
-          "",
-          "else",
-          "");
+  private static final JsonNode ANY_STRING =
+      JsonValue.MAPPER.createObjectNode().put("type", "string");
 
   private final Compatibility check;
   private final Function<JsonNode, JsonNode> targets;
@@ -309,11 +290,30 @@ final class JsonCompatibility {
                     || all(writer, keyword).contains(rule);
             case "$ref", "$dynamicRef", "$recursiveRef" ->
                 targets.apply(reader) != null || all(writer, keyword).contains(rule);
-            default ->
-                !UNCHANGED.containsKey(keyword)
+            case "propertyNames" ->
+                !types.contains("object")
                     || all(writer, keyword).contains(rule)
-                    || (!UNCHANGED.get(keyword).isEmpty()
-                        && !types.contains(UNCHANGED.get(keyword)));
+                    || compare(
+                            rule,
+                            Stream.concat(Stream.of(ANY_STRING), all(writer, keyword).stream())
+                                .toList(),
+                            path)
+                        .isEmpty();
+            case "unevaluatedProperties" ->
+                !types.contains("object") || hasSame(writer, keyword, rule, path);
+            case "contains", "unevaluatedItems" ->
+                !types.contains("array") || hasSame(writer, keyword, rule, path);
+            case "minContains", "maxContains" ->
+                !types.contains("array") || all(writer, keyword).contains(rule);
+            case "if" -> hasSame(writer, keyword, rule, path);
+            case "then", "else" ->
+                !reader.has("if")
+                    || Compatibility.any(
+                        writer,
+                        own ->
+                            hasSame(List.of(own), "if", reader.get("if"), path)
+                                && accepts(rule, own.path(keyword), path));
+            default -> true;
           };
       if (!holds) {
         return value == null
@@ -323,6 +323,17 @@ final class JsonCompatibility {
       }
     }
     return null;
+  }
+
+  /** Whether the writer has the keyword with a schema that accepts the same values as the rule. */
+  private boolean hasSame(List<JsonNode> writer, String keyword, JsonNode rule, String path)
+      throws SchemaException {
+    return Compatibility.any(
+        all(writer, keyword), own -> accepts(rule, own, path) && accepts(own, rule, path));
+  }
+
+  private boolean accepts(JsonNode reader, JsonNode writer, String path) throws SchemaException {
+    return reader.equals(writer) || compare(reader, List.of(writer), path).isEmpty();
   }
 
   private static boolean divides(BigDecimal divisor, BigDecimal number) {
@@ -411,15 +422,16 @@ final class JsonCompatibility {
     for (String keyword : List.of("dependencies", "dependentRequired", "dependentSchemas")) {
       for (Map.Entry<String, JsonNode> rule : reader.path(keyword).properties()) {
         check.step(1L + rule.getValue().size());
-        if (all(all(writer, keyword), rule.getKey()).stream()
-            .noneMatch(
-                own ->
-                    own.equals(rule.getValue())
-                        || (own.isArray()
-                            && rule.getValue().isArray()
-                            && own.valueStream()
-                                .collect(Collectors.toSet())
-                                .containsAll(rule.getValue().valueStream().toList())))) {
+        JsonNode needed = rule.getValue();
+        if (!Compatibility.any(
+            all(all(writer, keyword), rule.getKey()),
+            own ->
+                needed.isArray()
+                    ? own.isArray()
+                        && own.valueStream()
+                            .collect(Collectors.toSet())
+                            .containsAll(needed.valueStream().toList())
+                    : accepts(needed, own, path))) {
           return stricter(path, keyword, reader);
         }
       }

@@ -255,6 +255,12 @@ final class JsonSchema extends Schema {
     return (isNormalized ? JsonValue.sorted(tree(text())) : tree(text())).toString();
   }
 
+  /** Connect makes columns in the order of the properties, so only normalizing ignores it. */
+  @Override
+  public List<Key> lookupKeys(boolean isNormalized) {
+    return isNormalized ? super.lookupKeys(true) : List.of(Key.PRINTED);
+  }
+
   @Override
   List<String> whyCannotRead(Schema other, Compatibility check) throws SchemaException {
     JsonSchema writer = (JsonSchema) other;

@@ -181,12 +181,30 @@ final class JsonValidation {
   synchronized void checkSchema(JsonValue schema) throws SchemaException {
     steps = 0;
     maxSteps = FREE_STEPS + (long) STEPS_PER_BYTE * schema.text.length;
+    JsonNode checked = documents.get(0).deepCopy();
+    dropHarmlessMistakes(checked);
     List<Error> errors =
-        errorsOf(
-            library.getSchema(SchemaLocation.of(draft.getDialectId())), documents.get(0), false);
+        errorsOf(library.getSchema(SchemaLocation.of(draft.getDialectId())), checked, false);
     if (!errors.isEmpty()) {
       throw problemOf(errors, schema);
     }
+  }
+
+  /** The drafts forbid these, but generators write them and Confluent's registry accepts them. */
+  private static void dropHarmlessMistakes(JsonNode node) {
+    node.properties()
+        .removeIf(
+            entry ->
+                switch (entry.getKey()) {
+                  case "examples" -> true;
+                  case "$id" -> entry.getValue().isTextual();
+                  case "enum" -> entry.getValue().isArray();
+                  case "required" ->
+                      entry.getValue().isArray()
+                          && entry.getValue().valueStream().allMatch(JsonNode::isTextual);
+                  default -> false;
+                });
+    node.forEach(JsonValidation::dropHarmlessMistakes);
   }
 
   private List<Error> errorsOf(

@@ -1,6 +1,7 @@
 package io.tidelog.schemas.format;
 
 import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonLocation;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadConstraints;
@@ -108,10 +109,21 @@ public final class JsonValue {
       }
       return new JsonValue(node, text, null, null);
     } catch (JsonProcessingException e) {
-      throw new SchemaException("it is not JSON: " + e.getOriginalMessage());
+      throw notJson(e);
     } catch (IOException | NumberFormatException e) {
       throw new SchemaException("it is not JSON: " + e.getMessage());
     }
+  }
+
+  /** Drops the end of Jackson's message if that names its classes or settings. */
+  static SchemaException notJson(JsonProcessingException e) {
+    String reason =
+        e.getOriginalMessage().replaceFirst("(?s)( \\(|: )[^(:]*(\\[Source|`\\w|Feature ').*", "");
+    JsonLocation at = e.getLocation();
+    return new SchemaException(
+        "it is not JSON: "
+            + reason
+            + (at == null || at.getLineNr() <= 1 ? "" : " in line " + at.getLineNr()));
   }
 
   /** A copy with the fields of each object in the order of their names. */

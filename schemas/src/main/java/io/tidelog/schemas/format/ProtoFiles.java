@@ -36,10 +36,20 @@ final class ProtoFiles {
   private final UnaryOperator<String> imports;
   private final Map<String, FileDescriptor> linked = new HashMap<>();
   private final Set<String> started = new HashSet<>();
+  private final Set<String> unknown = new TreeSet<>();
+
+  /** The unknown imports that a new schema must supply. */
   private final Set<String> missing = new TreeSet<>();
+
   private long chars;
 
-  ProtoFiles(UnaryOperator<String> imports) {
+  /** The names of the references, each after those that it needs. */
+  private final List<String> references;
+
+  private final Set<String> importedPaths = new HashSet<>();
+
+  ProtoFiles(List<String> references, UnaryOperator<String> imports) {
+    this.references = references;
     this.imports = imports;
   }
 
@@ -70,9 +80,9 @@ final class ProtoFiles {
       file.setName(name).clearDependency().clearPublicDependency().clearWeakDependency();
       file.clearService().clearExtension();
       List<FileDescriptor> found = new ArrayList<>();
-      for (String path : wanted) {
+      for (String path : withStandIns(name, wanted)) {
         FileDescriptor dependency = find(path);
-        if (dependency != null && !found.contains(dependency)) {
+        if (!found.contains(dependency)) {
           file.addPublicDependency(found.size()).addDependency(dependency.getName());
           found.add(dependency);
         }
@@ -81,12 +91,41 @@ final class ProtoFiles {
     } catch (DescriptorValidationException | IOException e) {
       throw new SchemaException(
           e.getMessage()
-              + (missing.isEmpty() ? "" : " Missing imports: " + String.join(", ", missing)));
+              + (unknown.isEmpty() ? "" : " Missing imports: " + String.join(", ", unknown)));
     }
   }
 
+  /**
+   * A reference need not be named after its import. If imports are missing, the earlier references
+   * that no import names replace them.
+   */
+  private List<String> withStandIns(String name, List<String> paths)
+      throws SchemaException, IOException {
+    importedPaths.addAll(paths);
+    List<String> found = new ArrayList<>();
+    List<String> absent = new ArrayList<>();
+    for (String path : paths) {
+      if (find(path) != null) {
+        found.add(path);
+      } else if (!path.startsWith("google/protobuf/") && !path.equals("confluent/meta.proto")) {
+        absent.add(path);
+      }
+    }
+    List<String> standIns =
+        references.stream()
+            .takeWhile(other -> !other.equals(name))
+            .filter(other -> !importedPaths.contains(other))
+            .toList();
+    if (standIns.size() < absent.size()) {
+      missing.addAll(absent);
+    } else if (!absent.isEmpty()) {
+      found.addAll(standIns);
+    }
+    return found;
+  }
+
   private FileDescriptor find(String path) throws SchemaException, IOException {
-    if (linked.containsKey(path) || missing.contains(path)) {
+    if (linked.containsKey(path) || unknown.contains(path)) {
       return linked.get(path);
     }
     if (!started.add(path)) {
@@ -101,7 +140,7 @@ final class ProtoFiles {
       file = text == null ? null : link(path, text);
     }
     if (file == null) {
-      missing.add(path);
+      unknown.add(path);
     } else {
       linked.put(path, file);
     }

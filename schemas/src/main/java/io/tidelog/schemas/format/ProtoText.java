@@ -39,6 +39,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -64,7 +65,7 @@ final class ProtoText {
   private static final Pattern EDITION =
       Pattern.compile("(?m)^[ \\t]*edition\\s*=\\s*[\"'](\\d{4})[\"']");
 
-  private static final Set<String> SCALARS =
+  static final Set<String> SCALARS =
       Set.of(
           "double float int32 int64 uint32 uint64 sint32 sint64 fixed32 fixed64 sfixed32 sfixed64 bool string bytes"
               .split(" ", -1));
@@ -75,26 +76,36 @@ final class ProtoText {
   private ProtoText() {}
 
   static FileDescriptorProto parse(String name, String text) throws SchemaException {
-    if (BASE64.matcher(text).matches()) {
+    if (isDescriptor(text)) {
       try {
         return FileDescriptorProto.parseFrom(Base64.getDecoder().decode(text));
       } catch (InvalidProtocolBufferException e) {
         throw new SchemaException("it is neither a .proto text nor a descriptor in Base64");
       }
     }
+    Parsed parsed = elementsOf(name, text);
+    FileDescriptorProto.Builder file = file(parsed.file);
+    parsed.edition.ifPresent(
+        year -> file.setSyntax("editions").setEdition(Edition.valueOf("EDITION_" + year)));
+    return file.build();
+  }
+
+  static boolean isDescriptor(String text) {
+    return BASE64.matcher(text).matches();
+  }
+
+  record Parsed(ProtoFileElement file, Optional<String> edition) {}
+
+  static Parsed elementsOf(String name, String text) {
     if (text.chars().filter(c -> c == '{').count() > MAX_BLOCKS) {
-      throw new SchemaException("it has more than " + MAX_BLOCKS + " messages and other blocks");
+      throw new IllegalArgumentException(
+          "it has more than " + MAX_BLOCKS + " messages and other blocks");
     }
-    Matcher edition = EDITION.matcher(text);
-    if (!edition.find()) {
-      return file(ProtoParser.Companion.parse(Location.get(name), text)).build();
-    }
-    Edition year = Edition.valueOf("EDITION_" + edition.group(1));
-    return file(ProtoParser.Companion.parse(
-            Location.get(name), edition.replaceFirst("syntax = \"proto3\"")))
-        .setSyntax("editions")
-        .setEdition(year)
-        .build();
+    // Wire ends a comment only at LF.
+    Matcher edition = EDITION.matcher(text.replaceAll("\r(?!\n)", "\n"));
+    Optional<String> year = edition.find() ? Optional.of(edition.group(1)) : Optional.empty();
+    String known = edition.replaceFirst("syntax = \"proto3\"");
+    return new Parsed(ProtoParser.Companion.parse(Location.get(name), known), year);
   }
 
   private static FileDescriptorProto.Builder file(ProtoFileElement parsed) {
@@ -117,17 +128,10 @@ final class ProtoText {
       if (type instanceof MessageElement message) {
         file.addMessageType(message(message, isProto3));
       } else {
-        file.addEnumType(enumeration((EnumElement) type));
+        file.addEnumType(enumeration((EnumElement) type, isProto3));
       }
     }
-    // Wire lists the extensions inside messages here too.
-    Set<Location> nested = new HashSet<>();
-    addExtendsIn(parsed.getTypes(), nested);
-    file.addAllExtension(
-        extensions(
-            parsed.getExtendDeclarations().stream()
-                .filter(one -> !nested.contains(one.getLocation()))
-                .toList()));
+    file.addAllExtension(extensions(topLevelExtends(parsed)));
     for (ServiceElement parsedService : parsed.getServices()) {
       ServiceDescriptorProto.Builder service =
           file.addServiceBuilder().setName(parsedService.getName());
@@ -145,6 +149,15 @@ final class ProtoText {
       }
     }
     return file;
+  }
+
+  /** Wire lists the extensions inside messages among those of the file. */
+  static List<ExtendElement> topLevelExtends(ProtoFileElement file) {
+    Set<Location> nested = new HashSet<>();
+    addExtendsIn(file.getTypes(), nested);
+    return file.getExtendDeclarations().stream()
+        .filter(extend -> !nested.contains(extend.getLocation()))
+        .toList();
   }
 
   private static void addExtendsIn(List<TypeElement> types, Set<Location> places) {
@@ -169,10 +182,15 @@ final class ProtoText {
         .toList();
   }
 
-  private static EnumDescriptorProto.Builder enumeration(EnumElement parsed) {
+  private static EnumDescriptorProto.Builder enumeration(EnumElement parsed, boolean isProto3) {
     EnumDescriptorProto.Builder type = EnumDescriptorProto.newBuilder().setName(parsed.getName());
     options(parsed.getOptions(), type::getOptionsBuilder);
-    for (EnumConstantElement constant : parsed.getConstants()) {
+    List<EnumConstantElement> constants = new ArrayList<>(parsed.getConstants());
+    if (isProto3 && !constants.isEmpty() && constants.get(0).getTag() < 0) {
+      // Normalizing has sorted them, but a descriptor takes the first value for the default.
+      constants.sort(Comparator.comparing(constant -> constant.getTag() != 0));
+    }
+    for (EnumConstantElement constant : constants) {
       EnumValueDescriptorProto.Builder value =
           type.addValueBuilder().setName(constant.getName()).setNumber(constant.getTag());
       options(constant.getOptions(), value::getOptionsBuilder);
@@ -207,7 +225,7 @@ final class ProtoText {
       if (type instanceof MessageElement nested) {
         message.addNestedType(message(nested, isProto3));
       } else {
-        message.addEnumType(enumeration((EnumElement) type));
+        message.addEnumType(enumeration((EnumElement) type, isProto3));
       }
     }
     IdentityHashMap<FieldElement, Integer> oneofIndexes = new IdentityHashMap<>();
@@ -258,12 +276,12 @@ final class ProtoText {
     String type = parsed.getType();
     boolean isMap = type.startsWith("map<");
     if (isMap) {
-      String[] types = type.substring("map<".length(), type.length() - 1).split(",", 2);
+      List<String> types = keyAndValueOf(type);
       type = entryNameOf(parsed.getName());
       DescriptorProto.Builder entry = message.addNestedTypeBuilder().setName(type);
       entry.getOptionsBuilder().setMapEntry(true);
-      addField(entry, "key", 1, types[0].strip());
-      addField(entry, "value", 2, types[1].strip());
+      addField(entry, "key", 1, types.get(0));
+      addField(entry, "value", 2, types.get(1));
     }
     FieldDescriptorProto.Builder field = addField(message, parsed.getName(), parsed.getTag(), type);
     if (isMap || parsed.getLabel() == Field.Label.REPEATED) {
@@ -276,10 +294,7 @@ final class ProtoText {
     }
     String value = parsed.getDefaultValue();
     if (value != null) {
-      field.setDefaultValue(
-          type.equals("bytes")
-              ? TextFormat.escapeBytes(value.getBytes(StandardCharsets.ISO_8859_1))
-              : value);
+      field.setDefaultValue(type.equals("bytes") ? escapedBytes(value) : value);
     }
     options(parsed.getOptions(), field::getOptionsBuilder);
     return field;
@@ -312,39 +327,38 @@ final class ProtoText {
     return jsonNameOf("_" + field) + "Entry";
   }
 
+  static List<String> keyAndValueOf(String mapType) {
+    String types = mapType.substring("map<".length(), mapType.length() - 1);
+    return Stream.of(types.split(",", 2)).map(String::strip).toList();
+  }
+
+  /** Wire reads each escaped byte as one character. */
+  static String escapedBytes(String value) {
+    return TextFormat.escapeBytes(value.getBytes(StandardCharsets.ISO_8859_1));
+  }
+
   private static void options(List<OptionElement> parsed, Supplier<Message.Builder> target) {
-    for (OptionElement option : parsed) {
+    for (ProtoOption option : ProtoOption.of(parsed)) {
       Message.Builder options = target.get();
-      if (option.isParenthesized() || !interpret(option, options)) {
+      String value = valueOf(option.value());
+      if (option.name().startsWith("(") || !interpret(option.name(), value, options)) {
         options.addRepeatedField(
             options.getDescriptorForType().findFieldByName("uninterpreted_option"),
-            UninterpretedOption.newBuilder().setAggregateValue(textOf(option)).build());
+            UninterpretedOption.newBuilder()
+                .setAggregateValue(option.name() + " = " + value)
+                .build());
       }
     }
   }
 
-  private static boolean interpret(OptionElement option, Message.Builder options) {
-    String[] sides = textOf(option).split(" = ", 2);
-    int depth = sides[0].split("\\.", -1).length - 1;
+  private static boolean interpret(String name, String value, Message.Builder options) {
+    int depth = name.split("\\.", -1).length - 1;
     try {
-      TextFormat.merge(
-          sides[0].replace(".", " { ") + ": " + sides[1] + " }".repeat(depth), options);
+      TextFormat.merge(name.replace(".", " { ") + ": " + value + " }".repeat(depth), options);
       return true;
     } catch (TextFormat.ParseException unknown) {
       return false;
     }
-  }
-
-  private static String textOf(OptionElement option) {
-    String name = option.isParenthesized() ? "(" + option.getName() + ")" : option.getName();
-    return option.getValue() instanceof OptionElement inner
-        ? name + "." + textOf(inner)
-        : name
-            + " = "
-            + (option.getValue() instanceof String word
-                    && option.getKind() != OptionElement.Kind.STRING
-                ? word
-                : valueOf(option.getValue()));
   }
 
   private static String valueOf(Object value) {
@@ -355,9 +369,7 @@ final class ProtoText {
     } else if (value instanceof List<?> list) {
       return list.stream().map(ProtoText::valueOf).collect(Collectors.joining(", ", "[", "]"));
     }
-    return value instanceof OptionElement.OptionPrimitive word
-        ? word.getValue().toString()
-        : quoted(value.toString());
+    return value.toString();
   }
 
   static String quoted(String text) {

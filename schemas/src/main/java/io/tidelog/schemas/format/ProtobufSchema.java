@@ -5,9 +5,12 @@ import com.google.protobuf.DescriptorProtos.DescriptorProto;
 import com.google.protobuf.DescriptorProtos.FieldDescriptorProto;
 import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.EnumDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FileDescriptor;
+import com.google.protobuf.Descriptors.GenericDescriptor;
 import com.google.protobuf.Message;
+import io.tidelog.schemas.format.ProtoLayout.Style;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -16,6 +19,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A .proto file. After the schema id, message indexes say which of its messages a record holds: a
@@ -23,6 +29,10 @@ import java.util.function.UnaryOperator;
  * the first message.
  */
 final class ProtobufSchema extends Schema {
+  /** Finds an extension that is data, and not the definition of an option. */
+  private static final Pattern DATA_EXTENSION =
+      Pattern.compile("\\bextend (?!\\.?google\\.protobuf\\.)");
+
   private final FileDescriptor file;
 
   /** By full name. Those of the file come before the imported ones. */
@@ -32,19 +42,22 @@ final class ProtobufSchema extends Schema {
   private final FileDescriptorProto source;
 
   private final Set<String> missingImports;
+  private final List<FileDescriptor> imported;
 
   private ProtobufSchema(String text, ProtoFiles files) throws SchemaException {
     super(Type.PROTOBUF, text);
     this.source = files.parse("schema", text);
     this.file = files.link("schema", source);
     this.missingImports = files.missing();
+    this.imported = List.copyOf(files.imported());
   }
 
-  static Schema of(String text, UnaryOperator<String> imports) throws SchemaException {
-    ProtoFiles files = new ProtoFiles(imports);
+  static Schema of(String text, List<String> references, UnaryOperator<String> imports)
+      throws SchemaException {
+    ProtoFiles files = new ProtoFiles(references, imports);
     ProtobufSchema schema = new ProtobufSchema(text, files);
     schema.add(schema.file.getMessageTypes());
-    for (FileDescriptor imported : files.imported()) {
+    for (FileDescriptor imported : schema.imported) {
       schema.add(imported.getMessageTypes());
     }
     return schema;
@@ -175,23 +188,103 @@ final class ProtobufSchema extends Schema {
 
   @Override
   void checkForRegistry() throws SchemaException {
-    for (String path : missingImports) {
-      if (!path.startsWith("google/protobuf/") && !path.equals("confluent/meta.proto")) {
-        throw new SchemaException("the import " + path + " is not among its references");
-      }
+    if (!missingImports.isEmpty()) {
+      throw new SchemaException(
+          "the import " + missingImports.iterator().next() + " is not among its references");
     }
+    // Rejects groups, and messages that are nested too deeply.
+    DescriptorPrinter.print(source, DescriptorPrinter.Style.COMPLETE);
+  }
+
+  private boolean isDescriptor() {
+    return ProtoText.isDescriptor(text());
   }
 
   @Override
   String print(boolean isNormalized) throws SchemaException {
-    return ProtoPrinter.print(isNormalized ? resolved().build() : source, isNormalized);
+    Style plain = isDescriptor() ? Style.AS_COMPILED : Style.AS_WRITTEN;
+    return layOut(isNormalized ? Style.NORMALIZED : plain);
+  }
+
+  private String layOut(Style style) throws SchemaException {
+    Set<String> names =
+        Stream.concat(Stream.of(file), imported.stream())
+            .flatMap(part -> typesIn(part.getMessageTypes(), part.getEnumTypes()).stream())
+            .map(type -> "." + type.getFullName())
+            .collect(Collectors.toSet());
+    return new ProtoLayout(style, names)
+        .print(
+            isDescriptor()
+                ? DescriptorPrinter.print(source, DescriptorPrinter.Style.COMPLETE)
+                : text());
+  }
+
+  private static List<GenericDescriptor> typesIn(
+      List<Descriptor> messages, List<EnumDescriptor> enums) {
+    List<GenericDescriptor> types = new ArrayList<>(enums);
+    for (Descriptor message : messages) {
+      types.add(message);
+      types.addAll(typesIn(message.getNestedTypes(), message.getEnumTypes()));
+    }
+    return types;
+  }
+
+  @Override
+  String printKey(Key key) throws SchemaException {
+    return switch (key) {
+      case PRINTED -> print(false);
+      case EQUIVALENT -> layOut(Style.COMPARABLE) + positions();
+      case DESCRIPTOR -> layOut(Style.WITHOUT_CUSTOM_OPTIONS) + positions();
+      case PRINTED_0_4 -> DescriptorPrinter.print(source, DescriptorPrinter.Style.RELEASE_0_4);
+      case NORMALIZED_0_4 ->
+          DescriptorPrinter.print(resolved().build(), DescriptorPrinter.Style.SORTED_0_4);
+      case DESCRIPTOR_0_4 -> {
+        String whole = printKey(Key.NORMALIZED_0_4);
+        yield DATA_EXTENSION.matcher(whole).find()
+            ? whole
+            : DescriptorPrinter.print(bare(), DescriptorPrinter.Style.SORTED_0_4);
+      }
+    };
+  }
+
+  /** What records depend on and normalizing can change: message indexes, and defaults of enums. */
+  private List<Integer> positions() {
+    List<Integer> positions = new ArrayList<>();
+    for (GenericDescriptor type : typesIn(file.getMessageTypes(), file.getEnumTypes())) {
+      if (type instanceof EnumDescriptor enumeration) {
+        positions.add(enumeration.getValues().get(0).getNumber());
+      } else if (type instanceof Descriptor message && !message.getOptions().getMapEntry()) {
+        positions.add(message.getIndex());
+      }
+    }
+    return positions;
+  }
+
+  @Override
+  public List<Key> lookupKeys(boolean isNormalized) {
+    if (!isDescriptor()) {
+      return super.lookupKeys(isNormalized);
+    }
+    // What serialized() returned must find its schema, although it lacks the services.
+    return source.equals(bare())
+        ? List.of(Key.PRINTED, Key.EQUIVALENT, Key.DESCRIPTOR, Key.DESCRIPTOR_0_4)
+        : List.of(Key.PRINTED, Key.EQUIVALENT, Key.DESCRIPTOR);
+  }
+
+  @Override
+  public Key keyOfRelease04(boolean isNormalized) {
+    return isDescriptor() ? Key.DESCRIPTOR_0_4 : super.keyOfRelease04(isNormalized);
   }
 
   /** Drops services, extensions and custom options, which are unresolved and unused by records. */
   @Override
   public String serialized() {
-    Message bare = withoutCustomOptions(resolved().setName("default").clearService().build());
-    return Base64.getEncoder().encodeToString(bare.toByteArray());
+    return Base64.getEncoder().encodeToString(bare().toByteArray());
+  }
+
+  private FileDescriptorProto bare() {
+    return (FileDescriptorProto)
+        withoutCustomOptions(resolved().setName("default").clearService().build());
   }
 
   private static Message withoutCustomOptions(Message part) {

@@ -103,7 +103,7 @@ public abstract class Schema {
         () ->
             switch (type) {
               case AVRO -> AvroSchema.of(text, references.values(), files);
-              case PROTOBUF -> ProtobufSchema.of(text, imports);
+              case PROTOBUF -> ProtobufSchema.of(text, List.copyOf(references.keySet()), imports);
               case JSON -> JsonSchema.of(text, imports);
             });
   }

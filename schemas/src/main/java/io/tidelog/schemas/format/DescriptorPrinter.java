@@ -1,5 +1,6 @@
 package io.tidelog.schemas.format;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.DescriptorProtos.DescriptorProto;
 import com.google.protobuf.DescriptorProtos.EnumDescriptorProto;
 import com.google.protobuf.DescriptorProtos.FieldDescriptorProto;
@@ -7,7 +8,10 @@ import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.DescriptorProtos.MethodDescriptorProto;
 import com.google.protobuf.DescriptorProtos.ServiceDescriptorProto;
 import com.google.protobuf.DescriptorProtos.UninterpretedOption;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
+import com.google.protobuf.UnknownFieldSet;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -19,28 +23,44 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Writes a descriptor as a .proto text. Messages keep their order, because records name them by
- * index. The custom options of a serialized descriptor have no names, and are left out.
+ * Writes a descriptor as a .proto text, for {@link ProtoLayout} to lay out. Release 0.4 stored this
+ * text, and lookups depend on its bytes. The custom options of a serialized descriptor have no
+ * names, and are left out.
  */
-final class ProtoPrinter {
+final class DescriptorPrinter {
+  enum Style {
+    /** Has the entries of maps, all JSON names, and the options of {@code confluent/meta.proto}. */
+    COMPLETE,
+    RELEASE_0_4,
+    /** Sorts imports, options and fields. */
+    SORTED_0_4
+  }
+
+  /** By the message that they extend. */
+  static final Map<String, String> META_OPTIONS =
+      Map.of(
+          "FileOptions", "(confluent.file_meta)",
+          "MessageOptions", "(confluent.message_meta)",
+          "FieldOptions", "(confluent.field_meta)",
+          "EnumOptions", "(confluent.enum_meta)",
+          "EnumValueOptions", "(confluent.enum_value_meta)");
+
+  private static final int META_NUMBER = 1088;
   private static final int MAX_DEPTH = 32;
 
   private final StringBuilder text = new StringBuilder();
   private final String syntax;
-  private final boolean sorts;
+  private final Style style;
   private int depth;
 
-  private ProtoPrinter(String syntax, boolean sorts) {
+  private DescriptorPrinter(String syntax, Style style) {
     this.syntax = syntax;
-    this.sorts = sorts;
+    this.style = style;
   }
 
-  /**
-   * @param sorts whether imports, options and fields are sorted
-   */
-  static String print(FileDescriptorProto file, boolean sorts) throws SchemaException {
-    ProtoPrinter printer =
-        new ProtoPrinter(file.getSyntax().isEmpty() ? "proto2" : file.getSyntax(), sorts);
+  static String print(FileDescriptorProto file, Style style) throws SchemaException {
+    DescriptorPrinter printer =
+        new DescriptorPrinter(file.getSyntax().isEmpty() ? "proto2" : file.getSyntax(), style);
     printer.file(file);
     return printer.text.toString();
   }
@@ -104,15 +124,16 @@ final class ProtoPrinter {
     List<DescriptorProto> nested = new ArrayList<>(message.getNestedTypeList());
     Map<String, DescriptorProto> entries = new HashMap<>();
     Set<String> mapFields =
-        message.getFieldList().stream().map(ProtoPrinter::entryOf).collect(Collectors.toSet());
-    while (!nested.isEmpty()
+        message.getFieldList().stream().map(DescriptorPrinter::entryOf).collect(Collectors.toSet());
+    while (style != Style.COMPLETE
+        && !nested.isEmpty()
         && nested.get(nested.size() - 1).getOptions().getMapEntry()
         && mapFields.contains(nested.get(nested.size() - 1).getName())) {
       DescriptorProto entry = nested.remove(nested.size() - 1);
       entries.put(entry.getName(), entry);
     }
     List<FieldDescriptorProto> fields = new ArrayList<>(message.getFieldList());
-    if (sorts) {
+    if (style == Style.SORTED_0_4) {
       fields.sort(Comparator.comparingInt(FieldDescriptorProto::getNumber));
     }
     // A field by its number, and the members of a oneof together.
@@ -200,10 +221,11 @@ final class ProtoPrinter {
               + switch (typeOf(field)) {
                 case "string" -> ProtoText.quoted(value);
                 case "bytes" -> '"' + value + '"';
-                default -> value;
+                default -> value.replace("e+", "e"); // Wire reads no plus sign.
               });
     }
-    if (field.hasJsonName() && !field.getJsonName().equals(ProtoText.jsonNameOf(field.getName()))) {
+    boolean isUsualName = field.getJsonName().equals(ProtoText.jsonNameOf(field.getName()));
+    if (field.hasJsonName() && (style == Style.COMPLETE || !isUsualName)) {
       options.add("json_name = " + ProtoText.quoted(field.getJsonName()));
     }
     options.addAll(optionsOf("", field.getOptions()));
@@ -251,29 +273,76 @@ final class ProtoPrinter {
 
   private List<String> optionsOf(String prefix, Message options) {
     List<String> all = new ArrayList<>();
-    options
-        .getAllFields()
-        .forEach(
-            (field, values) -> {
-              for (Object value : field.isRepeated() ? (List<?>) values : List.of(values)) {
-                if (value instanceof UninterpretedOption custom) {
-                  all.add(custom.getAggregateValue());
-                } else if (value instanceof Message inner) {
-                  all.addAll(optionsOf(prefix + field.getName() + ".", inner));
-                } else {
-                  all.add(
-                      prefix
-                          + field.getName()
-                          + " = "
-                          + (value instanceof String string ? ProtoText.quoted(string) : value));
-                }
-              }
-            });
+    List<FieldDescriptor> fields = new ArrayList<>(options.getAllFields().keySet());
+    if (style == Style.COMPLETE) {
+      fields.sort(Comparator.comparingInt(FieldDescriptor::getIndex));
+    }
+    for (FieldDescriptor field : fields) {
+      Object values = options.getField(field);
+      String name = prefix + field.getName();
+      for (Object value : field.isRepeated() ? (List<?>) values : List.of(values)) {
+        if (value instanceof UninterpretedOption custom) {
+          all.add(custom.getAggregateValue());
+        } else if (value instanceof Message inner) {
+          all.addAll(optionsOf(name + ".", inner));
+        } else {
+          all.add(
+              name + " = " + (value instanceof String string ? ProtoText.quoted(string) : value));
+        }
+      }
+    }
+    String metaName = META_OPTIONS.get(options.getDescriptorForType().getName());
+    List<ByteString> meta =
+        options.getUnknownFields().getField(META_NUMBER).getLengthDelimitedList();
+    if (style == Style.COMPLETE && metaName != null && !meta.isEmpty()) {
+      all.add(metaName + " = " + meta(ByteString.copyFrom(meta)));
+    }
     return sorted(all);
   }
 
+  /**
+   * Its fields are {@code string doc = 1}, {@code map params = 2} and {@code repeated string tags =
+   * 3}.
+   */
+  private static String meta(ByteString meta) {
+    List<String> params = new ArrayList<>();
+    for (ByteString param : valuesOf(meta, 2)) {
+      String key = "key: " + stringOf(param, 1);
+      String value = "value: " + stringOf(param, 2);
+      // As Java's serializer prints them.
+      boolean isValueFirst = key.equals("key: \"precision\"") || key.equals("key: \"scale\"");
+      params.add("{" + (isValueFirst ? value + ", " + key : key + ", " + value) + "}");
+    }
+    List<String> tags = stringsOf(meta, 3);
+    return "{"
+        + (valuesOf(meta, 1).isEmpty() ? "" : " doc: " + stringOf(meta, 1))
+        + (params.isEmpty() ? "" : " params: " + params)
+        + (tags.isEmpty() ? "" : " tags: " + tags)
+        + "}";
+  }
+
+  private static String stringOf(ByteString message, int number) {
+    List<String> all = stringsOf(message, number);
+    return all.isEmpty() ? ProtoText.quoted("") : all.get(all.size() - 1);
+  }
+
+  private static List<String> stringsOf(ByteString message, int number) {
+    return valuesOf(message, number).stream()
+        .map(ByteString::toStringUtf8)
+        .map(ProtoText::quoted)
+        .toList();
+  }
+
+  private static List<ByteString> valuesOf(ByteString message, int number) {
+    try {
+      return UnknownFieldSet.parseFrom(message).getField(number).getLengthDelimitedList();
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalArgumentException("an option of confluent/meta.proto is corrupt", e);
+    }
+  }
+
   private List<String> sorted(List<String> lines) {
-    return sorts ? lines.stream().sorted().toList() : lines;
+    return style == Style.SORTED_0_4 ? lines.stream().sorted().toList() : lines;
   }
 
   private void paragraph(List<String> lines) {
