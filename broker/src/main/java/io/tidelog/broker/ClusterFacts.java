@@ -4,39 +4,18 @@ import io.tidelog.controller.ClusterControl;
 import io.tidelog.protocol.BrokerFacts;
 import io.tidelog.protocol.BrokerFacts.FeatureRange;
 import io.tidelog.protocol.BrokerFacts.FinalizedFeatures;
+import io.tidelog.protocol.PinnedVersions.Feature;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.image.MetadataImage;
-import org.apache.kafka.server.common.EligibleLeaderReplicasVersion;
-import org.apache.kafka.server.common.GroupVersion;
 import org.apache.kafka.server.common.KRaftVersion;
 import org.apache.kafka.server.common.MetadataVersion;
-import org.apache.kafka.server.common.ShareVersion;
-import org.apache.kafka.server.common.StreamsVersion;
-import org.apache.kafka.server.common.TransactionVersion;
 
 /** The broker's identity and feature levels, for ApiVersions responses. */
 final class ClusterFacts implements BrokerFacts {
-  private static final Map<String, FeatureRange> SUPPORTED =
-      Map.of(
-          MetadataVersion.FEATURE_NAME,
-          new FeatureRange(
-              MetadataVersion.MINIMUM_VERSION.featureLevel(),
-              MetadataVersion.LATEST_PRODUCTION.featureLevel()),
-          GroupVersion.FEATURE_NAME,
-          new FeatureRange(GroupVersion.GV_0.featureLevel(), GroupVersion.GV_1.featureLevel()),
-          ShareVersion.FEATURE_NAME,
-          new FeatureRange(ShareVersion.SV_0.featureLevel(), ShareVersion.SV_2.featureLevel()),
-          StreamsVersion.FEATURE_NAME,
-          new FeatureRange(StreamsVersion.SV_0.featureLevel(), StreamsVersion.SV_1.featureLevel()),
-          TransactionVersion.FEATURE_NAME,
-          new FeatureRange(
-              TransactionVersion.TV_0.featureLevel(),
-              TransactionVersion.LATEST_PRODUCTION.featureLevel()));
-
   private final MetadataCache cache;
   private final Optional<ClusterControl> cluster;
   private final Map<String, FeatureRange> supported;
@@ -44,18 +23,23 @@ final class ClusterFacts implements BrokerFacts {
   ClusterFacts(CombinedNode node) {
     this.cache = node.cache();
     this.cluster = node.cluster();
-    this.supported = cluster.isPresent() ? supportedInCluster() : SUPPORTED;
+    this.supported = supported(cluster.isPresent());
   }
 
   /** Dynamic quorums and eligible leader replicas ask nothing more of a broker. */
   static Map<String, FeatureRange> supportedInCluster() {
-    Map<String, FeatureRange> features = new HashMap<>(SUPPORTED);
-    features.put(
-        KRaftVersion.FEATURE_NAME,
-        new FeatureRange((short) 0, KRaftVersion.KRAFT_VERSION_1.featureLevel()));
-    features.put(
-        EligibleLeaderReplicasVersion.FEATURE_NAME,
-        new FeatureRange((short) 0, EligibleLeaderReplicasVersion.ELRV_1.featureLevel()));
+    return supported(true);
+  }
+
+  private static Map<String, FeatureRange> supported(boolean isInCluster) {
+    Map<String, FeatureRange> features = new HashMap<>();
+    for (Feature feature : Feature.values()) {
+      if (isInCluster || !feature.needsCluster()) {
+        short lowest =
+            feature == Feature.METADATA ? MetadataVersion.MINIMUM_VERSION.featureLevel() : 0;
+        features.put(feature.featureName, new FeatureRange(lowest, feature.highest));
+      }
+    }
     return Map.copyOf(features);
   }
 

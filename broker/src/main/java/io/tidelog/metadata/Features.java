@@ -1,17 +1,14 @@
 package io.tidelog.metadata;
 
+import io.tidelog.protocol.PinnedVersions.Feature;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.apache.kafka.common.metadata.FeatureLevelRecord;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.apache.kafka.server.common.EligibleLeaderReplicasVersion;
-import org.apache.kafka.server.common.Feature;
-import org.apache.kafka.server.common.GroupVersion;
 import org.apache.kafka.server.common.MetadataVersion;
-import org.apache.kafka.server.common.ShareVersion;
-import org.apache.kafka.server.common.StreamsVersion;
-import org.apache.kafka.server.common.TransactionVersion;
 
 /**
  * The feature levels of a new metadata log, and the levels that are supported. A log that Kafka
@@ -36,24 +33,23 @@ public final class Features {
   /** The features of a single node, and eligible leader replicas. */
   public static List<ApiMessageAndVersion> ofNewCluster() {
     List<ApiMessageAndVersion> records = new ArrayList<>(defaults());
-    records.add(
-        MetadataRecords.featureLevel(
-            EligibleLeaderReplicasVersion.FEATURE_NAME,
-            EligibleLeaderReplicasVersion.ELRV_1.featureLevel()));
+    records.add(atHighestLevel(Feature.ELIGIBLE_LEADER_REPLICAS));
     return List.copyOf(records);
   }
 
   /** Leaves out eligible.leader.replicas.version: see {@link #disableEligibleLeaderReplicas}. */
   private static List<ApiMessageAndVersion> defaults() {
-    return List.of(
-        MetadataRecords.featureLevel(
-            MetadataVersion.FEATURE_NAME, MetadataVersion.LATEST_PRODUCTION.featureLevel()),
-        MetadataRecords.featureLevel(GroupVersion.FEATURE_NAME, GroupVersion.GV_1.featureLevel()),
-        MetadataRecords.featureLevel(ShareVersion.FEATURE_NAME, ShareVersion.SV_2.featureLevel()),
-        MetadataRecords.featureLevel(
-            StreamsVersion.FEATURE_NAME, StreamsVersion.SV_1.featureLevel()),
-        MetadataRecords.featureLevel(
-            TransactionVersion.FEATURE_NAME, TransactionVersion.LATEST_PRODUCTION.featureLevel()));
+    List<ApiMessageAndVersion> records = new ArrayList<>();
+    for (Feature feature : Feature.values()) {
+      if (!feature.needsCluster()) {
+        records.add(atHighestLevel(feature));
+      }
+    }
+    return records;
+  }
+
+  private static ApiMessageAndVersion atHighestLevel(Feature feature) {
+    return MetadataRecords.featureLevel(feature.featureName, feature.highest);
   }
 
   /**
@@ -65,19 +61,19 @@ public final class Features {
   }
 
   /**
-   * @throws IllegalArgumentException if Kafka 4.4.0 does not support this feature level
+   * @throws IllegalArgumentException if Tidelog does not support this feature level
    */
   static void check(FeatureLevelRecord record) {
     short level = record.featureLevel();
     if (record.name().equals(MetadataVersion.FEATURE_NAME)) {
       short min = MetadataVersion.MINIMUM_VERSION.featureLevel();
-      short max = MetadataVersion.LATEST_PRODUCTION.featureLevel();
+      short max = Feature.METADATA.highest;
       require(record, min <= level && level <= max, min + " to " + max);
     } else if (level != 0) {
       short max =
-          Feature.PRODUCTION_FEATURES.stream()
-              .filter(feature -> feature.featureName().equals(record.name()))
-              .map(Feature::latestProduction)
+          Stream.of(Feature.values())
+              .filter(feature -> feature.featureName.equals(record.name()))
+              .map(feature -> feature.highest)
               .findFirst()
               .orElse((short) 0);
       require(record, level <= max, "at most " + max);

@@ -8,8 +8,8 @@
  * <p>Start reading at: {@link io.tidelog.metadata.MetadataLog}, then {@link
  * io.tidelog.metadata.StartupValidator}.
  *
- * <p>Uses: checkpoint, config, disk, limit, log, producer, record, record.compress, retention,
- * segment, store, verify, Kafka's image classes, slf4j.
+ * <p>Uses: checkpoint, config, disk, limit, log, producer, protocol, record, record.compress,
+ * retention, segment, store, verify, Kafka's image classes, slf4j.
  *
  * <p>Threads: startup reads on the caller's thread. Afterwards only the controller's thread uses
  * the log. Images and identities are immutable.

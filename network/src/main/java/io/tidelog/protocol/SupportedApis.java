@@ -61,9 +61,9 @@ public final class SupportedApis {
 
     private Builder() {}
 
-    /** Adds every stable version in Kafka's message definitions. */
+    /** Adds every version up to the one in {@link PinnedVersions}. */
     public Builder add(ApiKeys api) {
-      return add(api, api.oldestVersion(), api.latestVersion(false));
+      return add(api, api.oldestVersion(), PinnedVersions.highest(api));
     }
 
     /** Adds the versions from {@code lowest} to {@code highest}. */
