@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.tidelog</groupId>
   <artifactId>tidelog</artifactId>
-  <version>0.5.0-SNAPSHOT</version>
+  <version>${revision}</version>
   <packaging>pom</packaging>
   <name>Tidelog</name>
   <licenses>
@@ -38,6 +38,7 @@
   </modules>
 
   <properties>
+    <revision>0.5.0-SNAPSHOT</revision>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-30T00:00:00Z</project.build.outputTimestamp>
@@ -56,12 +57,16 @@
     <test.jit>-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jit>
     <test.jvm.args>-Xmx1g -Xms400m -XX:+UseSerialGC ${test.jit} ${test.native}</test.jvm.args>
     <test.native/>
-    <test.forks>2</test.forks>
-    <!-- Tests tagged "long" restart Kafka or its tools several times. They run in `./dev test long`, `./dev it` or by name. -->
-    <test.excluded.tags>long</test.excluded.tags>
+    <!-- Surefire runs the classes named *Test. Failsafe runs those named *IT, once the jars exist. Both read these. -->
+    <argLine>${test.jvm.args} -Djunit.jupiter.execution.timeout.default=${test.timeout}</argLine>
+    <forkCount>2</forkCount>
+    <!-- docs/internals/testing.md lists the tags. -->
+    <excludedGroups>long</excludedGroups>
     <!-- The limit of a test that states none, and of a module's tests if one ignores the interrupt. -->
     <test.timeout>3m</test.timeout>
     <test.fork.timeout.seconds>1800</test.fork.timeout.seconds>
+    <!-- Runs that overlap need different names for their directories. -->
+    <test.run>surefire</test.run>
   </properties>
 
   <dependencyManagement>
@@ -177,6 +182,7 @@
   <build>
     <resources>
       <resource><directory>src/main/resources</directory></resource>
+      <resource><directory>src/main/filtered</directory><filtering>true</filtering></resource>
       <resource><directory>..</directory><includes><include>LICENSE</include></includes><targetPath>META-INF</targetPath></resource>
     </resources>
     <pluginManagement>
@@ -218,21 +224,26 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <includes>
-              <include>**/*Test.java</include>
-              <include>**/*IT.java</include>
-            </includes>
-            <argLine>${test.jvm.args}</argLine>
-            <excludedGroups>${test.excluded.tags}</excludedGroups>
-            <forkCount>${test.forks}</forkCount>
+            <includes><include>**/*Test.java</include></includes>
+            <tempDir>${test.run}</tempDir>
+            <reportsDirectory>${project.build.directory}/${test.run}-reports</reportsDirectory>
             <forkedProcessTimeoutInSeconds>${test.fork.timeout.seconds}</forkedProcessTimeoutInSeconds>
-            <systemPropertyVariables>
-              <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
-            </systemPropertyVariables>
-            <!-- The slowest classes of it, cluster and tiered then start early, and no JVM idles at the end. -->
+            <!-- The AWS SDK must not look for credentials on the network. -->
+            <environmentVariables><AWS_EC2_METADATA_DISABLED>true</AWS_EC2_METADATA_DISABLED></environmentVariables>
+            <!-- The slowest classes then start early, and no JVM idles at the end. -->
             <runOrder>reversealphabetical</runOrder>
-            <trimStackTrace>false</trimStackTrace>
           </configuration>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-failsafe-plugin</artifactId>
+          <version>3.6.1</version>
+          <configuration>
+            <forkedProcessTimeoutInSeconds>${test.fork.timeout.seconds}</forkedProcessTimeoutInSeconds>
+            <environmentVariables><AWS_EC2_METADATA_DISABLED>true</AWS_EC2_METADATA_DISABLED></environmentVariables>
+            <runOrder>reversealphabetical</runOrder>
+          </configuration>
+          <executions><execution><goals><goal>integration-test</goal><goal>verify</goal></goals></execution></executions>
         </plugin>
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
@@ -247,15 +258,24 @@
               <googleJavaFormat>
                 <version>${googleformat.version}</version>
               </googleJavaFormat>
-              <removeUnusedImports/>
             </java>
           </configuration>
         </plugin>
       </plugins>
     </pluginManagement>
     <plugins>
-      <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-compiler-plugin</artifactId></plugin>
-      <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId></plugin>
+      <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-failsafe-plugin</artifactId></plugin>
+      <!-- The pom that is installed or published has the version itself, not the property. -->
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId><artifactId>flatten-maven-plugin</artifactId><version>1.8.0</version>
+        <configuration>
+          <flattenMode>resolveCiFriendliesOnly</flattenMode>
+          <updatePomFile>true</updatePomFile>
+          <outputDirectory>${project.build.directory}</outputDirectory>
+          <flattenedPomFilename>published.pom</flattenedPomFilename>
+        </configuration>
+        <executions><execution><phase>verify</phase><goals><goal>flatten</goal></goals></execution></executions>
+      </plugin>
       <plugin><groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId></plugin>
     </plugins>
   </build>
@@ -266,7 +286,7 @@
       <id>long</id>
       <properties>
         <test.jit>-XX:+TieredCompilation</test.jit>
-        <test.excluded.tags/>
+        <excludedGroups/>
         <test.timeout>24h</test.timeout>
         <test.fork.timeout.seconds>0</test.fork.timeout.seconds>
       </properties>

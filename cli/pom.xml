@@ -6,14 +6,15 @@
   <parent>
     <groupId>io.tidelog</groupId>
     <artifactId>tidelog</artifactId>
-    <version>0.5.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>tidelog-cli</artifactId>
   <name>Tidelog cli</name>
   <description>The tidelog program</description>
   <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
     <!-- Many of these tests wait for timers and for Kafka's clients. -->
-    <test.forks>3</test.forks>
+    <forkCount>3</forkCount>
   </properties>
   <dependencies>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-broker</artifactId></dependency>
@@ -33,7 +34,7 @@
     </dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
-    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>runtime</scope></dependency>
+    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId></dependency>
     <!-- Last, so that a command that does not use them does not open their jars. -->
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-storage-api</artifactId></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-tiered</artifactId></dependency>
@@ -73,6 +74,7 @@
               <includeScope>runtime</includeScope>
               <outputDirectory>${project.build.directory}/lib</outputDirectory>
               <overWriteSnapshots>true</overWriteSnapshots>
+              <silent>true</silent>
             </configuration>
           </execution>
           <execution>

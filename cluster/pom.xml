@@ -6,14 +6,14 @@
   <parent>
     <groupId>io.tidelog</groupId>
     <artifactId>tidelog</artifactId>
-    <version>0.5.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>tidelog-cluster</artifactId>
   <name>Tidelog cluster</name>
   <description>Membership and replication in a KRaft cluster</description>
   <properties>
     <!-- Many of these tests wait for timers and for Kafka's clients. -->
-    <test.forks>3</test.forks>
+    <forkCount>3</forkCount>
   </properties>
   <dependencies>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-broker</artifactId></dependency>

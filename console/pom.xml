@@ -6,14 +6,14 @@
   <parent>
     <groupId>io.tidelog</groupId>
     <artifactId>tidelog</artifactId>
-    <version>0.5.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>tidelog-console</artifactId>
   <name>Tidelog console</name>
   <description>The web console, its JSON API, metrics and health checks</description>
   <properties>
     <!-- One JVM, so that all browser tests share one Chromium. -->
-    <test.forks>1</test.forks>
+    <forkCount>1</forkCount>
   </properties>
   <dependencies>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-broker</artifactId></dependency>

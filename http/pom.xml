@@ -6,13 +6,13 @@
   <parent>
     <groupId>io.tidelog</groupId>
     <artifactId>tidelog</artifactId>
-    <version>0.5.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>tidelog-http</artifactId>
   <name>Tidelog HTTP</name>
   <description>An HTTP server with the logins and limits of a broker</description>
   <properties>
-    <test.forks>1</test.forks>
+    <forkCount>1</forkCount>
   </properties>
   <dependencies>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-broker</artifactId></dependency>

@@ -6,16 +6,17 @@
   <parent>
     <groupId>io.tidelog</groupId>
     <artifactId>tidelog</artifactId>
-    <version>0.5.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>tidelog-it</artifactId>
   <name>Tidelog it</name>
   <description>Real clients and real Kafka code against Tidelog; tests only</description>
   <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
     <clients>${project.build.directory}/clients</clients>
     <maven.test.skip>false</maven.test.skip>
     <!-- These tests spend part of their time waiting for other processes. -->
-    <test.forks>3</test.forks>
+    <forkCount>3</forkCount>
     <!-- The test JVM is only a client here, also in a long run. -->
     <test.jit>-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jit>
   </properties>
@@ -61,7 +62,7 @@
         <executions>
           <execution>
             <id>java-clients</id>
-            <phase>process-test-resources</phase>
+            <phase>pre-integration-test</phase>
             <goals><goal>copy</goal></goals>
             <configuration>
               <skip>${maven.test.skip}</skip>

@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.tidelog</groupId>
     <artifactId>tidelog</artifactId>
-    <version>0.5.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>tidelog-junit</artifactId>
   <name>Tidelog JUnit</name>
@@ -19,5 +19,8 @@
     <dependency><groupId>org.springframework</groupId><artifactId>spring-context</artifactId><optional>true</optional></dependency>
     <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><scope>test</scope></dependency>
+    <!-- Until tidelog-embedded is packaged, as in `mvn test` or an IDE, it takes the broker from the class path. -->
+    <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-cluster</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-console</artifactId><scope>test</scope></dependency>
   </dependencies>
 </project>

@@ -6,13 +6,13 @@
   <parent>
     <groupId>io.tidelog</groupId>
     <artifactId>tidelog</artifactId>
-    <version>0.5.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>tidelog-network</artifactId>
   <name>Tidelog network</name>
   <description>Connections, frames and the codec of the Kafka protocol</description>
   <properties>
-    <test.forks>1</test.forks>
+    <forkCount>1</forkCount>
   </properties>
   <dependencies>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-storage</artifactId></dependency>

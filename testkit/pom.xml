@@ -6,11 +6,14 @@
   <parent>
     <groupId>io.tidelog</groupId>
     <artifactId>tidelog</artifactId>
-    <version>0.5.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>tidelog-testkit</artifactId>
   <name>Tidelog testkit</name>
   <description>What tests need: a disk that can crash, clocks, models</description>
+  <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
+  </properties>
   <dependencies>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-disk</artifactId></dependency>
     <!-- Only for the package testkit.kafka. -->

@@ -8,6 +8,7 @@ import io.tidelog.bench.load.Serving;
 import io.tidelog.bench.result.Comparison;
 import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.result.Report;
+import io.tidelog.bench.run.Checkout;
 import io.tidelog.bench.run.Load;
 import io.tidelog.bench.run.Pairs;
 import io.tidelog.bench.run.Plan;
@@ -31,7 +32,6 @@ import java.util.stream.Stream;
  * down produce, fetch, startup or {@code verify}.
  */
 public final class Baseline {
-  private static final int OPTIONS_FROM = 4;
   private static final int USAGE = 2;
   private static final double MAX_RATIO = 1.05;
   private static final int WARM_UP_TESTS = 40;
@@ -89,15 +89,9 @@ public final class Baseline {
 
   private Baseline() {}
 
-  /**
-   * Measures.
-   *
-   * @param args this checkout's launcher, its Java, the directory for results and the other
-   *     launcher; then optionally {@code quick} or {@code try}, and the names of the loads
-   */
-  public static void main(String[] args) throws Exception {
-    RunningServer.killAllAtExit();
-    List<String> names = new ArrayList<>(List.of(args).subList(OPTIONS_FROM, args.length));
+  /** Measures, and returns the exit code. */
+  public static int run(Path otherLauncher, List<String> arguments) throws Exception {
+    List<String> names = new ArrayList<>(arguments);
     Effort effort =
         names.remove("try") ? Effort.TRY : names.remove("quick") ? Effort.QUICK : Effort.FULL;
     Plan plan = effort.plan();
@@ -108,13 +102,12 @@ public final class Baseline {
     double maxRatio = names.contains(LARGE) || names.contains(FETCH) ? 1 : MAX_RATIO;
     names =
         names.stream().flatMap(name -> GROUPS.getOrDefault(name, List.of(name)).stream()).toList();
-    Path launcher = Path.of(args[0]);
-    Path otherLauncher = Path.of(args[3]);
+    Path launcher = Checkout.LAUNCHER;
     Server current = new TidelogServer(launcher);
     Server other = new TidelogServer(otherLauncher);
     Report report =
         Report.begin(
-            Path.of(args[1]),
+            Checkout.JAVA,
             plan.name() + ", " + effort.rounds() + " rounds of " + plan.pairs() + " pairs");
     Map<String, Comparison> rows = new LinkedHashMap<>();
     for (int round = 0; round < effort.rounds(); round++) {
@@ -127,7 +120,7 @@ public final class Baseline {
       add(report, VerifyBench.beside(launcher, otherLauncher), MAX_RATIO);
     }
     if (names.contains(TEST)) {
-      measureTests(Path.of(args[1]), launcher, otherLauncher, plan).forEach(report::add);
+      measureTests(Checkout.JAVA, launcher, otherLauncher, plan).forEach(report::add);
     }
     if (names.contains(FIRST_MINUTE)) {
       Duration span = effort.equals(Effort.TRY) ? plan.span() : Duration.ofMinutes(1);
@@ -140,9 +133,9 @@ public final class Baseline {
           .forEach(report::add);
     }
     if (!effort.equals(Effort.TRY)) {
-      report.write(Path.of(args[2]), plan.name());
+      report.write(Checkout.RESULTS, plan.name());
     }
-    System.exit(0);
+    return 0;
   }
 
   private static List<Comparison> measureTests(Path java, Path ours, Path theirs, Plan plan)

@@ -3,6 +3,7 @@ package io.tidelog.bench;
 import io.tidelog.bench.engine.Operation;
 import io.tidelog.bench.result.Comparison;
 import io.tidelog.bench.result.Report;
+import io.tidelog.bench.run.Checkout;
 import io.tidelog.bench.run.Load;
 import io.tidelog.bench.run.Pairs;
 import io.tidelog.bench.run.Plan;
@@ -21,7 +22,6 @@ import java.util.concurrent.Callable;
  * known, and writes all of them down. A target that is missed is said, it is not a failure.
  */
 public final class Bench {
-  private static final int OPTIONS_FROM = 3;
   private static final int USAGE = 2;
 
   private final Server tidelog;
@@ -36,38 +36,30 @@ public final class Bench {
     this.report = report;
   }
 
-  /**
-   * Measures.
-   *
-   * @param args the {@code tidelog} launcher, the Java to run Kafka with, the folder for results,
-   *     then {@code quick} or {@code try} if it is to be shorter, {@code warm} if longer, and names
-   *     as {@link Choice} has them
-   */
-  public static void main(String[] args) throws Exception {
-    RunningServer.killAllAtExit();
-    List<String> names = new ArrayList<>(List.of(args).subList(OPTIONS_FROM, args.length));
+  /** Measures, and returns the exit code. */
+  public static int run(List<String> arguments) throws Exception {
+    List<String> names = new ArrayList<>(arguments);
     Plan plan = plan(names);
     List<String> known = Choice.names(plan);
     if (!known.containsAll(names)) {
       names.removeAll(known);
       System.err.println(
           "there is no load " + names + " in a " + plan.name() + " run; these are there: " + known);
-      System.exit(USAGE);
+      return USAGE;
     }
-    Path java = Path.of(args[1]);
+    Path java = Checkout.JAVA;
     Server kafka = new KafkaServer(java, System.getProperty("java.class.path"));
     Report report = Report.begin(java, plan.name() + ", " + plan.pairs() + " pairs");
     try {
-      new Bench(new TidelogServer(Path.of(args[0])), kafka, plan, report)
+      new Bench(new TidelogServer(Checkout.LAUNCHER), kafka, plan, report)
           .measure(Choice.of(names, plan));
     } catch (Exception e) {
       report.failed("the run", e);
     }
     if (!plan.equals(Plan.TRY) && !report.isEmpty()) {
-      report.write(Path.of(args[2]), plan.name() + (names.isEmpty() ? "" : "-part"));
+      report.write(Checkout.RESULTS, plan.name() + (names.isEmpty() ? "" : "-part"));
     }
-    // Whatever a client has left running is not waited for.
-    System.exit(report.isWhole() ? 0 : 1);
+    return report.isWhole() ? 0 : 1;
   }
 
   private static Plan plan(List<String> names) {

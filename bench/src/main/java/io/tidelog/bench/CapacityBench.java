@@ -5,10 +5,10 @@ import io.tidelog.bench.result.Comparison;
 import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.result.Report;
 import io.tidelog.bench.result.Sample;
+import io.tidelog.bench.run.Checkout;
 import io.tidelog.bench.run.Plan;
 import io.tidelog.bench.run.Scratch;
 import io.tidelog.bench.server.KafkaServer;
-import io.tidelog.bench.server.RunningServer;
 import io.tidelog.bench.server.Server;
 import io.tidelog.bench.server.TidelogServer;
 import io.tidelog.bench.server.WithEnvironment;
@@ -29,7 +29,6 @@ import java.util.stream.Stream;
 
 /** Fills equal heaps with one kind of state, until Kafka runs out of memory and Tidelog rejects. */
 public final class CapacityBench {
-  private static final int OPTIONS_FROM = 3;
   private static final int DEFAULT_HEAP_MIB = 256;
   private static final int PARTITIONS = 100;
   private static final int CONNECTIONS = 16;
@@ -53,27 +52,21 @@ public final class CapacityBench {
 
   private CapacityBench() {}
 
-  /**
-   * Measures.
-   *
-   * @param args the launcher, its Java, the directory for results, then optionally the heap in MiB
-   *     and kinds of state
-   */
-  public static void main(String[] args) throws Exception {
-    RunningServer.killAllAtExit();
-    List<String> names = new ArrayList<>(List.of(args).subList(OPTIONS_FROM, args.length));
+  /** Measures, and returns the exit code. */
+  public static int run(List<String> arguments) throws Exception {
+    List<String> names = new ArrayList<>(arguments);
     boolean hasHeap = !names.isEmpty() && names.get(0).matches("\\d+");
     int heapMiB = hasHeap ? Integer.parseInt(names.remove(0)) : DEFAULT_HEAP_MIB;
     List<String> known = Stream.of(Kind.values()).map(CapacityBench::name).toList();
     if (!known.containsAll(names)) {
       System.err.println("unknown arguments " + names + "; expected MiB, then some of " + known);
-      System.exit(2);
+      return 2;
     }
-    Path java = Path.of(args[1]);
+    Path java = Checkout.JAVA;
     // Otherwise the serial collector leaves garbage in place, which would count as live heap.
     Server compacting =
         new WithEnvironment(
-            new TidelogServer(Path.of(args[0])), "_JAVA_OPTIONS", "-XX:MarkSweepDeadRatio=0");
+            new TidelogServer(Checkout.LAUNCHER), "_JAVA_OPTIONS", "-XX:MarkSweepDeadRatio=0");
     Server tidelog = new WithEnvironment(compacting, "TIDELOG_HEAP", heapMiB + "m");
     // This variable overrides the command line.
     Server kafka =
@@ -101,9 +94,9 @@ public final class CapacityBench {
       }
     }
     if (!report.isEmpty()) {
-      report.write(Path.of(args[2]), "capacity");
+      report.write(Checkout.RESULTS, "capacity");
     }
-    System.exit(report.isWhole() ? 0 : 1);
+    return report.isWhole() ? 0 : 1;
   }
 
   private static String name(Kind kind) {

@@ -7,6 +7,7 @@ import io.tidelog.bench.profile.Profiler;
 import io.tidelog.bench.result.ResultFile;
 import io.tidelog.bench.result.Sample;
 import io.tidelog.bench.result.Surroundings;
+import io.tidelog.bench.run.Checkout;
 import io.tidelog.bench.run.Plan;
 import io.tidelog.bench.run.Scratch;
 import io.tidelog.bench.run.Subject;
@@ -33,16 +34,11 @@ public final class LoopsBench {
 
   private LoopsBench() {}
 
-  /**
-   * Measures.
-   *
-   * @param args the {@code tidelog} launcher, its Java and the directory for results
-   */
-  public static void main(String[] args) throws Exception {
-    RunningServer.killAllAtExit();
-    Map<String, String> facts = Surroundings.look(Path.of(args[1]));
+  /** Measures, and returns the exit code. */
+  public static int run() throws Exception {
+    Map<String, String> facts = Surroundings.look(Checkout.JAVA);
     Map<String, String> loops = Map.of("num.network.threads", "" + ParallelClients.COUNT);
-    Server tidelog = new ConfiguredTidelog(Path.of(args[0]), node -> node.with(loops));
+    Server tidelog = new ConfiguredTidelog(Checkout.LAUNCHER, node -> node.with(loops));
     List<String> table = new ArrayList<>();
     table.add("| load | requests | waits of a loop for a lock | where |");
     table.add("| --- | ---: | ---: | --- |");
@@ -57,10 +53,10 @@ public final class LoopsBench {
       }
     }
     table.forEach(System.out::println);
-    Path stem = ResultFile.stem(Path.of(args[2]), "loops");
+    Path stem = ResultFile.stem(Checkout.RESULTS, "loops");
     ResultFile.writeTable(stem, facts, table);
     System.out.println("\nwritten to " + stem + ".md");
-    System.exit(0);
+    return 0;
   }
 
   private static String profile(String name, Subject subject, Profiler profiler, Path stacks)

@@ -4,11 +4,11 @@ import io.tidelog.bench.load.Neighbour;
 import io.tidelog.bench.load.NeighbourLoad;
 import io.tidelog.bench.load.Serving;
 import io.tidelog.bench.result.Report;
+import io.tidelog.bench.run.Checkout;
 import io.tidelog.bench.run.Pairs;
 import io.tidelog.bench.run.Plan;
 import io.tidelog.bench.run.Scratch;
 import io.tidelog.bench.server.KafkaServer;
-import io.tidelog.bench.server.RunningServer;
 import io.tidelog.bench.server.Server;
 import io.tidelog.bench.server.TidelogServer;
 import java.nio.file.Path;
@@ -19,7 +19,6 @@ import java.util.Optional;
 
 /** Measures a small producer's latency while one other client does heavy work, beside Kafka. */
 public final class NeighboursBench {
-  private static final int OPTIONS_FROM = 3;
 
   /** One warm-up sample and five pairs for each of six cases take about five minutes. */
   private static final Plan PLAN =
@@ -31,22 +30,16 @@ public final class NeighboursBench {
 
   private NeighboursBench() {}
 
-  /**
-   * Measures.
-   *
-   * @param args the launcher, the Java for Kafka, the directory for results, optionally {@code try}
-   *     for a short run that measures nothing, and the names of cases; all if there is none
-   */
-  public static void main(String[] args) throws Exception {
-    RunningServer.killAllAtExit();
-    List<String> names = new ArrayList<>(List.of(args).subList(OPTIONS_FROM, args.length));
+  /** Measures, and returns the exit code. */
+  public static int run(List<String> arguments) throws Exception {
+    List<String> names = new ArrayList<>(arguments);
     boolean isTrial = names.remove("try");
     List<Neighbour> cases = names.isEmpty() ? List.of(Neighbour.values()) : parse(names);
-    Path java = Path.of(args[1]);
+    Path java = Checkout.JAVA;
     Report report = Report.begin(java, isTrial ? "neighbours, try" : "neighbours");
     try {
       measure(
-          new TidelogServer(Path.of(args[0])),
+          new TidelogServer(Checkout.LAUNCHER),
           new KafkaServer(java, System.getProperty("java.class.path")),
           isTrial ? Plan.TRY : PLAN,
           cases,
@@ -55,9 +48,9 @@ public final class NeighboursBench {
       report.failed("the run", e);
     }
     if (!isTrial && !report.isEmpty()) {
-      report.write(Path.of(args[2]), "neighbours");
+      report.write(Checkout.RESULTS, "neighbours");
     }
-    System.exit(report.isWhole() ? 0 : 1);
+    return report.isWhole() ? 0 : 1;
   }
 
   private static List<Neighbour> parse(List<String> names) {

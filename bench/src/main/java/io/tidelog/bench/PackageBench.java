@@ -4,9 +4,9 @@ import io.tidelog.bench.life.Start;
 import io.tidelog.bench.result.Comparison;
 import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.result.Report;
+import io.tidelog.bench.run.Checkout;
 import io.tidelog.bench.run.Pairs;
 import io.tidelog.bench.run.Plan;
-import io.tidelog.bench.server.RunningServer;
 import io.tidelog.bench.server.Server;
 import io.tidelog.bench.server.TidelogServer;
 import java.nio.file.Files;
@@ -16,25 +16,17 @@ import java.util.List;
 /** Compares the startup of unpacked packages with the checkout's, once all have class archives. */
 public final class PackageBench {
   private static final double MAX_RATIO = 1.10;
-  private static final int PACKAGES_FROM = 3;
 
   /** Many pairs, because a start is short and the difference to detect is small. */
   private static final Plan PLAN = new Plan("package", 21, Plan.FULL.times(), Plan.FULL.sizes());
 
   private PackageBench() {}
 
-  /**
-   * Measures.
-   *
-   * @param args the checkout's launcher, its Java, the directory for results, the packages'
-   *     launchers
-   */
-  public static void main(String[] args) throws Exception {
-    RunningServer.killAllAtExit();
-    Server checkout = new TidelogServer(Path.of(args[0]));
-    Report report = Report.begin(Path.of(args[1]), "package, " + PLAN.pairs() + " pairs");
-    for (String argument : List.of(args).subList(PACKAGES_FROM, args.length)) {
-      Path launcher = Path.of(argument);
+  /** Measures, and returns the exit code. */
+  public static int run(List<Path> launchers) throws Exception {
+    Server checkout = new TidelogServer(Checkout.LAUNCHER);
+    Report report = Report.begin(Checkout.JAVA, "package, " + PLAN.pairs() + " pairs");
+    for (Path launcher : launchers) {
       boolean hasRuntime = Files.exists(launcher.getParent().resolveSibling("runtime"));
       String name = hasRuntime ? "start-runtime" : "start-archive";
       for (Comparison row :
@@ -43,7 +35,7 @@ public final class PackageBench {
         report.add(new Comparison(name, figure, row.ours(), row.theirs()));
       }
     }
-    report.write(Path.of(args[2]), PLAN.name());
-    System.exit(0);
+    report.write(Checkout.RESULTS, PLAN.name());
+    return 0;
   }
 }

@@ -7,6 +7,7 @@ import io.tidelog.bench.profile.Cost;
 import io.tidelog.bench.profile.Profiler;
 import io.tidelog.bench.result.ResultFile;
 import io.tidelog.bench.result.Surroundings;
+import io.tidelog.bench.run.Checkout;
 import io.tidelog.bench.run.Load;
 import io.tidelog.bench.run.Plan;
 import io.tidelog.bench.run.Scratch;
@@ -28,7 +29,6 @@ import java.util.stream.Stream;
 
 /** Runs loads of requests on Tidelog alone, and tells where its processor time goes. */
 public final class Profiles {
-  private static final int NAMES_FROM = 4;
   private static final int USAGE = 2;
 
   /** Names the loads of the SASL_SSL listener. */
@@ -46,34 +46,27 @@ public final class Profiles {
     add("---", Stream.generate(() -> "---:").limit(Cost.values().length + 1L));
   }
 
-  /**
-   * Profiles.
-   *
-   * @param args the {@code tidelog} launcher, its Java, the folder for results, one for the stacks,
-   *     and names of loads; without a name: those with a target
-   */
-  public static void main(String[] args) throws Exception {
-    RunningServer.killAllAtExit();
-    List<String> names = List.of(args).subList(NAMES_FROM, args.length);
+  /** Measures, and returns the exit code. */
+  public static int run(List<String> names) throws Exception {
     List<String> known =
         Stream.concat(Loads.ofRequests(PLAN).stream().map(Load::name), Stream.of(TLS)).toList();
     if (!known.containsAll(names)) {
       System.err.println("not all of " + names + " can be profiled; these can: " + known);
-      System.exit(USAGE);
+      return USAGE;
     }
-    Map<String, String> facts = Surroundings.look(Path.of(args[1]));
-    Profiles profiles = new Profiles(Files.createDirectories(Path.of(args[3])));
+    Map<String, String> facts = Surroundings.look(Checkout.JAVA);
+    Profiles profiles = new Profiles(Files.createDirectories(Path.of("bench/target/profiles")));
     List<Load.OfRequests> plain = Choice.of(names, PLAN).ofRequests();
     if (!plain.isEmpty()) {
-      profiles.takePlain(Path.of(args[0]), plain);
+      profiles.takePlain(Checkout.LAUNCHER, plain);
     }
     if (names.isEmpty() || names.contains(TLS)) {
-      profiles.takeTls(Path.of(args[0]));
+      profiles.takeTls(Checkout.LAUNCHER);
     }
-    Path stem = ResultFile.stem(Path.of(args[2]), "profile");
+    Path stem = ResultFile.stem(Checkout.RESULTS, "profile");
     ResultFile.writeTable(stem, facts, profiles.table);
     System.out.println("\nwritten to " + stem + ".md; the stacks are in " + profiles.stacks);
-    System.exit(0);
+    return 0;
   }
 
   private void takePlain(Path launcher, List<Load.OfRequests> loads) throws Exception {

@@ -9,6 +9,7 @@ import io.tidelog.bench.load.ThrottledClients;
 import io.tidelog.bench.result.Comparison;
 import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.result.Report;
+import io.tidelog.bench.run.Checkout;
 import io.tidelog.bench.run.Load;
 import io.tidelog.bench.run.Pairs;
 import io.tidelog.bench.run.Plan;
@@ -43,7 +44,6 @@ import org.apache.kafka.common.resource.ResourceType;
 
 /** Measures SASL_SSL beside Kafka, the cost of an authorizer, and the accuracy of a quota. */
 public final class SecurityBench {
-  private static final int OPTIONS_FROM = 3;
   private static final int OTHER_ACLS = 1000;
   private static final double TLS_CPU_TARGET = 1;
   private static final double QUOTA_BYTES_PER_SECOND = 1e6;
@@ -74,27 +74,19 @@ public final class SecurityBench {
     this.report = report;
   }
 
-  /**
-   * Measures.
-   *
-   * @param args the launcher, the Java for Kafka, the directory for results, and optionally {@code
-   *     try} for a short run that measures nothing, {@code tls} for only the SASL_SSL loads, or
-   *     {@code warm} for these after a minute of warm-up
-   */
-  public static void main(String[] args) throws Exception {
-    RunningServer.killAllAtExit();
-    List<String> options = List.of(args).subList(OPTIONS_FROM, args.length);
+  /** Measures, and returns the exit code. */
+  public static int run(List<String> options) throws Exception {
     boolean isTrial = options.equals(List.of("try"));
     boolean isWarm = options.equals(List.of("warm"));
     boolean isTlsOnly = isWarm || options.equals(List.of("tls"));
     if (!isTrial && !isTlsOnly && !options.isEmpty()) {
       System.err.println("unknown arguments " + options + "; expected try, tls or warm");
-      System.exit(2);
+      return 2;
     }
-    Path java = Path.of(args[1]);
+    Path java = Checkout.JAVA;
     Report report =
         Report.begin(java, options.isEmpty() ? "security" : "security, " + options.get(0));
-    SecurityBench bench = new SecurityBench(Path.of(args[0]), java, isTrial, report);
+    SecurityBench bench = new SecurityBench(Checkout.LAUNCHER, java, isTrial, report);
     try {
       if (isTlsOnly) {
         bench.measureBesideKafka(isWarm ? Plan.WARM : Plan.FULL, /* withQuota= */ false);
@@ -106,9 +98,9 @@ public final class SecurityBench {
       report.failed("the run", e);
     }
     if (!isTrial && !report.isEmpty()) {
-      report.write(Path.of(args[2]), "security");
+      report.write(Checkout.RESULTS, "security");
     }
-    System.exit(report.isWhole() ? 0 : 1);
+    return report.isWhole() ? 0 : 1;
   }
 
   /** Plaintext produce on Tidelog with an authorizer, beside Tidelog without one. */

@@ -2,6 +2,7 @@ package io.tidelog.bench;
 
 import io.tidelog.bench.load.ShareConsume;
 import io.tidelog.bench.result.Report;
+import io.tidelog.bench.run.Checkout;
 import io.tidelog.bench.run.Pairs;
 import io.tidelog.bench.run.Plan;
 import io.tidelog.bench.run.Scratch;
@@ -42,17 +43,11 @@ public final class SharesBench {
     return new Plan(name, pairs, times, Plan.FULL.sizes());
   }
 
-  /**
-   * Measures.
-   *
-   * @param args the {@code tidelog} launcher, the Java to run Kafka with, the directory for
-   *     results, and {@code try} to only show that it works
-   */
-  public static void main(String[] args) throws Exception {
-    RunningServer.killAllAtExit();
-    Plan plan = List.of(args).contains("try") ? TRY : FULL;
-    Path java = Path.of(args[1]);
-    Server tidelog = new ConfiguredTidelog(Path.of(args[0]), node -> node.with(SETTINGS));
+  /** Measures, and returns the exit code. */
+  public static int run(boolean isTrial) throws Exception {
+    Plan plan = isTrial ? TRY : FULL;
+    Path java = Checkout.JAVA;
+    Server tidelog = new ConfiguredTidelog(Checkout.LAUNCHER, node -> node.with(SETTINGS));
     Server kafka =
         new KafkaServer(java, System.getProperty("java.class.path"), node -> node.with(SETTINGS));
     Report report = Report.begin(java, plan.name() + ", " + plan.pairs() + " pairs");
@@ -68,8 +63,8 @@ public final class SharesBench {
       }
     }
     if (plan.equals(FULL) && !report.isEmpty()) {
-      report.write(Path.of(args[2]), "shares");
+      report.write(Checkout.RESULTS, "shares");
     }
-    System.exit(report.isWhole() ? 0 : 1);
+    return report.isWhole() ? 0 : 1;
   }
 }

@@ -1,7 +1,7 @@
 /**
  * Job: measures Tidelog beside Apache Kafka: same machine, same run, same client, same Java.
  *
- * <p>Start reading at: {@link io.tidelog.bench.Bench}, then the list in {@link
+ * <p>Start reading at: {@link io.tidelog.bench.Benchmarks}, then the list in {@link
  * io.tidelog.bench.Loads}.
  *
  * <p>Uses: load, life, engine, profile, run, server, wire, result.

@@ -3,14 +3,10 @@ package io.tidelog.health;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.config.Build;
 import io.tidelog.health.Finding.Kind;
 import io.tidelog.health.NodeReport.Coverage;
 import io.tidelog.health.NodeReport.Damage;
 import io.tidelog.health.NodeReport.OpenTransaction;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -175,12 +171,6 @@ class SurveyTest {
     assertThat(survey().nodes().get(0).version()).isNull();
     assertThat(survey(open()).seenBy(topic -> true, topic -> true, false).nodes().get(0).version())
         .isNull();
-  }
-
-  @Test
-  void the_reported_version_is_the_one_in_the_pom() throws IOException {
-    assertThat(Files.readString(Path.of("pom.xml")))
-        .contains("<version>" + Build.VERSION + "</version>");
   }
 
   @Test

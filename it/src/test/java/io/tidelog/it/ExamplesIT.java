@@ -2,14 +2,13 @@ package io.tidelog.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.config.Build;
 import io.tidelog.testkit.ChildJvm;
+import io.tidelog.testkit.Ports;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -27,8 +26,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("long")
 class ExamplesIT {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
-  private static final List<String> MODULES =
-      List.of("disk", "record", "storage", "embedded", "junit");
 
   @TempDir static Path repository;
 
@@ -37,18 +34,17 @@ class ExamplesIT {
     Path users = localRepository();
     linkAllBut("io", users, repository);
     linkAllBut("tidelog", users.resolve("io"), repository.resolve("io"));
-    Matcher found =
-        Pattern.compile("<version>(.*?)</version>")
-            .matcher(Files.readString(ROOT.resolve("pom.xml")));
-    assertThat(found.find()).isTrue();
-    String version = found.group(1);
-    install(ROOT.resolve("pom.xml"), "tidelog", version, "pom");
-    for (String module : MODULES) {
-      String artifact = "tidelog-" + module;
-      Path jar = ROOT.resolve("%s/target/%s-%s.jar".formatted(module, artifact, version));
-      assertThat(jar).as("the jar that ./dev build makes").exists();
-      install(jar, artifact, version, "jar");
-      install(ROOT.resolve(module).resolve("pom.xml"), artifact, version, "pom");
+    install(ROOT.resolve("target/published.pom"), "tidelog", "pom");
+    try (Stream<Path> entries = Files.list(ROOT)) {
+      for (Path module : entries.toList()) {
+        String artifact = "tidelog-" + module.getFileName();
+        Path jar = module.resolve("target/%s-%s.jar".formatted(artifact, Build.VERSION));
+        Path pom = module.resolve("target/published.pom");
+        if (Files.exists(jar) && Files.exists(pom)) {
+          install(jar, artifact, "jar");
+          install(pom, artifact, "pom");
+        }
+      }
     }
   }
 
@@ -72,11 +68,10 @@ class ExamplesIT {
     }
   }
 
-  private static void install(Path file, String artifact, String version, String type)
-      throws IOException {
-    Path directory = repository.resolve("io/tidelog").resolve(artifact).resolve(version);
+  private static void install(Path file, String artifact, String type) throws IOException {
+    Path directory = repository.resolve("io/tidelog").resolve(artifact).resolve(Build.VERSION);
     Files.createDirectories(directory);
-    Files.copy(file, directory.resolve(artifact + "-" + version + "." + type));
+    Files.copy(file, directory.resolve(artifact + "-" + Build.VERSION + "." + type));
   }
 
   @ParameterizedTest
@@ -84,7 +79,17 @@ class ExamplesIT {
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
   void an_example_builds_and_passes_its_tests(String example, int tests, @TempDir Path work)
       throws Exception {
-    Path source = ROOT.resolve("examples").resolve(example);
+    assertPasses(ROOT.resolve("examples").resolve(example), tests, work);
+  }
+
+  @Test
+  @Timeout(value = 15, unit = TimeUnit.MINUTES)
+  void a_pom_for_release_0_4_still_gets_the_backup_and_the_registry(@TempDir Path work)
+      throws Exception {
+    assertPasses(Path.of("src/test/project-for-0.4"), 1, work);
+  }
+
+  private static void assertPasses(Path source, int tests, Path work) throws Exception {
     Files.copy(source.resolve("pom.xml"), work.resolve("pom.xml"));
     try (Stream<Path> files = Files.walk(source.resolve("src"))) {
       for (Path file : files.toList()) {
@@ -99,7 +104,9 @@ class ExamplesIT {
                 "-B",
                 "-ntp",
                 "-Dmaven.repo.local=" + repository,
+                "-Dtidelog.version=" + Build.VERSION,
                 "-DargLine=" + quick,
+                "-Dfree.port=" + Ports.free(),
                 "test")
             .directory(work.toFile())
             .redirectErrorStream(true)

@@ -3,6 +3,7 @@ package io.tidelog.tidy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.config.Build;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.nio.file.Files;
@@ -121,6 +122,23 @@ class DocsAreTrueTest {
         Pattern.compile("(?m)^\\| ([0-9]+) \\| ")
             .matcher(Project.read(project.file("docs/start/running.md")));
     assertThat(row.results().map(found -> found.group(1))).containsExactlyElementsOf(codes);
+  }
+
+  @Test
+  void the_program_the_examples_and_the_manual_have_the_version_of_the_pom() {
+    assertThat(Project.read(project.file("pom.xml")))
+        .contains("<revision>" + Build.VERSION + "</revision>");
+    Pattern quoted =
+        Pattern.compile(
+            "(?:<tidelog.version>|tidelog[a-z-]*(?:[-:]|</artifactId>\\s*<version>))"
+                + "(\\d+\\.\\d+\\.\\d+(?:-SNAPSHOT)?)");
+    for (Path file : project.texts()) {
+      if (project.nameOf(file).matches("(docs|examples)/.*")) {
+        assertThat(quoted.matcher(Project.read(file)).results().map(found -> found.group(1)))
+            .as(project.nameOf(file))
+            .allMatch(Build.VERSION::equals);
+      }
+    }
   }
 
   @Test

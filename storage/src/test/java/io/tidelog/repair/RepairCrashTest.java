@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
  * these cuts, or all with {@code ./dev sweep cuts}, it is cut at every call of the next repair too.
  */
 @Tag("simulated")
+@Tag("second-cut")
 class RepairCrashTest {
   private static final Path PARTITION = SmallDirectory.DATA.resolve("orders-0");
   private static final Path FIRST = PARTITION.resolve("00000000000000000000.log");

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("windows")
 @Tag("simulated")
+@Tag("second-cut")
 class CompactionCrashTest {
   private static final Path DATA = Path.of("/data");
   private static final Map<String, String> SETTINGS =

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
  * what a reader was told is gone does not come back, and nothing is left over.
  */
 @Tag("simulated")
+@Tag("second-cut")
 class RetentionCrashTest {
   private static final Path DATA = Path.of("/data");
   private static final long RECORDS = 24;

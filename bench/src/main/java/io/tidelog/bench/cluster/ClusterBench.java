@@ -6,13 +6,13 @@ import io.tidelog.bench.result.Comparison;
 import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.result.Report;
 import io.tidelog.bench.result.Sample;
+import io.tidelog.bench.run.Checkout;
 import io.tidelog.bench.run.Pairs;
 import io.tidelog.bench.run.Plan;
 import io.tidelog.bench.run.Scratch;
 import io.tidelog.bench.run.Subject;
 import io.tidelog.bench.server.ConfiguredTidelog;
 import io.tidelog.bench.server.KafkaServer;
-import io.tidelog.bench.server.RunningServer;
 import io.tidelog.bench.server.ThreeNodes;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -22,7 +22,6 @@ import java.util.List;
 
 /** Measures three nodes of Tidelog beside three of Kafka, all on this machine. */
 public final class ClusterBench {
-  private static final int OPTIONS_FROM = 3;
   private static final List<String> PARTS = List.of("produce", "copy", "failover", "partitions");
   private static final Figure JOINED = Figure.of("all nodes joined", "ms");
 
@@ -50,24 +49,18 @@ public final class ClusterBench {
     this.report = report;
   }
 
-  /**
-   * Measures.
-   *
-   * @param args the launcher, the Java for Kafka, the directory for results, and optionally {@code
-   *     try} or {@code warm}, and the names of parts
-   */
-  public static void main(String[] args) throws Exception {
-    RunningServer.killAllAtExit();
-    List<String> parts = new ArrayList<>(List.of(args).subList(OPTIONS_FROM, args.length));
+  /** Measures, and returns the exit code. */
+  public static int run(List<String> arguments) throws Exception {
+    List<String> parts = new ArrayList<>(arguments);
     boolean isTrial = parts.remove("try");
     boolean isWarm = !isTrial && parts.remove("warm");
     if (!PARTS.containsAll(parts)) {
       System.err.println(
           "unknown arguments " + parts + "; expected try or warm, and any of " + PARTS);
-      System.exit(2);
+      return 2;
     }
     Sizes sizes = isTrial ? Sizes.TRY : isWarm ? Sizes.WARM : Sizes.FULL;
-    Path java = Path.of(args[1]);
+    Path java = Checkout.JAVA;
     Report report =
         Report.begin(
             java,
@@ -75,14 +68,14 @@ public final class ClusterBench {
                 .formatted(sizes.plan.pairs(), sizes.warmUp.toSeconds(), sizes.kills));
     try (Scratch scratch = new Scratch()) {
       new ClusterBench(sizes, report)
-          .run(parts.isEmpty() ? PARTS : parts, Path.of(args[0]), java, scratch);
+          .run(parts.isEmpty() ? PARTS : parts, Checkout.LAUNCHER, java, scratch);
     } catch (Exception e) {
       report.failed("the run", e);
     }
     if (!isTrial && !report.isEmpty()) {
-      report.write(Path.of(args[2]), "cluster");
+      report.write(Checkout.RESULTS, "cluster");
     }
-    System.exit(report.isWhole() ? 0 : 1);
+    return report.isWhole() ? 0 : 1;
   }
 
   /** The same processes serve all parts, except for the nodes that a part kills. */

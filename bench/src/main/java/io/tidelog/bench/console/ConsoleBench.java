@@ -7,22 +7,20 @@ import io.tidelog.bench.load.Serving;
 import io.tidelog.bench.result.Comparison;
 import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.result.Report;
+import io.tidelog.bench.run.Checkout;
 import io.tidelog.bench.run.Pairs;
 import io.tidelog.bench.run.Plan;
 import io.tidelog.bench.run.Scratch;
-import io.tidelog.bench.server.RunningServer;
 import io.tidelog.bench.server.TidelogServer;
 import io.tidelog.bench.wire.Payload;
 import io.tidelog.testkit.Ports;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
 /** Measures a broker with its console beside the same broker without it. */
 public final class ConsoleBench {
-  private static final int OPTIONS_FROM = 3;
   private static final Duration SCRAPE_INTERVAL = Duration.ofSeconds(1);
   private static final int TIMED_SCRAPES = 100;
 
@@ -46,27 +44,20 @@ public final class ConsoleBench {
     return new Plan("console", pairs, times, Plan.FULL.sizes());
   }
 
-  /**
-   * Measures.
-   *
-   * @param args the launcher, its Java, the directory for results, optionally {@code cluster} for
-   *     three nodes instead, and optionally {@code try} for a short run that measures nothing
-   */
-  public static void main(String[] args) throws Exception {
-    RunningServer.killAllAtExit();
-    List<String> options = List.of(args).subList(OPTIONS_FROM, args.length);
+  /** Measures, and returns the exit code. */
+  public static int run(List<String> options) throws Exception {
     boolean isTrial = options.contains("try");
     boolean isCluster = options.contains("cluster");
     if (!List.of("cluster", "try").containsAll(options)) {
       System.err.println("unknown arguments " + options + "; expected cluster, try or both");
-      System.exit(2);
+      return 2;
     }
     String kind = isCluster ? "console-cluster" : "console";
-    Report report = Report.begin(Path.of(args[1]), isTrial ? kind + ", try" : kind);
-    ConsoleBench bench = new ConsoleBench(new TidelogServer(Path.of(args[0])), isTrial, report);
+    Report report = Report.begin(Checkout.JAVA, isTrial ? kind + ", try" : kind);
+    ConsoleBench bench = new ConsoleBench(new TidelogServer(Checkout.LAUNCHER), isTrial, report);
     try {
       if (isCluster) {
-        new LargeCluster(Path.of(args[0]), isTrial, report).measure();
+        new LargeCluster(Checkout.LAUNCHER, isTrial, report).measure();
       } else {
         bench.measureStart();
         bench.measureCpu();
@@ -77,9 +68,9 @@ public final class ConsoleBench {
       report.failed("the run", e);
     }
     if (!isTrial && !report.isEmpty()) {
-      report.write(Path.of(args[2]), kind);
+      report.write(Checkout.RESULTS, kind);
     }
-    System.exit(report.isWhole() ? 0 : 1);
+    return report.isWhole() ? 0 : 1;
   }
 
   private TidelogWithConsole withConsole(Map<String, String> environment) throws IOException {

@@ -6,9 +6,9 @@ import io.tidelog.bench.load.Serving;
 import io.tidelog.bench.result.Comparison;
 import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.result.Report;
+import io.tidelog.bench.run.Checkout;
 import io.tidelog.bench.run.Plan;
 import io.tidelog.bench.run.Scratch;
-import io.tidelog.bench.server.RunningServer;
 import io.tidelog.bench.server.TidelogServer;
 import io.tidelog.bench.wire.Payload;
 import io.tidelog.bench.wire.Pipeline;
@@ -76,29 +76,18 @@ public final class DecodeBench {
             new TidelogServer(launcher), Ports.free(), Map.of("TIDELOG_HEAP", "256m"));
   }
 
-  /**
-   * Measures.
-   *
-   * @param args the launcher, its Java, the directory for results, and optionally {@code try} for a
-   *     short run that measures nothing
-   */
-  public static void main(String[] args) throws Exception {
-    RunningServer.killAllAtExit();
-    boolean isTrial = args.length > 3;
-    if (isTrial && !List.of(args).subList(3, args.length).equals(List.of("try"))) {
-      System.err.println("unknown arguments; expected none, or try");
-      System.exit(2);
-    }
-    Report report = Report.begin(Path.of(args[1]), isTrial ? "decode, try" : "decode");
+  /** Measures, and returns the exit code. */
+  public static int run(boolean isTrial) throws Exception {
+    Report report = Report.begin(Checkout.JAVA, isTrial ? "decode, try" : "decode");
     try {
-      new DecodeBench(Path.of(args[0]), isTrial, report).measure();
+      new DecodeBench(Checkout.LAUNCHER, isTrial, report).measure();
     } catch (Exception e) {
       report.failed("the run", e);
     }
     if (!isTrial && !report.isEmpty()) {
-      report.write(Path.of(args[2]), "decode");
+      report.write(Checkout.RESULTS, "decode");
     }
-    System.exit(report.isWhole() ? 0 : 1);
+    return report.isWhole() ? 0 : 1;
   }
 
   private void measure() throws Exception {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tidelog.bench.result.Comparison;
 import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.result.Report;
+import io.tidelog.bench.run.Checkout;
 import io.tidelog.bench.run.Scratch;
 import io.tidelog.bench.server.ProcessFigures;
 import io.tidelog.bench.wire.Pipeline;
@@ -55,31 +56,28 @@ public final class RegistryBench {
     this.data = data;
   }
 
-  /**
-   * Measures.
-   *
-   * @param args the launcher, its Java, the directory for results, and Apicurio's jar
-   */
-  public static void main(String[] args) throws Exception {
+  /** Measures, and returns the exit code. */
+  public static int run(Path apicurioJar) throws Exception {
     Runtime.getRuntime()
         .addShutdownHook(
             new Thread(
                 () ->
                     ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly)));
-    Report report = Report.begin(Path.of(args[1]), "registry");
+    Report report = Report.begin(Checkout.JAVA, "registry");
     try (Scratch scratch = new Scratch()) {
-      RegistryBench bench = new RegistryBench(report, args[0], scratch.folder("registry"));
+      RegistryBench bench =
+          new RegistryBench(report, Checkout.LAUNCHER.toString(), scratch.folder("registry"));
       bench.measureStartup("empty", "/subjects", 300);
       for (int id = 1; id <= SCHEMAS; id++) {
         register(bench.address, id);
       }
       bench.measureStartup("10000-schemas", "/schemas/ids/" + SCHEMAS, 2000);
       bench.measureProduce();
-      bench.measureLookups(args[1], args[3]);
+      bench.measureLookups(Checkout.JAVA.toString(), apicurioJar.toString());
       bench.stop();
     }
-    report.write(Path.of(args[2]), "registry");
-    System.exit(0);
+    report.write(Checkout.RESULTS, "registry");
+    return 0;
   }
 
   private static void send(String address, String path, String body) throws IOException {

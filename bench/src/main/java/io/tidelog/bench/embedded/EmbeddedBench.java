@@ -3,6 +3,7 @@ package io.tidelog.bench.embedded;
 import io.tidelog.bench.result.Comparison;
 import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.result.Report;
+import io.tidelog.bench.run.Checkout;
 import io.tidelog.bench.run.Scratch;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,7 +17,6 @@ import java.util.concurrent.TimeUnit;
  * same class path and the JVM's default options, as under a build tool.
  */
 public final class EmbeddedBench {
-  private static final int PAIRS = 7;
 
   /** The first start of a JVM, and three later ones. */
   private static final int STARTS = 4;
@@ -26,13 +26,9 @@ public final class EmbeddedBench {
 
   private EmbeddedBench() {}
 
-  /**
-   * @param args the Java to measure with, the directory for results, and optionally the number of
-   *     pairs
-   */
-  public static void main(String[] args) throws Exception {
-    Path java = Path.of(args[0]);
-    int pairs = args.length > 2 ? Integer.parseInt(args[2]) : PAIRS;
+  /** Measures, and returns the exit code. */
+  public static int run(int pairs) throws Exception {
+    Path java = Checkout.JAVA;
     Report report = Report.begin(java, "embedded, " + pairs + " pairs");
     List<List<Double>> ours = new ArrayList<>();
     List<List<Double>> kafkas = new ArrayList<>();
@@ -47,7 +43,8 @@ public final class EmbeddedBench {
     }
     report.add(new Comparison("embedded", FIRST, first(ours), first(kafkas)));
     report.add(new Comparison("embedded", LATER, later(ours), later(kafkas)));
-    report.write(Path.of(args[1]), "embedded");
+    report.write(Checkout.RESULTS, "embedded");
+    return 0;
   }
 
   private static List<Double> first(List<List<Double>> jvms) {

@@ -5,19 +5,17 @@ import io.tidelog.bench.load.Serving;
 import io.tidelog.bench.result.Comparison;
 import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.result.Report;
+import io.tidelog.bench.run.Checkout;
 import io.tidelog.bench.run.Plan;
 import io.tidelog.bench.run.Scratch;
-import io.tidelog.bench.server.RunningServer;
 import io.tidelog.bench.server.Server;
 import io.tidelog.bench.server.TidelogServer;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Measures a broker with 10 N items beside one with N. The cost per item may grow by half. */
 public final class GrowthBench {
-  private static final int OPTIONS_FROM = 3;
   private static final int FACTOR = 10;
   private static final double MAX_RATIO = 1.5;
 
@@ -36,23 +34,17 @@ public final class GrowthBench {
     this.report = report;
   }
 
-  /**
-   * Measures.
-   *
-   * @param args the launcher, its Java, the directory for results, then optionally {@code try} and
-   *     kinds of items
-   */
-  public static void main(String[] args) throws Exception {
-    RunningServer.killAllAtExit();
-    List<String> names = new ArrayList<>(List.of(args).subList(OPTIONS_FROM, args.length));
+  /** Measures, and returns the exit code. */
+  public static int run(List<String> arguments) throws Exception {
+    List<String> names = new ArrayList<>(arguments);
     boolean isTrial = names.remove("try");
     List<String> known = Items.ALL.stream().map(Items::name).toList();
     if (!known.containsAll(names)) {
       System.err.println("unknown arguments " + names + "; expected try or some of " + known);
-      System.exit(2);
+      return 2;
     }
-    Report report = Report.begin(Path.of(args[1]), "growth: 10 N items beside N");
-    GrowthBench bench = new GrowthBench(new TidelogServer(Path.of(args[0])), isTrial, report);
+    Report report = Report.begin(Checkout.JAVA, "growth: 10 N items beside N");
+    GrowthBench bench = new GrowthBench(new TidelogServer(Checkout.LAUNCHER), isTrial, report);
     for (Items items : Items.ALL) {
       if (names.isEmpty() || names.contains(items.name())) {
         try {
@@ -63,9 +55,9 @@ public final class GrowthBench {
       }
     }
     if (!isTrial && !report.isEmpty()) {
-      report.write(Path.of(args[2]), "growth");
+      report.write(Checkout.RESULTS, "growth");
     }
-    System.exit(report.isWhole() ? 0 : 1);
+    return report.isWhole() ? 0 : 1;
   }
 
   private void measure(Items items) throws Exception {

@@ -21,21 +21,18 @@ public final class Chart {
 
   private Chart() {}
 
-  /**
-   * Draws.
-   *
-   * @param args the SVG file to write, then the Markdown files of results
-   */
-  public static void main(String[] args) throws IOException {
+  /** Draws, and returns the exit code. */
+  public static int run(Path picture, List<Path> results) throws IOException {
     List<Bar> bars = new ArrayList<>();
-    for (String result : List.of(args).subList(1, args.length)) {
-      bars.addAll(bars(Files.readAllLines(Path.of(result))));
+    for (Path result : results) {
+      bars.addAll(bars(Files.readAllLines(result)));
     }
     if (bars.isEmpty()) {
       System.err.println("expected .md files from bench/results that have targets beside Kafka");
-      System.exit(2);
+      return 2;
     }
-    Files.writeString(Path.of(args[0]), svg(bars));
+    Files.writeString(picture, svg(bars));
+    return 0;
   }
 
   /** Reads the rows that {@link Table} wrote. */

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidelog.bench.result.ResultFile;
 import io.tidelog.bench.result.Surroundings;
+import io.tidelog.bench.run.Checkout;
 import io.tidelog.bench.run.Scratch;
 import io.tidelog.bench.server.ConfiguredTidelog;
 import io.tidelog.bench.server.RunningServer;
@@ -60,20 +61,12 @@ public final class BackupBench {
     this.scratch = scratch;
   }
 
-  /**
-   * Measures.
-   *
-   * @param args the {@code tidelog} launcher, its Java and the directory for results; then
-   *     optionally some of the parts {@code directory}, {@code s3}, {@code restore} and {@code
-   *     points}
-   */
-  public static void main(String[] args) throws Exception {
-    RunningServer.killAllAtExit();
-    Map<String, String> facts = Surroundings.look(Path.of(args[1]));
+  /** Measures, and returns the exit code. */
+  public static int run(List<String> parts) throws Exception {
+    Map<String, String> facts = Surroundings.look(Checkout.JAVA);
     try (Scratch scratch = new Scratch();
         S3Server s3 = S3Server.start(scratch.folder("s3"))) {
-      BackupBench bench = new BackupBench(Path.of(args[0]), scratch);
-      List<String> parts = List.of(args).subList(3, args.length);
+      BackupBench bench = new BackupBench(Checkout.LAUNCHER, scratch);
       if (parts.isEmpty() || parts.contains("directory")) {
         bench.measureCpu("directory", bench.inDirectory("store"), 1.3);
       }
@@ -89,9 +82,9 @@ public final class BackupBench {
         bench.measureLatency("S3", s3.settings("tidelog.backup.", "paced"));
         bench.measureRequests();
       }
-      ResultFile.writeTable(ResultFile.stem(Path.of(args[2]), "backup"), facts, bench.table);
+      ResultFile.writeTable(ResultFile.stem(Checkout.RESULTS, "backup"), facts, bench.table);
     }
-    System.exit(0);
+    return 0;
   }
 
   private Map<String, String> inDirectory(String name) throws IOException {

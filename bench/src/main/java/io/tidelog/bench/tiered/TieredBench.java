@@ -2,6 +2,7 @@ package io.tidelog.bench.tiered;
 
 import io.tidelog.bench.result.ResultFile;
 import io.tidelog.bench.result.Surroundings;
+import io.tidelog.bench.run.Checkout;
 import io.tidelog.bench.run.Scratch;
 import io.tidelog.bench.server.ConfiguredTidelog;
 import io.tidelog.bench.server.KafkaServer;
@@ -55,32 +56,26 @@ public final class TieredBench {
     this.scratch = scratch;
   }
 
-  /**
-   * Measures.
-   *
-   * @param args the {@code tidelog} launcher, its Java, the directory for results, the plugin jar,
-   *     and {@code try} to only show that it works
-   */
-  public static void main(String[] args) throws Exception {
-    RunningServer.killAllAtExit();
+  /** Measures, and returns the exit code. */
+  public static int run(Path pluginJar, boolean isTrial) throws Exception {
     if (!S3Server.isInstalled()) {
       throw new IllegalStateException(S3Server.MISSING);
     }
-    Size size = List.of(args).contains("try") ? TRY : FULL;
-    Map<String, String> facts = Surroundings.look(Path.of(args[1]));
+    Size size = isTrial ? TRY : FULL;
+    Map<String, String> facts = Surroundings.look(Checkout.JAVA);
     try (Scratch scratch = new Scratch()) {
-      TieredBench bench = new TieredBench(Path.of(args[0]), size, scratch);
+      TieredBench bench = new TieredBench(Checkout.LAUNCHER, size, scratch);
       bench.add("| figure | value | target | met |");
       bench.add("| --- | ---: | --- | --- |");
       bench.measureStartup();
-      bench.measureReads(Path.of(args[1]), Path.of(args[3]).toAbsolutePath());
+      bench.measureReads(Checkout.JAVA, pluginJar.toAbsolutePath());
       if (size.equals(FULL)) {
-        Path stem = ResultFile.stem(Path.of(args[2]), "tiered");
+        Path stem = ResultFile.stem(Checkout.RESULTS, "tiered");
         ResultFile.writeTable(stem, facts, bench.table);
         System.out.println("\nwritten to " + stem + ".md");
       }
     }
-    System.exit(0);
+    return 0;
   }
 
   private void measureStartup() throws Exception {

@@ -3,6 +3,7 @@ package io.tidelog.bench.verify;
 import io.tidelog.bench.result.Comparison;
 import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.result.Report;
+import io.tidelog.bench.run.Checkout;
 import io.tidelog.bench.run.Scratch;
 import io.tidelog.bench.verify.LargeSegment.Batches;
 import io.tidelog.record.Compression;
@@ -56,19 +57,15 @@ public final class VerifyBench {
         new Shape("verify-16x1k-lz4", new Batches(Compression.LZ4, 16), shallow, deep));
   }
 
-  /**
-   * Measures.
-   *
-   * @param args the {@code tidelog} launcher, the Java to run Kafka's tool with, the folder for
-   *     results
-   */
-  public static void main(String[] args) throws Exception {
-    VerifyBench bench = new VerifyBench(Path.of(args[0]), Path.of(args[1]));
+  /** Measures, and returns the exit code. */
+  public static int run() throws Exception {
+    VerifyBench bench = new VerifyBench(Checkout.LAUNCHER, Checkout.JAVA);
     Report report = Report.begin(bench.java, "verify, " + Checks.ROUNDS + " pairs");
     for (Shape shape : shapes()) {
       bench.measure(shape).forEach(report::add);
     }
-    report.write(Path.of(args[2]), "verify");
+    report.write(Checkout.RESULTS, "verify");
+    return 0;
   }
 
   /** The times of {@code verify} beside those of another checkout's launcher. */
