@@ -130,7 +130,7 @@ class DocsAreTrueTest {
         .contains("<revision>" + Build.VERSION + "</revision>");
     Pattern quoted =
         Pattern.compile(
-            "(?:<tidelog.version>|tidelog[a-z-]*(?:[-:]|</artifactId>\\s*<version>))"
+            "(?:<tidelog.version>|tidelog(?!:)[a-z-]*(?:[-:]|</artifactId>\\s*<version>))"
                 + "(\\d+\\.\\d+\\.\\d+(?:-SNAPSHOT)?)");
     for (Path file : project.texts()) {
       if (project.nameOf(file).matches("(docs|examples)/.*")) {

@@ -22,7 +22,7 @@ class ApplicationTest {
     String address = "127.0.0.1:" + Integer.getInteger("free.port");
     BrokerSettings settings =
         BrokerSettings.embedded(data)
-            .with("tidelog.backup.location", backup.toString())
+            .with("tidelog.backup.location", backup.toUri().toString())
             .with("tidelog.backup.interval.ms", "100")
             .with("tidelog.registry.address", address);
     try (Broker broker = Broker.start(settings)) {
