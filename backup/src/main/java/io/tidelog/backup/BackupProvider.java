@@ -2,8 +2,8 @@ package io.tidelog.backup;
 
 import io.tidelog.backup.write.BackupAgent;
 import io.tidelog.checkpoint.TopicPartition;
-import io.tidelog.config.FeatureSettings;
 import io.tidelog.config.ServerSettings;
+import io.tidelog.feature.BackupSpec;
 import io.tidelog.feature.NodeFeature;
 import io.tidelog.log.LogSettings;
 import io.tidelog.store.Surroundings;
@@ -15,7 +15,7 @@ import java.util.List;
 public final class BackupProvider implements NodeFeature.Provider {
   @Override
   public String name() {
-    return FeatureSettings.BACKUP;
+    return BackupSpec.NAME;
   }
 
   @Override

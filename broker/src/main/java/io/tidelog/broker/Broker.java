@@ -1,7 +1,8 @@
 package io.tidelog.broker;
 
 import io.tidelog.config.ClusterSettings;
-import io.tidelog.config.FeatureSettings;
+import io.tidelog.config.FeatureSpec;
+import io.tidelog.config.FeatureSpecs;
 import io.tidelog.config.Limits;
 import io.tidelog.config.RemovedConfigs;
 import io.tidelog.config.ServerSettings;
@@ -257,22 +258,17 @@ public final class Broker implements AutoCloseable {
   /** The modules of the features are loaded only if the settings ask for one. */
   private static List<NodeFeature.Provider> providers(ServerSettings settings) throws IOException {
     List<NodeFeature.Provider> providers = new ArrayList<>();
-    for (String name : FeatureSettings.enabledIn(settings)) {
+    for (FeatureSpec feature : FeatureSpecs.enabledIn(settings)) {
       providers.add(
           ServiceLoader.load(NodeFeature.Provider.class, Broker.class.getClassLoader()).stream()
               .map(ServiceLoader.Provider::get)
-              .filter(provider -> provider.name().equals(name))
+              .filter(provider -> provider.name().equals(feature.name()))
               .findFirst()
               .orElseThrow(
                   () ->
                       new IOException(
-                          "The settings turn on "
-                              + name
-                              + ", but "
-                              + (name.equals(FeatureSettings.REGISTRY)
-                                  ? "tidelog-console"
-                                  : "tidelog-tiered")
-                              + " is not on the class path")));
+                          "The settings turn on %s, but %s is not on the class path"
+                              .formatted(feature.name(), feature.artifact()))));
     }
     return providers;
   }

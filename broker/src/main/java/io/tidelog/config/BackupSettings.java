@@ -1,6 +1,6 @@
 package io.tidelog.config;
 
-/** The names of the continuous backup's settings. {@link TierSettings} builds their rows. */
+/** The names of the continuous backup's settings. */
 public final class BackupSettings {
   public static final String PREFIX = "tidelog.backup.";
   public static final String LOCATION = PREFIX + "location";

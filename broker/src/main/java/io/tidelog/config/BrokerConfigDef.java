@@ -16,11 +16,11 @@ import io.tidelog.log.LogSettings;
 import io.tidelog.store.CleanerSettings;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigDef;
 
 /**
@@ -85,27 +85,34 @@ public final class BrokerConfigDef {
     transactions();
     nodes();
     cluster();
-    for (Setting row : TierSettings.rows(Section.TIERING)) {
-      add(row);
-    }
-    for (Setting row : TierSettings.backupRows(Section.BACKUP)) {
-      add(row);
+    for (FeatureSpec feature : FeatureSpecs.BUILT_IN) {
+      for (Setting row : feature.settings()) {
+        add(row);
+      }
     }
     withoutEffect();
   }
 
   /** All rows, in the order of the documentation. */
   public static Collection<Setting> all() {
-    return Collections.unmodifiableCollection(TABLE.byName.values());
+    return Stream.concat(TABLE.byName.values().stream(), FeatureSpecs.settingsInOtherJars())
+        .toList();
   }
 
   public static Optional<Setting> find(String name) {
-    return Optional.ofNullable(TABLE.byName.get(name));
+    return mayBeInOtherJar(name)
+        ? FeatureSpecs.settingsInOtherJars().filter(row -> row.name().equals(name)).findFirst()
+        : Optional.ofNullable(TABLE.byName.get(name));
+  }
+
+  /** Whether a feature outside this jar could declare this setting. */
+  static boolean mayBeInOtherJar(String name) {
+    return name.startsWith("tidelog.") && !TABLE.byName.containsKey(name);
   }
 
   /** The default of a setting in the table; null if it has none. */
   public static String defaultOf(String name) {
-    return TABLE.byName.get(name).defaultValue();
+    return find(name).orElseThrow().defaultValue();
   }
 
   /** The default that a node with these settings uses; null if it has none. */
@@ -121,7 +128,7 @@ public final class BrokerConfigDef {
   /** The names of the settings in one section. */
   public static List<String> namesIn(Section section) {
     List<String> names = new ArrayList<>();
-    for (Setting setting : all()) {
+    for (Setting setting : TABLE.byName.values()) {
       if (setting.section() == section) {
         names.add(setting.name());
       }
@@ -143,7 +150,7 @@ public final class BrokerConfigDef {
 
   /** Whether a single node behaves as this value asks. False for an unknown name. */
   public static boolean isHonored(String name, String value) {
-    Setting setting = TABLE.byName.get(name);
+    Setting setting = find(name).orElse(null);
     if (setting == null) {
       return value.isEmpty();
     }
@@ -391,21 +398,6 @@ public final class BrokerConfigDef {
         LIST,
         null,
         "Schema files for the console, each as `TOPIC=FILE` or `TOPIC:key=FILE`.");
-    define(
-        "tidelog.registry.address",
-        STRING,
-        null,
-        "The HOST:PORT of the [schema registry](../operate/registry.md). Without it there is no registry.");
-    define(
-        "tidelog.registry.listener.name",
-        STRING,
-        null,
-        "The listener whose login and TLS the schema registry uses. The default is the strictest one.");
-    define(
-        "tidelog.registry.compatibility.level",
-        STRING,
-        "backward",
-        "The compatibility level that applies until a client sets a global one.");
     define(
         "tidelog.metrics.address",
         STRING,

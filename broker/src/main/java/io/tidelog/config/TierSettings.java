@@ -3,17 +3,14 @@ package io.tidelog.config;
 import static org.apache.kafka.common.config.ConfigDef.Type.BOOLEAN;
 import static org.apache.kafka.common.config.ConfigDef.Type.INT;
 import static org.apache.kafka.common.config.ConfigDef.Type.LONG;
-import static org.apache.kafka.common.config.ConfigDef.Type.PASSWORD;
 import static org.apache.kafka.common.config.ConfigDef.Type.STRING;
 
 import io.tidelog.config.Setting.Effect;
 import io.tidelog.config.Setting.Range;
 import io.tidelog.config.Setting.Section;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.apache.kafka.common.config.ConfigDef;
 
 /**
  * The broker settings of tiered storage: their rows in {@link BrokerConfigDef}, and what they mean
@@ -31,9 +28,9 @@ public final class TierSettings {
   static final List<String> TOPIC_FLAGS =
       List.of("remote.storage.enable", "remote.log.copy.disable", "remote.log.delete.on.disable");
 
-  private static final String METADATA_REPLICAS =
+  public static final String METADATA_REPLICAS =
       "rlmm.config.remote.log.metadata.topic.replication.factor";
-  private static final String METADATA_MIN_ISR = "rlmm.config.remote.log.metadata.topic.min.isr";
+  public static final String METADATA_MIN_ISR = "rlmm.config.remote.log.metadata.topic.min.isr";
   private static final String ENABLE = "remote.log.storage.system.enable";
   private static final String PLUGIN = "remote.log.storage.manager.class.name";
   private static final String PLUGIN_PREFIX = "remote.log.storage.manager.impl.prefix";
@@ -43,13 +40,9 @@ public final class TierSettings {
       "org.apache.kafka.server.log.remote.metadata.storage.TopicBasedRemoteLogMetadataManager";
   private static final String UNLIMITED = "9223372036854775807";
 
-  private final List<Setting> rows = new ArrayList<>();
+  private final SettingRows rows = new SettingRows(Section.TIERING);
 
-  private final Section section;
-
-  private TierSettings(Section section) {
-    this.section = section;
-  }
+  private TierSettings() {}
 
   /** Whether this node has a remote store. */
   public static boolean isEnabled(ServerSettings settings) {
@@ -146,130 +139,50 @@ public final class TierSettings {
     return null;
   }
 
-  static List<Setting> rows(Section section) {
-    TierSettings table = new TierSettings(section);
+  public static List<Setting> rows() {
+    TierSettings table = new TierSettings();
     table.store();
     table.work();
     table.metadata();
     table.topicDefaults();
-    return table.rows;
-  }
-
-  /** The backup reaches its store with settings of the same kind. */
-  static List<Setting> backupRows(Section section) {
-    TierSettings table = new TierSettings(section);
-    table.text(
-        BackupSettings.LOCATION,
-        STRING,
-        null,
-        "Turns the continuous backup on and names its store: `s3://bucket/prefix` or `file:///directory`. All brokers of a cluster need the same.");
-    table.number(
-        BackupSettings.INTERVAL_MS,
-        INT,
-        "10000",
-        100,
-        "How often a restore point is written, if anything has changed.");
-    table.number(
-        BackupSettings.RETENTION_MS,
-        LONG,
-        "604800000",
-        0,
-        "How far back the restore points reach.");
-    table.text(
-        BackupSettings.SECRETS_KEY,
-        PASSWORD,
-        null,
-        "A passphrase that encrypts SCRAM users, delegation tokens and dynamic TLS and SASL configs. Without it they are not backed up.");
-    table.number(
-        BackupSettings.CHECK_PERIOD_MS,
-        LONG,
-        "604800000",
-        0,
-        "The time in which the newest point is downloaded and checked once, with at most one pack in each interval. 0 turns that off.");
-    table.text(
-        BackupSettings.ON_EMPTY,
-        STRING,
-        "refuse",
-        "What a single node does if its data directories are new and the location has restore points: `refuse` to start, `restore` the newest point, restore it and `take-over` the backup, or `start` empty.");
-    table.connection(BackupSettings.PREFIX);
-    return table.rows;
-  }
-
-  private void connection(String prefix) {
-    text(
-        prefix + "s3.endpoint",
-        STRING,
-        null,
-        "The URL of an S3-compatible server. Not needed for AWS.");
-    text(
-        prefix + "s3.region",
-        STRING,
-        null,
-        "The bucket's region. Without it, the AWS SDK's usual sources apply.");
-    text(
-        prefix + "s3.path.style",
-        BOOLEAN,
-        null,
-        "Whether the bucket is named in the path and not in the host name. True by default if an endpoint is set.");
-    text(
-        prefix + "s3.access.key.id",
-        PASSWORD,
-        null,
-        "The access key. Without it, the AWS SDK's usual credentials apply.");
-    text(prefix + "s3.secret.access.key", PASSWORD, null, "The secret of that key.");
-    text(
-        prefix + "s3.kms.key.id",
-        STRING,
-        null,
-        "The KMS key that the server encrypts new objects with. Without it, the bucket's default applies.");
-    text(
-        prefix + "s3.conditional.writes",
-        BOOLEAN,
-        "true",
-        "False for a server without `If-None-Match`. Two writers that start at the same moment then do not notice each other.");
-    number(
-        prefix + "timeout.ms",
-        INT,
-        "30000",
-        1,
-        "How long a request to the store may make no progress.");
+    return table.rows.toList();
   }
 
   private void store() {
-    text(
+    rows.text(
         LOCATION,
         STRING,
         null,
         "Turns tiered storage on and names the store: `s3://bucket/prefix` or `file:///directory`. All nodes of a cluster need the same store.");
-    connection("tidelog.remote.");
-    number(
+    rows.objectStore("tidelog.remote.");
+    rows.number(
         "tidelog.remote.cache.bytes",
         LONG,
         "1073741824",
         0,
         "The disk cache for remote reads. It uses at most a tenth of its file system.");
-    number(
+    rows.number(
         "tidelog.remote.delete.delay.ms",
         LONG,
         "600000",
         0,
         "How long the objects of a deleted remote segment stay in the store.");
-    text(
+    rows.text(
         ENABLE,
         BOOLEAN,
         "false",
         "Turns tiered storage on only if `remote.log.storage.manager.class.name` names a plugin and the metadata manager is the default one.");
-    text(
+    rows.text(
         PLUGIN,
         STRING,
         null,
         "The plugin: a class that implements Kafka's `RemoteStorageManager`.");
-    text(
+    rows.text(
         "remote.log.storage.manager.class.path",
         STRING,
         null,
         "The plugin's jars and directories. An entry that ends in `/*` means all jars of a directory.");
-    text(
+    rows.text(
         PLUGIN_PREFIX,
         STRING,
         DEFAULT_PLUGIN_PREFIX,
@@ -277,7 +190,7 @@ public final class TierSettings {
   }
 
   private void work() {
-    number(
+    rows.number(
         "remote.log.manager.task.interval.ms",
         LONG,
         "30000",
@@ -285,59 +198,60 @@ public final class TierSettings {
         "How often segments are uploaded and expired.");
     quota("remote.log.manager.copy.max.bytes.per.second", "The broker's limit for uploads.");
     quota("remote.log.manager.fetch.max.bytes.per.second", "The broker's limit for remote reads.");
-    number("remote.log.manager.copier.thread.pool.size", INT, "10", 1, "Threads for uploads.");
-    number("remote.log.reader.threads", INT, "10", 1, "Threads for remote reads.");
-    number("remote.fetch.max.wait.ms", INT, "500", 1, "How long a fetch waits for remote records.");
-    number(
+    rows.number("remote.log.manager.copier.thread.pool.size", INT, "10", 1, "Threads for uploads.");
+    rows.number("remote.log.reader.threads", INT, "10", 1, "Threads for remote reads.");
+    rows.number(
+        "remote.fetch.max.wait.ms", INT, "500", 1, "How long a fetch waits for remote records.");
+    rows.number(
         "remote.list.offsets.request.timeout.ms",
         LONG,
         "30000",
         1,
         "How long ListOffsets may search remote segments, unless the request has its own timeout.");
-    text(
+    rows.text(
         "follower.fetch.last.tiered.offset.enable",
         BOOLEAN,
         "false",
         "Whether an empty follower starts at the first offset that is not uploaded, instead of the leader's local start offset.");
-    number(
+    rows.number(
         "remote.log.manager.expiration.thread.pool.size", INT, "10", 1, "Threads for deletions.");
   }
 
   private void metadata() {
-    add(
+    rows.add(
         METADATA_PARTITIONS,
         INT,
         "50",
         new Range(1, 10_000, false),
         Effect.STATIC,
         "The partitions of `__remote_log_metadata`. It must not change once the topic exists.");
-    add(
+    rows.add(
         METADATA_REPLICAS,
         INT,
         "3",
         new Range(1, Short.MAX_VALUE, false),
         Effect.STATIC,
         "Its replication factor. Without this setting, it is at most the number of brokers.");
-    number(
+    rows.number(
         METADATA_MIN_ISR,
         INT,
         "2",
         1,
         "Its minimum ISR. Without this setting, it is 1 for one or two replicas.");
-    add(
+    rows.add(
         METADATA_RETENTION_MS,
         LONG,
         "-1",
         new Range(1, Long.MAX_VALUE, true),
         Effect.STATIC,
         "Its retention. A remote segment whose record has expired is no longer found.");
-    number(
+    rows.number(
         "remote.log.metadata.custom.metadata.max.bytes",
         INT,
         "128",
         0,
         "The most metadata that a plugin may attach to a segment.");
-    text(METADATA_MANAGER, STRING, TOPIC_BASED, "Only the default is supported.");
+    rows.text(METADATA_MANAGER, STRING, TOPIC_BASED, "Only the default is supported.");
   }
 
   private void topicDefaults() {
@@ -363,7 +277,7 @@ public final class TierSettings {
   private void topic(String config, String defaultValue, String doc) {
     rows.add(
         new Setting(
-            section,
+            Section.TIERING,
             "log." + config,
             LONG,
             defaultValue,
@@ -375,25 +289,6 @@ public final class TierSettings {
   }
 
   private void quota(String name, String doc) {
-    add(name, LONG, UNLIMITED, new Range(1, Long.MAX_VALUE, false), Effect.DYNAMIC, doc);
-  }
-
-  private void text(String name, ConfigDef.Type type, String defaultValue, String doc) {
-    add(name, type, defaultValue, null, Effect.STATIC, doc);
-  }
-
-  private void number(String name, ConfigDef.Type type, String defaultValue, long min, String doc) {
-    Range range = new Range(min, type == INT ? Integer.MAX_VALUE : Long.MAX_VALUE, false);
-    add(name, type, defaultValue, range, Effect.STATIC, doc);
-  }
-
-  private void add(
-      String name,
-      ConfigDef.Type type,
-      String defaultValue,
-      Range range,
-      Effect effect,
-      String doc) {
-    rows.add(new Setting(section, name, type, defaultValue, range, effect, null, 1, doc));
+    rows.add(name, LONG, UNLIMITED, new Range(1, Long.MAX_VALUE, false), Effect.DYNAMIC, doc);
   }
 }

@@ -1,6 +1,7 @@
 package io.tidelog.feature;
 
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.config.FeatureSpec;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.coordinator.txn.Transactions;
@@ -33,7 +34,9 @@ public interface NodeFeature extends Reporting, Closeable {
   /** What a feature runs on. No client can connect yet. */
   record Host(CombinedNode node, Transactions transactions, Groups groups, Surroundings around) {}
 
-  /** Found by {@link java.util.ServiceLoader}, if {@link FeatureSettings} names it. */
+  /**
+   * Found by {@link java.util.ServiceLoader}, if the {@link FeatureSpec} with its name is enabled.
+   */
   interface Provider {
     String name();
 

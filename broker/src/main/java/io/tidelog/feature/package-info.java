@@ -1,6 +1,7 @@
 /**
- * Job: the seam between a node and its optional features: how a feature starts, reports, serves
- * private calls and shuts down. The broker, the handlers and health know features only through it.
+ * Job: the seam between a node and its optional features: what the built-in ones declare, and how a
+ * feature starts, reports, serves private calls and shuts down. The broker, the handlers and health
+ * know features only through it.
  *
  * <p>Start reading at: {@link io.tidelog.feature.NodeFeature}.
  *

@@ -18,13 +18,13 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.EnumMap;
-import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -42,7 +42,7 @@ public final class Diagnosis {
   private static final int SAFE_REPLICAS = 3;
   private static final int LOW_SPACE_PERCENT = 5;
   private static final long EXPIRY_WARNING_MS = Duration.ofDays(30).toMillis();
-  private static final Set<Kind> OFFLINE_DISK = EnumSet.of(Kind.DISK_FAILED, Kind.DISK_FULL);
+  private static final Set<Kind> OFFLINE_DISK = Set.of(Kind.DISK_FAILED, Kind.DISK_FULL);
   private static final Comparator<String> USERS_FIRST =
       Comparator.<String, Boolean>comparing(Topic::isInternal).thenComparing(name -> name);
 
@@ -79,10 +79,10 @@ public final class Diagnosis {
     all.checkOffsets();
     all.checkTransactions();
     all.checkCertificates();
-    all.checkBackup();
+    HealthRules.all().forEach(feature -> feature.diagnose(all));
     return shortened(all.found).stream()
         .sorted(
-            Comparator.comparing(Finding::check)
+            Comparator.comparing(Finding::check, Comparator.comparingInt(Check.all()::indexOf))
                 .thenComparing(Finding::status, Comparator.reverseOrder()))
         .toList();
   }
@@ -189,7 +189,8 @@ public final class Diagnosis {
   }
 
   private void checkPartitions() {
-    Map<Kind, List<Partition>> problems = new EnumMap<>(Kind.class);
+    Map<Kind, List<Partition>> problems =
+        new TreeMap<>(Comparator.comparingInt(Kind.all()::indexOf));
     int unknown = 0;
     for (Partition partition : facts.partitions()) {
       int inSync = inSync(partition).size();
@@ -288,7 +289,11 @@ public final class Diagnosis {
     }
     return runs(partition, broker)
         ? null
-        : only(one -> OFFLINE_DISK.contains(one.kind()) && one.nodes().contains(broker));
+        : only(
+            one ->
+                one.kind() != null
+                    && OFFLINE_DISK.contains(one.kind())
+                    && one.nodes().contains(broker));
   }
 
   /** Names an unclean election only where no other can help. */
@@ -494,12 +499,11 @@ public final class Diagnosis {
         }
         String detail = "broker %d: %s".formatted(broker.id(), problem.detail());
         List<String> topics = problem.topic().isEmpty() ? List.of() : List.of(problem.topic());
-        String advice = problem.advice().isEmpty() ? adviceFor(problem.kind()) : problem.advice();
         found.add(
             problem
                 .kind()
-                .found(1, detail, advice, List.of(broker.id()), topics)
-                .causedBy(lagsWithoutLeader(problem) ? only(Kind.OFFLINE_PARTITIONS) : null));
+                .found(1, detail, problem.advice(), List.of(broker.id()), topics)
+                .causedBy(awaitsLeader(problem) ? only(Kind.OFFLINE_PARTITIONS) : null));
       }
       reused.values().forEach(problems -> addAsOne(broker.id(), problems));
     }
@@ -508,19 +512,6 @@ public final class Diagnosis {
         Check.SHARES,
         "share partitions",
         "no share partition is blocked, and no dead letter is stuck");
-    checkIfUsed(
-        Check.TIERING, "tiered storage", "the remote store responds, and no upload is stuck");
-    List<Integer> with = brokers(one -> one.report().features().used().contains(Check.REGISTRY));
-    for (int without :
-        brokers(one -> !with.isEmpty() && one.report().isComplete() && !with.contains(one.id()))) {
-      onBroker(
-          Kind.REGISTRY_READ_ONLY,
-          without,
-          "broker %d has no registry, so no schema can be registered while it leads _schemas"
-              .formatted(without),
-          "Give every broker a tidelog.registry.address.");
-    }
-    checkIfUsed(Check.REGISTRY, "the schema registry", "the schemas can be read and written");
   }
 
   private void addAsOne(int broker, List<FeatureReport.Problem> problems) {
@@ -536,87 +527,54 @@ public final class Diagnosis {
                 problems.size(), detail, first.advice(), List.of(broker), List.of(first.topic())));
   }
 
-  /** A report names the partition only in its detail. */
-  private boolean lagsWithoutLeader(FeatureReport.Problem problem) {
-    if (problem.kind() != Kind.BACKUP_LAGGING) {
-      return false;
-    }
-    List<String> words = List.of(problem.detail().split("[ :]"));
-    return facts.partitions().stream()
-        .anyMatch(one -> !up.contains(one.leader()) && words.contains(one.name()));
+  private boolean awaitsLeader(FeatureReport.Problem problem) {
+    return problem.awaitedPartition().isPresent()
+        && facts.partitions().stream()
+            .filter(partition -> partition.topic().equals(problem.topic()))
+            .filter(partition -> partition.index() == problem.awaitedPartition().getAsInt())
+            .anyMatch(partition -> !up.contains(partition.leader()));
   }
 
-  private void checkBackup() {
-    if (brokers(one -> one.report().features().backup() != null).isEmpty()) {
-      return;
-    }
-    for (Broker broker : facts.brokers()) {
-      BackupStatus backup = broker.report().features().backup();
-      if (backup == null && broker.report().isComplete()) {
-        onBroker(
-            Kind.BACKUP_STALE,
-            broker.id(),
-            "no restore point is written while broker %d has no backup location"
-                .formatted(broker.id()),
-            "Give every broker the same tidelog.backup.location.");
-      } else if (backup != null && backup.writer() == broker.id()) {
-        String state =
-            backup.point() == 0
-                ? "broker %d knows of no restore point".formatted(broker.id())
-                : "restore point %d has the state of %d s ago"
-                    .formatted(backup.point(), backup.ageMs() / 1000);
-        if (backup.isStale() || backup.point() == 0 || !backup.error().isEmpty()) {
-          String why = backup.error().isEmpty() ? "it is still uploading" : backup.error();
-          String advice =
-              "Newer changes have no backup. Remove the cause, and the backup catches up.";
-          // The writer's error starts with the broker that it has waited for.
-          boolean needsSilent =
-              silent.stream().anyMatch(id -> why.matches("broker " + id + "\\D.*"));
-          found.add(
-              (backup.isStale() ? Kind.BACKUP_STALE : Kind.BACKUP_FAILING)
-                  .found(1, state + ": " + why, advice, List.of(broker.id()), List.of())
-                  .causedBy(needsSilent ? brokersDown() : null));
-        }
-        ok(Check.BACKUP, state);
-      }
-    }
-    if (found.stream().noneMatch(finding -> finding.check() == Check.BACKUP)) {
-      skipped(Check.BACKUP, "the broker that writes the backup did not report");
-    }
+  public Facts facts() {
+    return facts;
   }
 
-  private void checkIfUsed(Check check, String what, String ifOk) {
+  public void add(Finding finding) {
+    found.add(finding);
+  }
+
+  public boolean hasResult(Check check) {
+    return found.stream().anyMatch(finding -> finding.check() == check);
+  }
+
+  /** The brokers whose complete report lacks a feature that another broker's has. */
+  public List<Integer> lacking(Predicate<FeatureReport> hasFeature) {
+    Predicate<Broker> has = broker -> hasFeature.test(broker.report().features());
+    return brokers(has).isEmpty()
+        ? List.of()
+        : brokers(has.negate().and(broker -> broker.report().isComplete()));
+  }
+
+  /** Gives a check a result, if any broker uses it. */
+  public void checkIfUsed(Check check, String what, String ifOk) {
     if (!brokers(one -> one.report().features().used().contains(check)).isEmpty()) {
       skipUnreported(check, what);
       ok(check, ifOk);
     }
   }
 
-  private static String adviceFor(Kind kind) {
-    return switch (kind) {
-      case SHARE_PARTITION_BLOCKED ->
-          "The group gets no new records from the partition. `tidelog groups in-flight` shows who holds the record. Stop that consumer, or raise share.partition.max.record.locks.";
-      case DEAD_LETTERS_STUCK ->
-          "The broker keeps the records and tries again. Create or repair the dead-letter topic, or unset the group's errors.deadletterqueue.topic.name.";
-      case REMOTE_STORE_FAILING ->
-          "Produce and local reads go on, but remote reads fail and the disk fills. Check the store, its location and its credentials.";
-      default ->
-          "Local segments stay until they are uploaded, so the disk fills. Read the broker's log, and check the store and remote.log.manager.copy.max.bytes.per.second.";
-    };
-  }
-
-  private void onBroker(Kind kind, int broker, String detail, String advice) {
+  public void onBroker(Kind kind, int broker, String detail, String advice) {
     found.add(kind.found(1, detail, advice, List.of(broker), List.of()));
   }
 
   /** Unless the check has found something, or lacks some facts. */
-  private void ok(Check check, String detail) {
-    if (found.stream().noneMatch(finding -> finding.check() == check)) {
+  public void ok(Check check, String detail) {
+    if (!hasResult(check)) {
       found.add(Finding.of(check, Status.OK, detail));
     }
   }
 
-  private void skipped(Check check, String why) {
+  public void skipped(Check check, String why) {
     found.add(Finding.of(check, Status.SKIPPED, why));
   }
 
@@ -646,7 +604,7 @@ public final class Diagnosis {
   }
 
   /** A fenced broker that responds still votes and reports, so only silence explains their lack. */
-  private Finding ifSilent(List<Integer> nodes) {
+  public Finding ifSilent(List<Integer> nodes) {
     return silent.containsAll(nodes) ? brokersDown() : null;
   }
 
@@ -670,8 +628,8 @@ public final class Diagnosis {
   /** Sums up the findings of each kind that come after the first few. */
   private static List<Finding> shortened(List<Finding> all) {
     List<Finding> shown = new ArrayList<>();
-    Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
-    Map<Kind, Set<Finding>> causes = new EnumMap<>(Kind.class);
+    Map<Kind, Integer> counts = new HashMap<>();
+    Map<Kind, Set<Finding>> causes = new LinkedHashMap<>();
     for (Finding finding : all) {
       if (finding.kind() == null
           || finding.check() == Check.DISK

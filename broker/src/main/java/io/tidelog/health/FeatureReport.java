@@ -2,8 +2,9 @@ package io.tidelog.health;
 
 import io.tidelog.health.Finding.Check;
 import io.tidelog.health.Finding.Kind;
-import java.util.EnumSet;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -25,8 +26,14 @@ public record FeatureReport(Set<Check> used, List<Problem> problems, BackupStatu
    *
    * @param topic empty for the broker
    * @param advice empty if it is the same for all problems of the kind
+   * @param awaitedPartition the partition of the topic whose leader the broker waits for
    */
-  public record Problem(Kind kind, String topic, String detail, String advice) {
+  public record Problem(
+      Kind kind, String topic, String detail, String advice, OptionalInt awaitedPartition) {
+    public Problem(Kind kind, String topic, String detail, String advice) {
+      this(kind, topic, detail, advice, OptionalInt.empty());
+    }
+
     public Problem(Kind kind, String topic, String detail) {
       this(kind, topic, detail, "");
     }
@@ -40,7 +47,7 @@ public record FeatureReport(Set<Check> used, List<Problem> problems, BackupStatu
   FeatureReport and(FeatureReport other) {
     return new FeatureReport(
         Stream.concat(used.stream(), other.used.stream())
-            .collect(Collectors.toCollection(() -> EnumSet.noneOf(Check.class))),
+            .collect(Collectors.toCollection(LinkedHashSet::new)),
         Stream.concat(problems.stream(), other.problems.stream()).toList(),
         backup == null ? other.backup : backup);
   }
@@ -61,6 +68,11 @@ public record FeatureReport(Set<Check> used, List<Problem> problems, BackupStatu
             .matcher(backup.error())
             .replaceAll(name -> mayDescribe.test(name.group(1)) ? "$0" : "[hidden]");
     return new BackupStatus(
-        backup.writer(), backup.point(), backup.ageMs(), backup.isStale(), error);
+        backup.writer(),
+        backup.point(),
+        backup.ageMs(),
+        backup.isStale(),
+        error,
+        backup.awaitedBroker());
   }
 }

@@ -2,6 +2,8 @@ package io.tidelog.health;
 
 import java.util.Iterator;
 import java.util.List;
+import java.util.OptionalInt;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
@@ -61,6 +63,22 @@ public final class Fields {
     return Boolean.parseBoolean(text());
   }
 
+  /**
+   * An id that may be absent. 0.4 and earlier lack the field, and name the id only in a sentence.
+   *
+   * @param pattern has the id as its first group
+   */
+  OptionalInt idOrNamedIn(String sentence, String pattern) {
+    if (rest.hasNext()) {
+      return ids().stream().mapToInt(Integer::intValue).findFirst();
+    }
+    return Pattern.compile(pattern)
+        .matcher(sentence)
+        .results()
+        .mapToInt(match -> Integer.parseInt(match.group(1)))
+        .findFirst();
+  }
+
   /** A list that commas separate. */
   List<Integer> ids() {
     String list = text();
@@ -70,8 +88,8 @@ public final class Fields {
   }
 
   /** Leaves out a name of a later version. */
-  <T extends Enum<T>> Stream<T> known(T[] all) {
+  <T> Stream<T> known(List<T> all) {
     String name = text();
-    return Stream.of(all).filter(one -> one.name().equals(name));
+    return all.stream().filter(constant -> constant.toString().equals(name));
   }
 }

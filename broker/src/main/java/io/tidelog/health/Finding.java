@@ -1,7 +1,10 @@
 package io.tidelog.health;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 
 /**
  * One result of a check.
@@ -24,21 +27,64 @@ public record Finding(
     List<String> topics,
     Finding cause) {
 
-  /** What is checked, in the order of the results. */
-  public enum Check {
-    BROKERS,
-    QUORUM,
-    PARTITIONS,
-    REPLICAS,
-    DISK,
-    OFFSETS,
-    TRANSACTIONS,
-    CERTIFICATES,
-    LIMITS,
-    SHARES,
-    TIERING,
-    BACKUP,
-    REGISTRY
+  /** What is checked. Each is a constant, here or in a feature's {@link HealthRules}. */
+  public static final class Check {
+    private static final List<Check> OF_EVERY_NODE = new ArrayList<>();
+
+    public static final Check BROKERS = ofEveryNode("BROKERS");
+    public static final Check QUORUM = ofEveryNode("QUORUM");
+    public static final Check PARTITIONS = ofEveryNode("PARTITIONS");
+    public static final Check REPLICAS = ofEveryNode("REPLICAS");
+    public static final Check DISK = ofEveryNode("DISK");
+    public static final Check OFFSETS = ofEveryNode("OFFSETS");
+    public static final Check TRANSACTIONS = ofEveryNode("TRANSACTIONS");
+    public static final Check CERTIFICATES = ofEveryNode("CERTIFICATES");
+    public static final Check LIMITS = ofEveryNode("LIMITS");
+    public static final Check SHARES = ofEveryNode("SHARES");
+
+    private final String name;
+    private final List<Kind> kinds = new CopyOnWriteArrayList<>();
+
+    public Check(String name) {
+      this.name = name;
+    }
+
+    private static Check ofEveryNode(String name) {
+      Check check = new Check(name);
+      OF_EVERY_NODE.add(check);
+      return check;
+    }
+
+    /** All checks, in the order of the results. */
+    public static List<Check> all() {
+      return Stream.concat(
+              OF_EVERY_NODE.stream(), HealthRules.all().stream().map(HealthRules::check))
+          .toList();
+    }
+
+    /** Declares a kind of finding of this check. */
+    public Kind failure(String kind) {
+      return add(new Kind(kind, this, Status.FAILED, ""));
+    }
+
+    public Kind warning(String kind) {
+      return warning(kind, "");
+    }
+
+    /** Declares a warning whose advice applies unless a problem has its own. */
+    public Kind warning(String kind, String advice) {
+      return add(new Kind(kind, this, Status.WARNING, advice));
+    }
+
+    private Kind add(Kind kind) {
+      kinds.add(kind);
+      return kind;
+    }
+
+    @Override
+    public String toString() {
+      return name;
+    }
   }
 
   /** From the best to the worst. */
@@ -53,63 +99,76 @@ public record Finding(
   }
 
   /** The problems. Their names are in the output and in metrics, so they must not change. */
-  public enum Kind {
-    NO_BROKER(Check.BROKERS, Status.FAILED),
-    BROKER_DOWN(Check.BROKERS, Status.WARNING),
-    NO_CONTROLLER(Check.QUORUM, Status.FAILED),
-    VOTER_DOWN(Check.QUORUM, Status.WARNING),
-    QUORUM_AT_RISK(Check.QUORUM, Status.WARNING),
-    SECOND_QUORUM_POSSIBLE(Check.QUORUM, Status.WARNING),
-    OFFLINE_PARTITIONS(Check.PARTITIONS, Status.FAILED),
-    UNDER_MIN_ISR(Check.PARTITIONS, Status.FAILED),
-    UNDER_REPLICATED(Check.PARTITIONS, Status.WARNING),
-    NO_OFFSETS_TOPIC(Check.REPLICAS, Status.FAILED),
-    TOO_FEW_BROKERS(Check.REPLICAS, Status.WARNING),
-    TOO_FEW_REPLICAS(Check.REPLICAS, Status.WARNING),
-    DISK_FAILED(Check.DISK, Status.FAILED),
-    DISK_FULL(Check.DISK, Status.FAILED),
-    DISK_NEARLY_FULL(Check.DISK, Status.WARNING),
-    RETENTION_WAITS(Check.DISK, Status.WARNING),
-    OFFSETS_UNAVAILABLE(Check.OFFSETS, Status.FAILED),
-    CORRUPT_DATA(Check.OFFSETS, Status.FAILED),
-    OFFSETS_LOST(Check.OFFSETS, Status.WARNING),
-    OFFSETS_REUSED(Check.OFFSETS, Status.WARNING),
-    REPLICA_UNHEALED(Check.OFFSETS, Status.WARNING),
-    HANGING_TRANSACTION(Check.TRANSACTIONS, Status.FAILED),
-    CERTIFICATE_EXPIRED(Check.CERTIFICATES, Status.FAILED),
-    CERTIFICATE_EXPIRING(Check.CERTIFICATES, Status.WARNING),
-    LIMIT_REACHED(Check.LIMITS, Status.FAILED),
-    LIMIT_NEAR(Check.LIMITS, Status.WARNING),
-    LIMIT_ENFORCED(Check.LIMITS, Status.WARNING),
-    SHARE_PARTITION_BLOCKED(Check.SHARES, Status.WARNING),
-    DEAD_LETTERS_STUCK(Check.SHARES, Status.WARNING),
-    REMOTE_STORE_FAILING(Check.TIERING, Status.WARNING),
-    UPLOADS_STUCK(Check.TIERING, Status.WARNING),
-    REMOTE_OBJECT_DAMAGED(Check.TIERING, Status.WARNING),
-    BACKUP_STALE(Check.BACKUP, Status.FAILED),
-    BACKUP_FAILING(Check.BACKUP, Status.WARNING),
-    BACKUP_LAGGING(Check.BACKUP, Status.WARNING),
-    BACKUP_DAMAGED(Check.BACKUP, Status.WARNING),
-    BACKUP_LACKS_SECRETS(Check.BACKUP, Status.WARNING),
-    REGISTRY_UNAVAILABLE(Check.REGISTRY, Status.FAILED),
-    REGISTRY_READ_ONLY(Check.REGISTRY, Status.WARNING),
-    SCHEMAS_UNREADABLE(Check.REGISTRY, Status.WARNING);
+  public static final class Kind {
+    public static final Kind NO_BROKER = Check.BROKERS.failure("NO_BROKER");
+    public static final Kind BROKER_DOWN = Check.BROKERS.warning("BROKER_DOWN");
+    public static final Kind NO_CONTROLLER = Check.QUORUM.failure("NO_CONTROLLER");
+    public static final Kind VOTER_DOWN = Check.QUORUM.warning("VOTER_DOWN");
+    public static final Kind QUORUM_AT_RISK = Check.QUORUM.warning("QUORUM_AT_RISK");
+    public static final Kind SECOND_QUORUM_POSSIBLE =
+        Check.QUORUM.warning("SECOND_QUORUM_POSSIBLE");
+    public static final Kind OFFLINE_PARTITIONS = Check.PARTITIONS.failure("OFFLINE_PARTITIONS");
+    public static final Kind UNDER_MIN_ISR = Check.PARTITIONS.failure("UNDER_MIN_ISR");
+    public static final Kind UNDER_REPLICATED = Check.PARTITIONS.warning("UNDER_REPLICATED");
+    public static final Kind NO_OFFSETS_TOPIC = Check.REPLICAS.failure("NO_OFFSETS_TOPIC");
+    public static final Kind TOO_FEW_BROKERS = Check.REPLICAS.warning("TOO_FEW_BROKERS");
+    public static final Kind TOO_FEW_REPLICAS = Check.REPLICAS.warning("TOO_FEW_REPLICAS");
+    public static final Kind DISK_FAILED = Check.DISK.failure("DISK_FAILED");
+    public static final Kind DISK_FULL = Check.DISK.failure("DISK_FULL");
+    public static final Kind DISK_NEARLY_FULL = Check.DISK.warning("DISK_NEARLY_FULL");
+    public static final Kind RETENTION_WAITS = Check.DISK.warning("RETENTION_WAITS");
+    public static final Kind OFFSETS_UNAVAILABLE = Check.OFFSETS.failure("OFFSETS_UNAVAILABLE");
+    public static final Kind CORRUPT_DATA = Check.OFFSETS.failure("CORRUPT_DATA");
+    public static final Kind OFFSETS_LOST = Check.OFFSETS.warning("OFFSETS_LOST");
+    public static final Kind OFFSETS_REUSED = Check.OFFSETS.warning("OFFSETS_REUSED");
+    public static final Kind REPLICA_UNHEALED = Check.OFFSETS.warning("REPLICA_UNHEALED");
+    public static final Kind HANGING_TRANSACTION =
+        Check.TRANSACTIONS.failure("HANGING_TRANSACTION");
+    public static final Kind CERTIFICATE_EXPIRED =
+        Check.CERTIFICATES.failure("CERTIFICATE_EXPIRED");
+    public static final Kind CERTIFICATE_EXPIRING =
+        Check.CERTIFICATES.warning("CERTIFICATE_EXPIRING");
+    public static final Kind LIMIT_REACHED = Check.LIMITS.failure("LIMIT_REACHED");
+    public static final Kind LIMIT_NEAR = Check.LIMITS.warning("LIMIT_NEAR");
+    public static final Kind LIMIT_ENFORCED = Check.LIMITS.warning("LIMIT_ENFORCED");
+    public static final Kind SHARE_PARTITION_BLOCKED =
+        Check.SHARES.warning(
+            "SHARE_PARTITION_BLOCKED",
+            "The group gets no new records from the partition. `tidelog groups in-flight` shows who holds the record. Stop that consumer, or raise share.partition.max.record.locks.");
+    public static final Kind DEAD_LETTERS_STUCK =
+        Check.SHARES.warning(
+            "DEAD_LETTERS_STUCK",
+            "The broker keeps the records and tries again. Create or repair the dead-letter topic, or unset the group's errors.deadletterqueue.topic.name.");
 
+    private final String name;
     private final Check check;
     private final Status status;
+    private final String usualAdvice;
 
-    Kind(Check check, Status status) {
+    private Kind(String name, Check check, Status status, String usualAdvice) {
+      this.name = name;
       this.check = check;
       this.status = status;
+      this.usualAdvice = usualAdvice;
+    }
+
+    public static List<Kind> all() {
+      return Check.all().stream().flatMap(check -> check.kinds.stream()).toList();
+    }
+
+    @Override
+    public String toString() {
+      return name;
     }
 
     public Status status() {
       return status;
     }
 
-    Finding found(
+    public Finding found(
         int count, String detail, String advice, List<Integer> nodes, List<String> topics) {
-      return new Finding(check, status, this, count, detail, advice, nodes, topics, null);
+      String shown = advice.isEmpty() ? usualAdvice : advice;
+      return new Finding(check, status, this, count, detail, shown, nodes, topics, null);
     }
   }
 
@@ -119,14 +178,14 @@ public record Finding(
   }
 
   /** This finding as a consequence of another, or of that one's cause; unchanged for null. */
-  Finding causedBy(Finding other) {
+  public Finding causedBy(Finding other) {
     Finding root = other == null || other.cause == null ? other : other.cause;
     return new Finding(check, status, kind, count, detail, advice, nodes, topics, root);
   }
 
   /** The name of a constant in the output, such as {@code under-min-isr}; null for null. */
-  public static String nameOf(Enum<?> constant) {
-    return constant == null ? null : constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
+  public static String nameOf(Object constant) {
+    return constant == null ? null : constant.toString().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
   /** The worst status. A check that was skipped does not count. */

@@ -12,6 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
@@ -34,8 +36,8 @@ import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfi
  * tidelog.health.certificate  listener, subject, not before, not after
  * tidelog.health.factor       setting, replication factor
  * tidelog.health.uses         check
- * tidelog.health.problem      finding, topic, detail, advice
- * tidelog.health.backup       writer, point, age, is stale, error
+ * tidelog.health.problem      finding, topic, detail, advice, awaited partition
+ * tidelog.health.backup       writer, point, age, is stale, error, awaited broker
  * </pre>
  */
 public final class ReportConfigs {
@@ -103,11 +105,20 @@ public final class ReportConfigs {
     report.replicationFactors().forEach((name, factor) -> all.add(config("factor", name, factor)));
     report.features().used().forEach(check -> all.add(config("uses", check)));
     for (Problem p : report.features().problems()) {
-      all.add(config("problem", p.kind(), p.topic(), p.detail(), p.advice()));
+      all.add(
+          config("problem", p.kind(), p.topic(), p.detail(), p.advice(), id(p.awaitedPartition())));
     }
     BackupStatus b = report.features().backup();
     if (b != null) {
-      all.add(config("backup", b.writer(), b.point(), b.ageMs(), b.isStale(), b.error()));
+      all.add(
+          config(
+              "backup",
+              b.writer(),
+              b.point(),
+              b.ageMs(),
+              b.isStale(),
+              b.error(),
+              id(b.awaitedBroker())));
     }
     return response(broker, all);
   }
@@ -154,20 +165,37 @@ public final class ReportConfigs {
   }
 
   private static FeatureReport features(List<DescribeConfigsResourceResult> configs) {
+    List<Finding.Kind> kinds = Finding.Kind.all();
     return new FeatureReport(
         Fields.in(configs, "uses")
-            .flatMap(f -> f.known(Finding.Check.values()))
+            .flatMap(f -> f.known(Finding.Check.all()))
             .collect(Collectors.toSet()),
         Fields.in(configs, "problem")
-            .flatMap(
-                f ->
-                    f.known(Finding.Kind.values())
-                        .map(kind -> new Problem(kind, f.text(), f.text(), f.text())))
+            .flatMap(f -> f.known(kinds).map(kind -> problem(kind, f)))
             .toList(),
-        Fields.in(configs, "backup")
-            .map(f -> new BackupStatus(f.integer(), f.number(), f.number(), f.flag(), f.text()))
-            .findFirst()
-            .orElse(null));
+        Fields.in(configs, "backup").map(ReportConfigs::backup).findFirst().orElse(null));
+  }
+
+  private static Problem problem(Finding.Kind kind, Fields f) {
+    String topic = f.text();
+    String detail = f.text();
+    String lagging =
+        "^the restore points have (?:.*? )??" + Pattern.quote(topic) + "-(\\d{1,9})[ :]";
+    return new Problem(kind, topic, detail, f.text(), f.idOrNamedIn(detail, lagging));
+  }
+
+  private static BackupStatus backup(Fields f) {
+    int writer = f.integer();
+    long point = f.number();
+    long ageMs = f.number();
+    boolean isStale = f.flag();
+    String error = f.text();
+    return new BackupStatus(
+        writer, point, ageMs, isStale, error, f.idOrNamedIn(error, "^broker (\\d{1,9})\\D"));
+  }
+
+  private static String id(OptionalInt id) {
+    return ids(id.stream().boxed().toList());
   }
 
   private static Directory directory(Fields f) {

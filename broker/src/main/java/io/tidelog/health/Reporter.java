@@ -12,7 +12,6 @@ import io.tidelog.health.NodeReport.Damage;
 import io.tidelog.health.NodeReport.Directory;
 import io.tidelog.health.NodeReport.OpenTransaction;
 import io.tidelog.log.LogHealing;
-import io.tidelog.log.LogSettings;
 import io.tidelog.log.SegmentInfo;
 import io.tidelog.log.SourceId;
 import io.tidelog.metrics.snapshot.DirectoryStats;
@@ -109,30 +108,13 @@ public final class Reporter {
             .map(Reporting::report)
             .reduce(new FeatureReport(Set.of(), problems(), null), FeatureReport::and)
             .and(new LimitReporting(node.cache().limits()).report());
-    return all.used().contains(Finding.Check.REGISTRY)
-        ? all
-        : all.and(
-            new FeatureReport(
-                Set.of(),
-                replicas()
-                    .filter(
-                        replica ->
-                            replica.isLeader()
-                                && replica.settings().schemaValidation()
-                                    != LogSettings.SchemaValidation.NONE)
-                    .map(replica -> replica.topicPartition().topic())
-                    .distinct()
-                    .limit(MAX_ENTRIES)
-                    .map(
-                        topic ->
-                            new Problem(
-                                Kind.REGISTRY_UNAVAILABLE,
-                                topic,
-                                topic
-                                    + " has tidelog.schema.validation, but this broker has no registry",
-                                "Producers fail. Give every broker a tidelog.registry.address, or unset the topic's config."))
-                    .toList(),
-                null));
+    List<Problem> whileOff =
+        HealthRules.all().stream()
+            .filter(feature -> !all.used().contains(feature.check()))
+            .flatMap(feature -> feature.problemsWhileOff(replicas()))
+            .limit(MAX_ENTRIES)
+            .toList();
+    return all.and(new FeatureReport(Set.of(), whileOff, null));
   }
 
   private List<Problem> problems() {

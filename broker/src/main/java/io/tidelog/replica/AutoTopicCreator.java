@@ -5,6 +5,7 @@ import static org.apache.kafka.common.internals.Topic.SHARE_GROUP_STATE_TOPIC_NA
 import static org.apache.kafka.common.internals.Topic.TRANSACTION_STATE_TOPIC_NAME;
 import static org.apache.kafka.common.internals.Topic.isInternal;
 
+import io.tidelog.config.FeatureSpecs;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.config.TierSettings;
 import io.tidelog.config.TopicNames;
@@ -122,9 +123,10 @@ public final class AutoTopicCreator {
           .withReplicationFactor(settings.shareStateTopicReplicas())
           .withConfigs(settings.shareStateTopicConfigs());
     }
-    // The first upload creates the list of remote segments, with its own configs.
+    // A feature creates its topics with its own configs. Tiering may be turned on later.
     if (isInternal(name)
         || name.equals(TierSettings.METADATA_TOPIC)
+        || FeatureSpecs.topicInUse(name, settings).isPresent()
         || !settings.createsTopicsOnDemand()) {
       throw new UnknownTopicOrPartitionException("Topic '" + name + "' does not exist.");
     }

@@ -2,6 +2,7 @@ package io.tidelog.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.feature.BackupSpec;
 import io.tidelog.health.Facts.Broker;
 import io.tidelog.health.Facts.Partition;
 import io.tidelog.health.Finding.Status;
@@ -11,6 +12,7 @@ import io.tidelog.health.NodeReport.Directory;
 import io.tidelog.log.SourceId;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -160,24 +162,25 @@ class FindingGroupTest {
     return new Partition("orders", index, -1, ALL, List.of(), 2);
   }
 
-  private static Broker writer(String error, int... lagging) {
+  private static Broker writer(String error, OptionalInt awaited, int... lagging) {
     List<FeatureReport.Problem> lags =
         IntStream.of(lagging)
             .mapToObj(
                 index ->
                     new FeatureReport.Problem(
-                        Finding.Kind.BACKUP_LAGGING,
+                        BackupSpec.BACKUP_LAGGING,
                         "orders",
                         "the restore points have no complete copy of orders-" + index + ": why",
-                        "Remove the cause."))
+                        "Remove the cause.",
+                        OptionalInt.of(index)))
             .toList();
-    BackupStatus status = new BackupStatus(1, 7, 20_000, false, error);
+    BackupStatus status = new BackupStatus(1, 7, 20_000, false, error, awaited);
     return running(1, List.of(), new FeatureReport(Set.of(), lags, status), GOOD);
   }
 
   /** A broker with the same backup location as the writer. */
   private static Broker standby(int id) {
-    BackupStatus status = new BackupStatus(1, 0, 0, false, "");
+    BackupStatus status = new BackupStatus(1, 0, 0, false, "", OptionalInt.empty());
     return running(id, List.of(), new FeatureReport(Set.of(), List.of(), status), GOOD);
   }
 
@@ -203,12 +206,12 @@ class FindingGroupTest {
   void a_dead_node_explains_a_failing_backup_only_if_the_writer_waits_for_it() {
     Quorum none = quorumWithout(2, 3);
 
-    assertThat(groups(List.of(writer("broker 3: refused"), dead(2), dead(3)), none))
+    assertThat(groups(List.of(writer("refused", OptionalInt.of(3)), dead(2), dead(3)), none))
         .singleElement()
         .asString()
         .contains("broker-down", "backup-failing");
-    for (String error : List.of("no space left", "broker 30: refused")) {
-      assertThat(groups(List.of(writer(error), dead(2), dead(3)), none))
+    for (OptionalInt awaited : List.of(OptionalInt.empty(), OptionalInt.of(30))) {
+      assertThat(groups(List.of(writer("broker 3: refused", awaited), dead(2), dead(3)), none))
           .contains("warning: backup-failing []");
     }
   }
@@ -219,14 +222,43 @@ class FindingGroupTest {
     Partition[] offline =
         IntStream.of(many).mapToObj(FindingGroupTest::withoutLeader).toArray(Partition[]::new);
 
-    assertThat(groups(List.of(writer("", many), standby(2), dead(3)), quorumWithout(3), offline))
+    assertThat(
+            groups(
+                List.of(writer("", OptionalInt.empty(), many), standby(2), dead(3)),
+                quorumWithout(3),
+                offline))
         .singleElement()
         .asString()
         .contains("broker-down", "backup-lagging");
     assertThat(
             groups(
-                List.of(writer("", 10), standby(2), dead(3)), quorumWithout(3), withoutLeader(1)))
+                List.of(writer("", OptionalInt.empty(), 10), standby(2), dead(3)),
+                quorumWithout(3),
+                withoutLeader(1)))
         .contains("warning: backup-lagging []");
+  }
+
+  @Test
+  void what_a_backup_waits_for_is_read_from_the_sentences_only_in_a_report_of_release_0_4() {
+    String lag = "the restore points have no complete copy of orders-12: orders-3 is slow";
+    FeatureReport old =
+        ReportConfigs.read(
+                List.of(
+                    Fields.config("node", 0, 1, 1, "0.4.0"),
+                    Fields.config("problem", "BACKUP_LAGGING", "orders", lag, "Remove the cause."),
+                    Fields.config("backup", 1, 7, 0, false, "broker 30 did not respond")))
+            .orElseThrow()
+            .features();
+    assertThat(old.problems().get(0).awaitedPartition()).hasValue(12);
+    assertThat(old.backup().awaitedBroker()).hasValue(30);
+
+    for (OptionalInt awaited : List.of(OptionalInt.empty(), OptionalInt.of(2))) {
+      NodeReport sent = writer("broker 3: refused", awaited, 5).report();
+      assertThat(
+              ReportConfigs.read(ReportConfigs.response(1, sent).results().get(0).configs())
+                  .map(NodeReport::features))
+          .hasValue(sent.features());
+    }
   }
 
   @Test

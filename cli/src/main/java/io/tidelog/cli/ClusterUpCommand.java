@@ -8,6 +8,7 @@ import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.StopRequest;
 import io.tidelog.cli.terminal.Streams;
+import io.tidelog.config.FeatureSpecs;
 import io.tidelog.console.ConsoleSettings;
 import io.tidelog.metadata.Ids;
 import io.tidelog.registry.RegistrySettings;
@@ -261,10 +262,7 @@ final class ClusterUpCommand implements Callable<Integer> {
     }
   }
 
-  /**
-   * The options for one node. Each node needs its own port for the console, the metrics and the
-   * registry.
-   */
+  /** The options for one node. Each node needs its own port for each listener. */
   private Map<String, String> settingsFor(int id) {
     Map<String, String> settings = new LinkedHashMap<>(set);
     if (console != null) {
@@ -273,9 +271,7 @@ final class ClusterUpCommand implements Callable<Integer> {
     if (registry != null) {
       settings.put(RegistrySettings.ADDRESS, registry);
     }
-    for (String name :
-        List.of(
-            ConsoleSettings.ADDRESS, ConsoleSettings.METRICS_ADDRESS, RegistrySettings.ADDRESS)) {
+    for (String name : FeatureSpecs.addresses()) {
       Matcher address = HOST_AND_PORT.matcher(settings.getOrDefault(name, ""));
       if (address.matches()) {
         settings.put(name, address.group(1) + (Integer.parseInt(address.group(2)) + id - 1));

@@ -2,6 +2,9 @@ package io.tidelog.cli;
 
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.config.ClusterSettings;
+import io.tidelog.config.FeatureSpec;
+import io.tidelog.config.FeatureSpecs;
+import io.tidelog.config.ServerSettings;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -71,9 +74,11 @@ final class GrownSettings {
         .removeAll(
             Set.of("min.insync.replicas", "controller.quorum.voters", "broker.id", "log.dir"));
     settings.put("default.replication.factor", "3");
-    settings.put("offsets.topic.replication.factor", "3");
-    settings.put("transaction.state.log.replication.factor", "3");
-    settings.put("transaction.state.log.min.isr", "2");
+    List<FeatureSpec> enabled = FeatureSpecs.enabledIn(new ServerSettings(first));
+    FeatureSpecs.topicsWith(enabled).forEach(topic -> settings.putAll(topic.onThreeNodes()));
+    // A feature that is turned on later must not find a single node's values.
+    FeatureSpecs.topicsWith(FeatureSpecs.all())
+        .forEach(topic -> topic.onThreeNodes().forEach(settings::replace));
     // A single node ignores what it advertises for a controller, which is often localhost.
     String controller = first.get("controller.listener.names") + "://";
     settings.computeIfPresent(
@@ -115,15 +120,18 @@ final class GrownSettings {
                   .map(each -> WILDCARDS.contains(hostOf(each)) ? each : withHost(each, host))
                   .collect(Collectors.joining(",")));
     }
-    for (String name : List.of("tidelog.console.address", "tidelog.metrics.address")) {
+    for (String name : FeatureSpecs.addresses()) {
       settings.computeIfPresent(
-          name,
-          (key, address) ->
-              WILDCARDS.contains(hostOf(address)) || LOOPBACK.matcher(hostOf(address)).matches()
-                  ? address
-                  : withHost(address, host));
+          name, (key, address) -> suits(address, host) ? address : withHost(address, host));
     }
     return settings;
+  }
+
+  /** Whether a node on this host can keep the first node's address. */
+  private static boolean suits(String address, String host) {
+    boolean isOtherMachine = !LOOPBACK.matcher(host).matches();
+    return WILDCARDS.contains(hostOf(address))
+        || (isOtherMachine && LOOPBACK.matcher(hostOf(address)).matches());
   }
 
   /** HOST:PORT of the first listener of the node on this host. */

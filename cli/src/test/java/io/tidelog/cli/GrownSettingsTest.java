@@ -51,6 +51,29 @@ class GrownSettingsTest {
         .containsEntry("advertised.listeners", "PLAINTEXT://c:9092");
   }
 
+  @Test
+  void each_listener_gets_its_own_host_and_each_internal_topic_three_replicas() {
+    String shares = "share.coordinator.state.topic.replication.factor";
+    String tiering = "rlmm.config.remote.log.metadata.topic.replication.factor";
+    Map<String, String> own =
+        Map.of(
+            "tidelog.registry.address",
+            "a:8081",
+            "tidelog.console.address",
+            "127.0.0.1:9080",
+            shares,
+            "1",
+            tiering,
+            "1");
+
+    assertThat(grow("b,c", own).get("c"))
+        .containsEntry("tidelog.registry.address", "c:8081")
+        .containsEntry("tidelog.console.address", "127.0.0.1:9080")
+        .containsEntry(shares, "3")
+        .containsEntry(tiering, "3");
+    assertThat(grow("b,c", Map.of()).get("c")).doesNotContainKey(tiering);
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"b", "b,c,d", "b,B", "a,b", "b,c:9092", "b,../c", "b,"})
   void anything_but_two_new_hosts_is_rejected(String hosts) {

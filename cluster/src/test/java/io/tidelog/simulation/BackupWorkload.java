@@ -4,7 +4,7 @@ import io.tidelog.backup.format.Archive;
 import io.tidelog.backup.format.LogCopy;
 import io.tidelog.backup.format.Point;
 import io.tidelog.backup.format.Run;
-import io.tidelog.health.Finding;
+import io.tidelog.feature.BackupSpec;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -278,7 +278,7 @@ final class BackupWorkload implements Workload {
         () -> "health to name the backup, but it reports " + sim.operator.report,
         () ->
             sim.operator.report.problems().stream()
-                .anyMatch(one -> one.check() == Finding.Check.BACKUP));
+                .anyMatch(one -> one.check() == BackupSpec.CHECK));
     events.count("outage");
     downUntilMs = 0;
   }

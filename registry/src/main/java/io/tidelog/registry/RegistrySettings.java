@@ -1,7 +1,7 @@
 package io.tidelog.registry;
 
 import io.tidelog.broker.BrokerSettings;
-import io.tidelog.config.FeatureSettings;
+import io.tidelog.feature.RegistrySpec;
 import io.tidelog.http.access.HttpSettings;
 import io.tidelog.registry.node.NodeRegistry;
 import io.tidelog.registry.store.Level;
@@ -15,7 +15,7 @@ import java.util.Optional;
  * @param listener the one whose login and TLS the registry uses
  */
 public record RegistrySettings(HttpSettings http, InetSocketAddress address, String listener) {
-  public static final String ADDRESS = FeatureSettings.REGISTRY_ADDRESS;
+  public static final String ADDRESS = RegistrySpec.ADDRESS;
   public static final String DEFAULT_ADDRESS = "127.0.0.1:8081";
   private static final String LISTENER = "tidelog.registry.listener.name";
 

@@ -1,8 +1,8 @@
 package io.tidelog.tiered;
 
 import io.tidelog.checkpoint.TopicPartition;
-import io.tidelog.config.FeatureSettings;
 import io.tidelog.feature.NodeFeature;
+import io.tidelog.feature.TierSpec;
 import io.tidelog.log.LogSettings;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.tiered.layout.StorageManagers;
@@ -16,7 +16,7 @@ import org.apache.kafka.server.log.remote.storage.RemoteStorageManager;
 public final class TierProvider implements NodeFeature.Provider {
   @Override
   public String name() {
-    return FeatureSettings.TIERED_STORAGE;
+    return TierSpec.NAME;
   }
 
   @Override

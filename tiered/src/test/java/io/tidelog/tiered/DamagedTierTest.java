@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.disk.NioDisk;
+import io.tidelog.feature.TierSpec;
 import io.tidelog.health.FeatureReport.Problem;
 import io.tidelog.health.Finding.Kind;
 import io.tidelog.log.FencedLogException;
@@ -365,7 +366,7 @@ class DamagedTierTest {
       assertThat(node.findings())
           .as("without %s", object)
           .extracting(Problem::kind)
-          .contains(isLog ? Kind.OFFSETS_UNAVAILABLE : Kind.REMOTE_OBJECT_DAMAGED);
+          .contains(isLog ? Kind.OFFSETS_UNAVAILABLE : TierSpec.REMOTE_OBJECT_DAMAGED);
 
       Files.write(object, bytes);
       node.until(() -> node.findings().isEmpty());

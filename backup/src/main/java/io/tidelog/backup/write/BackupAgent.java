@@ -5,12 +5,13 @@ import io.tidelog.config.BackupSettings;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.config.TierSettings;
 import io.tidelog.coordinator.txn.Transactions;
+import io.tidelog.feature.BackupSpec;
 import io.tidelog.feature.NodeCall;
 import io.tidelog.feature.NodeFeature;
+import io.tidelog.feature.RegistrySpec;
 import io.tidelog.health.BackupStatus;
 import io.tidelog.health.FeatureReport;
 import io.tidelog.health.FeatureReport.Problem;
-import io.tidelog.health.Finding.Kind;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.metrics.BackupProbe;
 import io.tidelog.objectstore.StoreWatch;
@@ -26,7 +27,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -36,6 +39,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.apache.kafka.metadata.BrokerRegistration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -101,6 +105,7 @@ public final class BackupAgent implements BackupProbe, StoredCopy, NodeFeature {
   private volatile long lastGoodMs;
 
   private volatile String error = "";
+  private volatile OptionalInt awaitedBroker = OptionalInt.empty();
 
   private BackupAgent(
       CombinedNode node, Transactions transactions, Surroundings around, Archive archive) {
@@ -173,7 +178,7 @@ public final class BackupAgent implements BackupProbe, StoredCopy, NodeFeature {
         mayBeCopy && !isWriter()
             ? List.of(
                 new Problem(
-                    Kind.BACKUP_FAILING,
+                    BackupSpec.BACKUP_FAILING,
                     "",
                     "this broker runs on a copy of its files, so it cannot continue the backup",
                     "If it replaces the original, run `tidelog take-over` on it."))
@@ -248,6 +253,11 @@ public final class BackupAgent implements BackupProbe, StoredCopy, NodeFeature {
           StoreWatch.describe(failure));
     }
     error = StoreWatch.describe(failure);
+    awaitedBroker =
+        Stream.<Throwable>iterate(failure, Objects::nonNull, Throwable::getCause)
+            .filter(NodeSource.BrokerFailure.class::isInstance)
+            .mapToInt(cause -> ((NodeSource.BrokerFailure) cause).broker)
+            .findFirst();
   }
 
   /** It takes at least a tenth of an interval, so that it also advances under a heavy load. */
@@ -304,17 +314,22 @@ public final class BackupAgent implements BackupProbe, StoredCopy, NodeFeature {
             lag ->
                 found.add(
                     new Problem(
-                        Kind.BACKUP_LAGGING,
+                        BackupSpec.BACKUP_LAGGING,
                         lag.getKey().topic(),
                         "the restore points have %s: %s"
                             .formatted(
                                 lag.getValue().describe(lag.getKey()), lag.getValue().reason()),
-                        "The other partitions are backed up, and a restore can split their transactions with this one. Remove the cause, and it catches up.")));
+                        "The other partitions are backed up, and a restore can %s. Remove the cause, and it catches up."
+                            .formatted(
+                                lag.getKey().topic().equals(RegistrySpec.TOPIC)
+                                    ? "lack the newest schemas of their records"
+                                    : "split their transactions with this one"),
+                        OptionalInt.of(lag.getKey().index()))));
     for (Lasting failure : Arrays.asList(cleanupFailure, checkFailure)) {
       if (failure != null && elapsedMs() - failure.sinceMs >= LAST_POINT_MS) {
         found.add(
             new Problem(
-                Kind.BACKUP_FAILING,
+                BackupSpec.BACKUP_FAILING,
                 "",
                 failure.message,
                 "Points are still written. Check the store's permissions and its lifecycle rules."));
@@ -326,7 +341,7 @@ public final class BackupAgent implements BackupProbe, StoredCopy, NodeFeature {
             damage ->
                 found.add(
                     new Problem(
-                        Kind.BACKUP_DAMAGED,
+                        BackupSpec.BACKUP_DAMAGED,
                         "",
                         "the restore points up to %d may be damaged: %s"
                             .formatted(damage.getKey(), damage.getValue()),
@@ -334,7 +349,7 @@ public final class BackupAgent implements BackupProbe, StoredCopy, NodeFeature {
     if (backup.lacksSecrets()) {
       found.add(
           new Problem(
-              Kind.BACKUP_LACKS_SECRETS,
+              BackupSpec.BACKUP_LACKS_SECRETS,
               "",
               "the backup leaves out SCRAM users, delegation tokens and dynamic TLS and SASL configs",
               "Set " + BackupSettings.SECRETS_KEY + " on every broker, and keep a copy of it."));
@@ -364,7 +379,7 @@ public final class BackupAgent implements BackupProbe, StoredCopy, NodeFeature {
 
   @Override
   public FeatureReport report() {
-    return new FeatureReport(Set.of(), problems, status());
+    return new FeatureReport(Set.of(BackupSpec.CHECK), problems, status());
   }
 
   /** Its last restore point needs the transaction coordinator. */
@@ -384,7 +399,8 @@ public final class BackupAgent implements BackupProbe, StoredCopy, NodeFeature {
         point,
         ageMs(),
         elapsedMs() - lastGoodMs > Math.max(STALE_MS, 3 * intervalMs),
-        error);
+        error,
+        error.isEmpty() ? OptionalInt.empty() : awaitedBroker);
   }
 
   @Override

@@ -3,7 +3,7 @@ package io.tidelog.backup.write;
 import io.tidelog.backup.format.LogId;
 import io.tidelog.backup.write.Barrier.Step;
 import io.tidelog.config.BackupSettings;
-import io.tidelog.config.FeatureSettings;
+import io.tidelog.feature.RegistrySpec;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.replica.CombinedNode;
@@ -117,7 +117,7 @@ final class NodeSource implements Source {
   private List<String> awaitOptional(Attempt attempt, Step step) throws IOException {
     List<String> lines = new ArrayList<>();
     for (var response : send(attempt, step).entrySet()) {
-      await(response.getValue(), stepTimeoutMs(), "broker " + response.getKey()).stream()
+      await(response.getValue(), stepTimeoutMs(), response.getKey()).stream()
           .skip(1)
           .forEach(lines::add);
     }
@@ -139,9 +139,9 @@ final class NodeSource implements Source {
         lines.addAll(await(send(attempt, step)));
       }
       // A schema is registered before its first record, so its topic must end after all others.
-      if (image.topics().getTopic(FeatureSettings.SCHEMAS_TOPIC) != null) {
+      if (image.topics().getTopic(RegistrySpec.TOPIC) != null) {
         await(send(attempt, Step.ENDS)).stream()
-            .filter(line -> Barrier.parse(line).id().topic().equals(FeatureSettings.SCHEMAS_TOPIC))
+            .filter(line -> Barrier.parse(line).id().topic().equals(RegistrySpec.TOPIC))
             .forEach(lines::add);
       }
     } finally {
@@ -192,18 +192,38 @@ final class NodeSource implements Source {
       throws IOException {
     List<String> all = new ArrayList<>();
     for (Map.Entry<Integer, CompletableFuture<List<String>>> response : responses.entrySet()) {
-      String broker = "broker " + response.getKey();
+      int broker = response.getKey();
       List<String> lines = await(response.getValue(), stepTimeoutMs(), broker);
       if (lines.isEmpty()) {
         throw new IOException(
-            broker + " has no " + BackupSettings.LOCATION + ", or does not support it");
+            "broker " + broker + " has no " + BackupSettings.LOCATION + ", or does not support it");
       }
       if (!lines.get(0).equals(Barrier.OK)) {
-        throw new IOException(broker + ": " + lines.get(0));
+        throw new IOException("broker " + broker + ": " + lines.get(0));
       }
       all.addAll(lines.subList(1, lines.size()));
     }
     return all;
+  }
+
+  /** A request to a broker has failed, or has got no response. */
+  static final class BrokerFailure extends IOException {
+    final int broker;
+
+    BrokerFailure(int broker, IOException cause) {
+      super(cause.getMessage(), cause);
+      this.broker = broker;
+    }
+  }
+
+  private <T> T await(CompletableFuture<T> result, long timeoutMs, int broker) throws IOException {
+    try {
+      return await(result, timeoutMs, "broker " + broker);
+    } catch (InterruptedIOException e) {
+      throw e;
+    } catch (IOException e) {
+      throw new BrokerFailure(broker, e);
+    }
   }
 
   private <T> T await(CompletableFuture<T> result, long timeoutMs, String from) throws IOException {
@@ -259,8 +279,7 @@ final class NodeSource implements Source {
       throw Errors.FENCED_LEADER_EPOCH.exception();
     }
     PartitionLeader leader = node.leaders().of(topic, log.id().index(), Leaders.Lane.USER);
-    PartitionLeader.Read read =
-        await(leader.read(offset, maxBytes), READ_TIMEOUT_MS, "broker " + log.leader());
+    PartitionLeader.Read read = await(leader.read(offset, maxBytes), READ_TIMEOUT_MS, log.leader());
     if (read.from() != offset) {
       throw Errors.OFFSET_OUT_OF_RANGE.exception();
     }

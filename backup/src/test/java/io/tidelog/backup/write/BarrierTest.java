@@ -83,6 +83,7 @@ class BarrierTest {
     private long nowMs;
     long responseMs;
     int responseLines;
+    Runnable afterResponse = () -> {};
 
     Source sourceOf(Broker broker) {
       BrokerInternals node = broker.internals();
@@ -96,6 +97,7 @@ class BarrierTest {
     public <T> T await(Future<T> future, long timeoutMs)
         throws InterruptedException, ExecutionException, TimeoutException {
       T response = future.get();
+      afterResponse.run();
       responseLines += ((List<?>) response).size();
       nowMs += Math.min(responseMs, timeoutMs);
       while (!timers.isEmpty() && timers.peek().dueMs() <= nowMs) {
@@ -189,6 +191,30 @@ class BarrierTest {
           .orElseThrow()
           .advanceStart(1);
       assertThat(source.cut().logs().get(7).start()).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void a_cut_takes_the_end_of_the_schemas_after_the_ends_of_all_records(@TempDir Path data)
+      throws Exception {
+    try (Broker broker = Broker.start(BrokerSettings.embedded(data));
+        var producer = TestClients.producer("127.0.0.1:" + broker.port())) {
+      SlowMachine machine = new SlowMachine();
+      machine.afterResponse =
+          () -> {
+            for (String topic : List.of("_schemas", "orders")) {
+              assertThat(producer.send(new ProducerRecord<>(topic, "next")))
+                  .succeedsWithin(Duration.ofMinutes(1));
+            }
+          };
+      machine.afterResponse.run();
+
+      Map<String, Long> ends =
+          machine.sourceOf(broker).cut().logs().stream()
+              .collect(Collectors.toMap(log -> log.id().topic(), Source.Log::end));
+
+      // Ends from the same step would be equal here, and in any order on two brokers.
+      assertThat(ends.get("_schemas")).isGreaterThan(ends.get("orders"));
     }
   }
 

@@ -28,7 +28,6 @@ public final class AdminApis {
   private static final List<ApiKeys> FORWARDED =
       List.of(
           ApiKeys.CREATE_TOPICS,
-          ApiKeys.DELETE_TOPICS,
           ApiKeys.CREATE_PARTITIONS,
           ApiKeys.DESCRIBE_QUORUM,
           ApiKeys.UPDATE_FEATURES,
@@ -91,6 +90,8 @@ public final class AdminApis {
     if (node.cluster().isPresent()) {
       RequestHandler forwarding = new ForwardingHandler(node.cluster().get());
       FORWARDED.forEach(api -> handlers.put(api, forwarding));
+      handlers.put(
+          ApiKeys.DELETE_TOPICS, new ForwardedDeletion(cache, node.cluster().get(), access));
     } else {
       handlers.putAll(ofOwnController(node, facts, address, around.clock()));
     }

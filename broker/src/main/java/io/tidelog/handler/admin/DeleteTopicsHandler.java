@@ -1,7 +1,8 @@
 package io.tidelog.handler.admin;
 
 import io.tidelog.config.ConfigLookup;
-import io.tidelog.config.FeatureSettings;
+import io.tidelog.config.FeatureSpecs;
+import io.tidelog.config.InternalTopic;
 import io.tidelog.handler.common.ApiErrors;
 import io.tidelog.handler.common.Unique;
 import io.tidelog.protocol.Request;
@@ -58,14 +59,10 @@ record DeleteTopicsHandler(MetadataCache cache, TopicWriter writer, AccessContro
                 Errors.POLICY_VIOLATION,
                 named.name()
                     + " lists the remote segments of tiered topics, which would become unreadable. Delete those topics first."));
-      } else if (named.errorCode() == Errors.NONE.code()
-          && FeatureSettings.SCHEMAS_TOPIC.equals(named.name())
-          && FeatureSettings.enabledIn(cache.settings()).contains(FeatureSettings.REGISTRY)) {
-        with(
-            named,
-            new ApiError(
-                Errors.POLICY_VIOLATION,
-                "_schemas holds the schema registry, which would give its ids again. Restart without tidelog.registry.address first."));
+      } else if (named.errorCode() == Errors.NONE.code()) {
+        FeatureSpecs.topicInUse(named.name(), cache.settings())
+            .map(InternalTopic::whyKept)
+            .ifPresent(why -> with(named, new ApiError(Errors.POLICY_VIOLATION, why)));
       }
       (named.errorCode() == Errors.NONE.code() ? accepted : rejected).add(named);
     }

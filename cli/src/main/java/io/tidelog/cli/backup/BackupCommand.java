@@ -23,10 +23,10 @@ import io.tidelog.config.BackupSettings;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskLock;
+import io.tidelog.feature.BackupSpec;
 import io.tidelog.health.BackupStatus;
 import io.tidelog.health.Facts;
 import io.tidelog.health.FeatureReport;
-import io.tidelog.health.Finding;
 import io.tidelog.repair.DryRunDisk;
 import io.tidelog.store.StoreEvents;
 import java.io.IOException;
@@ -97,7 +97,7 @@ public final class BackupCommand {
         if (backup != null && backup.writer() == one.id()) {
           List<String> lags =
               one.report().features().problems().stream()
-                  .filter(problem -> problem.kind() == Finding.Kind.BACKUP_LAGGING)
+                  .filter(problem -> problem.kind() == BackupSpec.BACKUP_LAGGING)
                   .map(FeatureReport.Problem::detail)
                   .toList();
           String status =

@@ -8,9 +8,12 @@ import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Streams;
-import io.tidelog.config.FeatureSettings;
+import io.tidelog.config.FeatureSpec;
+import io.tidelog.config.FeatureSpecs;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.disk.Disk;
+import io.tidelog.feature.BackupSpec;
+import io.tidelog.feature.TierSpec;
 import io.tidelog.metadata.IdentityFiles;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.objectstore.ObjectStore;
@@ -140,9 +143,12 @@ public final class TakeOverCommand implements Callable<Integer> {
 
   /** Reads all locations. With --execute, it then gives the remote store to the node's cluster. */
   private List<Place> placesIn(Map<String, String> settings, NodeIdentity node) throws IOException {
-    List<String> features = FeatureSettings.enabledIn(new ServerSettings(settings));
+    List<String> features =
+        FeatureSpecs.enabledIn(new ServerSettings(settings)).stream()
+            .map(FeatureSpec::name)
+            .toList();
     List<Place> places = new ArrayList<>();
-    if (features.contains(FeatureSettings.BACKUP)) {
+    if (features.contains(BackupSpec.NAME)) {
       try (Archive archive = Archive.of(settings, disk)) {
         places.add(
             new Place(
@@ -151,7 +157,7 @@ public final class TakeOverCommand implements Callable<Integer> {
                 archive.head().map(head -> head.point().claim()).orElse(null)));
       }
     }
-    if (features.contains(FeatureSettings.TIERED_STORAGE)) {
+    if (features.contains(TierSpec.NAME)) {
       try (RemoteTier tier =
           new RemoteTier(
               disk, settings, List.copyOf(node.directoryIds().keySet()), Optional.empty())) {

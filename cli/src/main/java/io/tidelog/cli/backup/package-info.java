@@ -3,8 +3,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.cli.backup.RestoreCommand}.
  *
- * <p>Uses: backup.format, backup.write, backup.restore, cli.client, cli.terminal, health, config,
- * repair, store, text, disk, metadata, tiered.inspect, tiered.layout, objectstore.owner,
+ * <p>Uses: backup.format, backup.write, backup.restore, cli.client, cli.terminal, feature, health,
+ * config, repair, store, text, disk, metadata, tiered.inspect, tiered.layout, objectstore.owner,
  * objectstore, checkpoint, replica, picocli.
  *
  * <p>Threads: the caller's, those of the downloads, and those of Kafka's clients.

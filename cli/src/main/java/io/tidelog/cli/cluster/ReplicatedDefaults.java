@@ -2,6 +2,8 @@ package io.tidelog.cli.cluster;
 
 import io.tidelog.cli.client.BrokerAdmin;
 import io.tidelog.cli.terminal.Output;
+import io.tidelog.config.FeatureSpecs;
+import io.tidelog.config.InternalTopic;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -9,10 +11,9 @@ import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.ListTopicsOptions;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.config.ConfigResource;
-import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
-import org.apache.kafka.common.internals.Topic;
 
 /** The defaults that make three replicas count, and that a single node leaves at 1. */
 final class ReplicatedDefaults {
@@ -29,20 +30,32 @@ final class ReplicatedDefaults {
       if (isOne(admin, Configs.broker(Reassignment.brokers(admin).get(0).id()))) {
         steps.add(raise(admin, new ConfigResource(ConfigResource.Type.BROKER, ""), "by default"));
       }
-      // These topics have a value of their own, which the default does not override.
-      for (String name :
-          List.of(Topic.TRANSACTION_STATE_TOPIC_NAME, Topic.SHARE_GROUP_STATE_TOPIC_NAME)) {
-        if (isOne(admin, Configs.topic(name))) {
-          steps.add(raise(admin, Configs.topic(name), "for " + name));
+      // The default does not override a topic's own value.
+      Set<String> existing =
+          admin.await(
+              "the topics could not be listed",
+              admin.admin().listTopics(new ListTopicsOptions().listInternal(true)).names());
+      for (InternalTopic topic : FeatureSpecs.topicsWith(FeatureSpecs.all())) {
+        ConfigResource resource = Configs.topic(topic.name());
+        if (existing.contains(topic.name()) && isOne(admin, resource)) {
+          steps.add(raise(admin, resource, "for " + topic.name()));
         }
       }
     }
     return steps;
   }
 
+  /** A topic that inherits the value does not count. */
   private static boolean isOne(BrokerAdmin admin, ConfigResource resource) {
-    return Configs.read(admin, List.of(resource), MIN_ISR, UnknownTopicOrPartitionException.class)
-        .containsValue("1");
+    ConfigEntry entry =
+        admin
+            .await(
+                MIN_ISR + " could not be read",
+                admin.admin().describeConfigs(List.of(resource)).values().get(resource))
+            .get(MIN_ISR);
+    return "1".equals(entry.value().strip())
+        && (resource.type() == ConfigResource.Type.BROKER
+            || entry.source() == ConfigEntry.ConfigSource.DYNAMIC_TOPIC_CONFIG);
   }
 
   private static Step raise(BrokerAdmin admin, ConfigResource resource, String where) {

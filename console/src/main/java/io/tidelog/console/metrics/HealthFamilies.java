@@ -18,7 +18,7 @@ final class HealthFamilies {
         "tidelog_health_findings",
         "How many brokers, partitions and so on have this finding of `tidelog health`.",
         Exposition.rows(
-            List.of(Finding.Kind.values()),
+            Finding.Kind.all(),
             kind ->
                 Labels.of("finding", Finding.nameOf(kind))
                     .add("status", Finding.nameOf(kind.status()))),
@@ -26,8 +26,7 @@ final class HealthFamilies {
     out.gauge(
         "tidelog_health_skipped",
         "1 if this check of `tidelog health` lacks some facts.",
-        Exposition.rows(
-            List.of(Finding.Check.values()), check -> Labels.of("check", Finding.nameOf(check))),
+        Exposition.rows(Finding.Check.all(), check -> Labels.of("check", Finding.nameOf(check))),
         check -> findings.stream().anyMatch(one -> isSkipped(one, check)) ? 1 : 0);
     out.gauge(
         "tidelog_health_node_down",

@@ -5,13 +5,15 @@ import io.tidelog.broker.BrokerSettings;
 import io.tidelog.broker.Parts;
 import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.config.ConfigLookup;
+import io.tidelog.config.FeatureSpec;
+import io.tidelog.config.FeatureSpecs;
+import io.tidelog.config.ServerSettings;
 import io.tidelog.console.ConsoleSettings;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.embedded.bridge.Node;
 import io.tidelog.embedded.bridge.NodeSpec;
 import io.tidelog.embedded.bridge.TopicSpec;
 import io.tidelog.metadata.Ids;
-import io.tidelog.registry.RegistrySettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;
@@ -87,8 +89,12 @@ final class IsolatedCluster implements Node {
           settings
               .keySet()
               .removeAll(Set.of(ConsoleSettings.ADDRESS, ConsoleSettings.METRICS_ADDRESS));
-          settings.computeIfPresent(
-              RegistrySettings.ADDRESS, (name, first) -> first.replaceFirst(":[0-9]+$", ":0"));
+          for (FeatureSpec feature : FeatureSpecs.enabledIn(new ServerSettings(common))) {
+            for (String listener : feature.addresses()) {
+              settings.computeIfPresent(
+                  listener, (name, first) -> first.replaceFirst(":[0-9]+$", ":0"));
+            }
+          }
         }
         if (id < spec.nodes()) { // They start in turn, so only the last one can place all replicas.
           settings.remove("tidelog.create.topics");

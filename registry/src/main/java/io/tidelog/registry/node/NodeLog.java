@@ -2,11 +2,11 @@ package io.tidelog.registry.node;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tidelog.config.ConfigLookup;
-import io.tidelog.config.FeatureSettings;
 import io.tidelog.controller.Controller;
 import io.tidelog.controller.NewTopic;
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.feature.LineCall;
+import io.tidelog.feature.RegistrySpec;
 import io.tidelog.registry.store.Change;
 import io.tidelog.registry.store.Nodes;
 import io.tidelog.registry.store.RegistryException;
@@ -52,7 +52,7 @@ import org.apache.kafka.metadata.BrokerRegistration;
 
 /** A broker's access to the registry's topic. The leader of its partition decides each write. */
 final class NodeLog implements SchemaLog {
-  static final String TOPIC = FeatureSettings.SCHEMAS_TOPIC;
+  static final String TOPIC = RegistrySpec.TOPIC;
 
   /** The arguments are a {@link Change}. The result has a response, or a code and a message. */
   static final LineCall DECIDE =

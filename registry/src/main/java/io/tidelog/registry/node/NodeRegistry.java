@@ -4,11 +4,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.feature.NodeCall;
 import io.tidelog.feature.NodeFeature;
+import io.tidelog.feature.RegistrySpec;
 import io.tidelog.feature.SchemaIds;
 import io.tidelog.health.FeatureReport;
 import io.tidelog.health.FeatureReport.Problem;
-import io.tidelog.health.Finding.Check;
-import io.tidelog.health.Finding.Kind;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.RecordRule;
 import io.tidelog.registry.store.Change;
@@ -91,14 +90,14 @@ public final class NodeRegistry implements NodeFeature, SchemaIds {
               why ->
                   found.add(
                       new Problem(
-                          Kind.REGISTRY_READ_ONLY,
+                          RegistrySpec.REGISTRY_READ_ONLY,
                           "",
                           "the schema registry serves only reads",
                           "No schema can be registered, because " + why)));
       if (!skipped.isEmpty()) {
         found.add(
             new Problem(
-                Kind.SCHEMAS_UNREADABLE,
+                RegistrySpec.SCHEMAS_UNREADABLE,
                 "",
                 "the schema registry skips %d of the records in _schemas, the first at offset %d"
                     .formatted(skipped.size(), skipped.get(0)),
@@ -111,7 +110,7 @@ public final class NodeRegistry implements NodeFeature, SchemaIds {
       problems =
           List.of(
               new Problem(
-                  Kind.REGISTRY_UNAVAILABLE,
+                  RegistrySpec.REGISTRY_UNAVAILABLE,
                   "",
                   "the schema registry cannot read _schemas: " + e.getMessage(),
                   "It serves only the ids that it has read. Give that partition a leader."));
@@ -120,7 +119,7 @@ public final class NodeRegistry implements NodeFeature, SchemaIds {
 
   @Override
   public FeatureReport report() {
-    return FeatureReport.of(Check.REGISTRY, problems.stream());
+    return FeatureReport.of(RegistrySpec.CHECK, problems.stream());
   }
 
   @Override

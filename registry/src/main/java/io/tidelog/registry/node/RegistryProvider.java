@@ -1,13 +1,13 @@
 package io.tidelog.registry.node;
 
-import io.tidelog.config.FeatureSettings;
 import io.tidelog.feature.NodeFeature;
+import io.tidelog.feature.RegistrySpec;
 
 /** Starts the registry's state. Its host serves the API, once the broker is ready. */
 public final class RegistryProvider implements NodeFeature.Provider {
   @Override
   public String name() {
-    return FeatureSettings.REGISTRY;
+    return RegistrySpec.NAME;
   }
 
   @Override

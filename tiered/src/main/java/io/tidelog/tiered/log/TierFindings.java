@@ -1,8 +1,8 @@
 package io.tidelog.tiered.log;
 
+import io.tidelog.feature.TierSpec;
 import io.tidelog.health.FeatureReport;
 import io.tidelog.health.FeatureReport.Problem;
-import io.tidelog.health.Finding.Check;
 import io.tidelog.health.Finding.Kind;
 import io.tidelog.metrics.RemoteProbe;
 import io.tidelog.objectstore.owner.Ownership;
@@ -25,7 +25,7 @@ public final class TierFindings {
 
   public static FeatureReport of(RemoteProbe remote, List<RemoteDamage.Entry> damage) {
     return FeatureReport.of(
-        Check.TIERING,
+        TierSpec.CHECK,
         Stream.concat(
             Stream.concat(
                 Stream.ofNullable(remote.storeError()).map(TierFindings::failing),
@@ -43,11 +43,11 @@ public final class TierFindings {
     String detail = "the remote store fails: " + error;
     return error.contains(Ownership.REJECTED)
         ? new Problem(
-            Kind.REMOTE_STORE_FAILING,
+            TierSpec.REMOTE_STORE_FAILING,
             "",
             detail,
             "Remote reads work. This node uploads and deletes nothing, so its local segments stay.")
-        : new Problem(Kind.REMOTE_STORE_FAILING, "", detail);
+        : new Problem(TierSpec.REMOTE_STORE_FAILING, "", detail);
   }
 
   private static Problem damaged(RemoteDamage.Entry entry) {
@@ -67,7 +67,7 @@ public final class TierFindings {
             detail,
             "Consumers fail there. Put the object back, or move the consumers past it. `tidelog verify --config` checks the whole store.")
         : new Problem(
-            Kind.REMOTE_OBJECT_DAMAGED,
+            TierSpec.REMOTE_OBJECT_DAMAGED,
             partition.topic(),
             detail,
             "Its records are still served, but more slowly, and Kafka cannot read them. Put the object back. `tidelog verify --config` checks the whole store.");
@@ -75,7 +75,7 @@ public final class TierFindings {
 
   private static Problem stuck(RemoteProbe.Uploads uploads) {
     return new Problem(
-        Kind.UPLOADS_STUCK,
+        TierSpec.UPLOADS_STUCK,
         uploads.topic(),
         "%s-%d has uploaded nothing for %d min, and %,d MiB wait%s"
             .formatted(
