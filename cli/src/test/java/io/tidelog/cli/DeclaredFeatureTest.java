@@ -7,9 +7,9 @@ import static org.awaitility.Awaitility.await;
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.config.BrokerConfigDef;
 import io.tidelog.config.FeatureSpecs;
 import io.tidelog.testkit.Ports;
-import io.tidelog.testkit.kafka.TestClients;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -56,7 +56,7 @@ class DeclaredFeatureTest {
 
   @Test
   void a_features_settings_are_known_and_validated() {
-    assertThat(BrokerSettings.of(Map.of(Doorbell.REPLICAS, "2")).warnings()).isEmpty();
+    assertThat(BrokerConfigDef.isHonored(Doorbell.REPLICAS, "2")).isTrue();
     assertThatThrownBy(() -> BrokerSettings.of(Map.of(Doorbell.REPLICAS, "0")))
         .hasMessageContaining("a whole number from 1");
   }
@@ -146,7 +146,7 @@ class DeclaredFeatureTest {
     settings.put("offsets.topic.replication.factor", "1");
     startAs("broker", "PLAINTEXT://127.0.0.1:" + (port + 1), settings);
 
-    try (Admin admin = TestClients.admin("127.0.0.1:" + (port + 1))) {
+    try (Admin admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + (port + 1)))) {
       admin.createTopics(List.of(new NewTopic("orders", 1, (short) 1))).all().get();
       eventually(() -> assertThat(admin.listTopics().names().get()).contains("_schemas", "orders"));
       Uuid id = admin.listTopics().namesToListings().get().get("_schemas").topicId();

@@ -260,7 +260,7 @@ final class TieredNode implements AutoCloseable {
     return Stream.concat(
             report.damage().stream().map(one -> one.state() + " " + one.what()),
             report.features().problems().stream()
-                .filter(one -> one.kind().name().startsWith("OFFSETS"))
+                .filter(one -> one.kind().toString().startsWith("OFFSETS"))
                 .map(FeatureReport.Problem::detail))
         .toList();
   }

@@ -12,6 +12,7 @@ import io.tidelog.segment.Segment;
 import io.tidelog.tiered.log.TierFindings;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -64,7 +65,11 @@ public final class FakeProbes {
     features.add((Reporting) () -> TierFindings.of(remote, List.of()));
     features.add(
         (Reporting)
-            () -> new FeatureReport(Set.of(), List.of(), new BackupStatus(1, 7, 4500, false, "")));
+            () ->
+                new FeatureReport(
+                    Set.of(),
+                    List.of(),
+                    new BackupStatus(1, 7, 4500, false, "", OptionalInt.empty())));
     return fake;
   }
 
