@@ -250,7 +250,7 @@ class ArrowsTest {
   void the_broker_the_handlers_and_health_know_features_only_through_the_seam() {
     noClasses()
         .that()
-        .resideInAnyPackage("io.tidelog.handler..", "io.tidelog.health", "io.tidelog.feature")
+        .resideInAnyPackage("io.tidelog.handler..", "io.tidelog.health")
         .and()
         .resideOutsideOfPackage("io.tidelog.handler.share")
         .or()
@@ -258,7 +258,7 @@ class ArrowsTest {
         .should()
         .dependOnClassesThat()
         .haveNameMatching(
-            "io.tidelog.((share|tiered|backup)\\..*|metrics.\\w+Probe.*|config.(Tier|Backup)Settings)")
+            "io.tidelog.((share|tiered|backup)\\..*|metrics.\\w+Probe.*|config.(Tier|Backup)Settings|feature.\\w+Spec)")
         .check(classes);
   }
 

@@ -39,14 +39,16 @@ final class LogCheck {
     Map<String, String> kinds = new LinkedHashMap<>();
     try (BufferedReader lines = Files.newBufferedReader(log, ISO_8859_1)) {
       String event = "";
+      boolean isSlowness = false;
       for (String whole = lines.readLine(); whole != null; whole = lines.readLine()) {
         String line = whole.substring(0, Math.min(300, whole.length()));
         if (line.matches("\\d{4}-.*")) {
           event = line;
+          isSlowness = SLOWNESS.matcher(whole).find();
         }
         if (BAD.matcher(line).find()
             && !CLIENTS_MISTAKE.matcher(event).find()
-            && !SLOWNESS.matcher(event).find()
+            && !isSlowness
             && kinds.size() < MAX_KINDS) {
           String shown = line.startsWith("\t") ? event : line;
           String kind = shown.replaceAll("\\d", "");
