@@ -27,6 +27,20 @@ final class AvroSchema extends Schema {
   /** The named types that its references define. */
   private final Collection<org.apache.avro.Schema> imported;
 
+  /** Limits only the total length, because each type has a copy of its namespace. */
+  private static final class AnyName implements NameValidator {
+    private long chars;
+
+    @Override
+    public Result validate(String part) {
+      chars += String.valueOf(part).length() + 1;
+      if (chars > MAX_COPIED_CHARS) {
+        throw new IllegalArgumentException("its full names are too long");
+      }
+      return OK;
+    }
+  }
+
   private AvroSchema(String text, Parser parser) {
     super(Type.AVRO, text);
     this.imported = List.copyOf(parser.getTypes().values());
@@ -43,7 +57,7 @@ final class AvroSchema extends Schema {
     List<String> before = new ArrayList<>(new LinkedHashSet<>(references));
     for (int attempt = 0; ; attempt++) {
       try {
-        Parser parser = new Parser(NameValidator.NO_VALIDATION).setValidateDefaults(false);
+        Parser parser = new Parser(new AnyName()).setValidateDefaults(false);
         before.forEach(parser::parse);
         return new AvroSchema(text, parser);
       } catch (AvroRuntimeException e) {

@@ -3,12 +3,14 @@ package io.tidelog.schemas.format;
 import com.google.protobuf.AnyProto;
 import com.google.protobuf.ApiProto;
 import com.google.protobuf.DescriptorProtos;
+import com.google.protobuf.DescriptorProtos.DescriptorProto;
 import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.Descriptors.DescriptorValidationException;
 import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.DurationProto;
 import com.google.protobuf.EmptyProto;
 import com.google.protobuf.FieldMaskProto;
+import com.google.protobuf.Message;
 import com.google.protobuf.SourceContextProto;
 import com.google.protobuf.StructProto;
 import com.google.protobuf.TimestampProto;
@@ -41,12 +43,12 @@ final class ProtoFiles {
   /** The unknown imports that a new schema must supply. */
   private final Set<String> missing = new TreeSet<>();
 
-  private long chars;
-
   /** The names of the references, each after those that it needs. */
   private final List<String> references;
 
   private final Set<String> importedPaths = new HashSet<>();
+  private long chars;
+  private long nameChars;
 
   ProtoFiles(List<String> references, UnaryOperator<String> imports) {
     this.references = references;
@@ -70,7 +72,26 @@ final class ProtoFiles {
     if (chars > Schema.MAX_CHARS || started.size() > Schema.MAX_REFERENCES) {
       throw new SchemaException("it has too many imports, or too large ones");
     }
-    return ProtoText.parse(name, text);
+    FileDescriptorProto file = ProtoText.parse(name, text);
+    countNames(file, file.getPackage().length());
+    return file;
+  }
+
+  /** Linking and normalizing repeat the name of a scope for everything in it. */
+  private void countNames(Message part, long scopeChars) throws SchemaException {
+    nameChars += scopeChars;
+    if (nameChars > Schema.MAX_COPIED_CHARS) {
+      throw new SchemaException("its full names are too long");
+    }
+    long innerChars =
+        scopeChars + (part instanceof DescriptorProto type ? type.getName().length() : 0);
+    for (Object value : part.getAllFields().values()) {
+      for (Object member : value instanceof List<?> list ? list : List.of()) {
+        if (member instanceof Message inner) {
+          countNames(inner, innerChars);
+        }
+      }
+    }
   }
 
   FileDescriptor link(String name, FileDescriptorProto source) throws SchemaException {

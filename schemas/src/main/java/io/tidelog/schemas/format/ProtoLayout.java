@@ -49,9 +49,6 @@ final class ProtoLayout {
 
   private static final int MAX_FIELD_NUMBER = (1 << 29) - 1;
 
-  /** A character counts once for each block around it, so this limits both size and depth. */
-  private static final long MAX_COPIED_CHARS = 8L * Schema.MAX_CHARS;
-
   private static final Comparator<FieldElement> BY_NUMBER =
       Comparator.comparingInt(FieldElement::getTag);
 
@@ -60,6 +57,7 @@ final class ProtoLayout {
   /** The absolute names of all messages and enums, with the imported ones. */
   private final Set<String> typeNames;
 
+  /** A character counts once for each block around it, which limits both size and depth. */
   private long copiedChars;
 
   ProtoLayout(Style style, Set<String> typeNames) {
@@ -349,7 +347,7 @@ final class ProtoLayout {
 
   private String counted(String text) {
     copiedChars += text.length();
-    if (copiedChars > MAX_COPIED_CHARS) {
+    if (copiedChars > Schema.MAX_COPIED_CHARS) {
       throw new IllegalArgumentException("it is too large or too deeply nested to be printed");
     }
     return text;

@@ -14,6 +14,9 @@ public abstract class Schema {
   /** The most schemas that one refers to, directly or not. */
   public static final int MAX_REFERENCES = 500;
 
+  /** The most text that spelling out a schema's full names, or printing it, may produce. */
+  static final long MAX_COPIED_CHARS = 8L * MAX_CHARS;
+
   /** The names are those of the registry's API. */
   public enum Type {
     AVRO("Avro"),
