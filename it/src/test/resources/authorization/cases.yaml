@@ -257,7 +257,7 @@
     validateOnly: true
     resources: [{resourceType: 4, resourceName: "1", configs: []}, {resourceType: 16, resourceName: metrics, configs: []}]
 - api: IncrementalAlterConfigs
-  # Tidelog does not alter log levels.
+  # A broker in the JVM of a test does not alter log levels.
   request: {validateOnly: true, resources: [{resourceType: 8, resourceName: "1", configs: []}]}
   denialsOnly: true
 - api: DescribeClientQuotas

@@ -54,6 +54,10 @@ final class Authorization {
     }
   }
 
+  static boolean isCustom(BrokerSettings settings) {
+    return !List.of("", STANDARD).contains(settings.explicit().getOrDefault(CLASS_NAME, ""));
+  }
+
   private static void checkSuperUsers(String value) {
     if (ConfigProviders.hasReference(value)) {
       throw new InvalidSettingException(

@@ -231,7 +231,7 @@ public final class Broker implements AutoCloseable {
       StartupTopics.create(topics, node, around.platform(), hooks);
     }
     List<InetSocketAddress> addresses = listen(settings, listeners, quotas, metrics, hooks, parts);
-    startup.listening();
+    startup.listening(node, apis);
     transactions.resume();
     if (topics != null && node.cluster().isPresent()) {
       StartupTopics.create(topics, node, around.platform(), hooks);

@@ -28,11 +28,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Properties;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -45,6 +43,7 @@ import java.util.function.Function;
  * <p>An empty value is a value, as in Kafka: {@code log.cleanup.policy=} keeps all records.
  */
 public final class BrokerSettings {
+  static final String OPEN_CONTROLLER = "tidelog.controller.listener.open";
   private static final String PROTOCOL_MAP = "listener.security.protocol.map";
   private static final String ADVERTISED = "advertised.listeners";
   private static final long NEVER_MS = TimeUnit.DAYS.toMillis(36_500);
@@ -97,11 +96,10 @@ public final class BrokerSettings {
     ClusterParser parser =
         isCluster ? new ClusterParser(server, whyCluster, nodeId(), protocols) : null;
     listeners = parseListeners(protocols, parser == null || parser.isBroker());
-    controllerListeners = parser == null ? List.of() : parser.controllerListeners();
+    controllerListeners =
+        parser == null ? singleNodeControllers("always") : parser.controllerListeners();
     listenerProtocols =
-        parser == null
-            ? new ListenerProtocols(listeners, protocols, values, true)
-            : parser.protocols(listeners);
+        parser == null ? singleNodeProtocols(protocols, values) : parser.protocols(listeners);
     withoutEffect = listenerProtocols.withoutEffect(ignored);
     Map<String, InetSocketAddress> named = listeners.isEmpty() ? Map.of() : parseAdvertised();
     UnsupportedSettings.checkSecurity(values);
@@ -272,7 +270,39 @@ public final class BrokerSettings {
     return listeners;
   }
 
-  /** The controller listeners that this node opens. */
+  /** The controller listeners of a single node that {@link ControllerPort} decides on. */
+  List<Listener> optionalControllerListeners() {
+    return singleNodeControllers("auto");
+  }
+
+  private List<Listener> singleNodeControllers(String mode) {
+    String given = server.text(OPEN_CONTROLLER);
+    if (!List.of("auto", "always", "never").contains(given)) {
+      throw InvalidSettingException.of(server, OPEN_CONTROLLER, "expected auto, always or never");
+    }
+    return given.equals(mode) ? listenersIn("listeners", /* ofControllers= */ true) : List.of();
+  }
+
+  private ListenerProtocols singleNodeProtocols(
+      Map<String, String> protocols, Map<String, String> values) {
+    requireProtocols(controllerListeners, protocols);
+    List<Listener> all = new ArrayList<>(listeners);
+    all.addAll(controllerListeners);
+    return new ListenerProtocols(all, protocols, values, true);
+  }
+
+  /** The advertised address of each controller listener that has a host there, by name. */
+  Map<String, InetSocketAddress> advertisedControllers() {
+    Map<String, InetSocketAddress> addresses = new HashMap<>();
+    if (!explicit().getOrDefault(ADVERTISED, "").isEmpty()) {
+      listenersIn(ADVERTISED, /* ofControllers= */ true).stream()
+          .filter(listener -> !listener.address().getHostString().matches("[0.:]*"))
+          .forEach(listener -> addresses.put(listener.name(), listener.address()));
+    }
+    return addresses;
+  }
+
+  /** The controller listeners that this node must open. */
   List<Listener> controllerListeners() {
     return controllerListeners;
   }
@@ -300,13 +330,20 @@ public final class BrokerSettings {
   }
 
   NetSettings net(Listener listener) {
+    return net(listener, listener.toBind());
+  }
+
+  NetSettings net(Listener listener, InetSocketAddress address) {
     NetLimits standard = NetLimits.defaults();
     long receiveMemoryBytes = server.number("queued.max.request.bytes");
+    if (!listeners.contains(listener) && !controllerListeners.contains(listener)) {
+      receiveMemoryBytes = NetLimits.LEAST_RECEIVE_MEMORY_BYTES; // It has no share of the memory.
+    }
     long idleMs = server.number("connections.max.idle.ms");
     return new NetSettings(
-        listener.toBind(),
+        address,
         listener.name(),
-        controllerListeners().contains(listener) ? 1 : server.integer("num.network.threads"),
+        server.isControllerListener(listener.name()) ? 1 : server.integer("num.network.threads"),
         new NetLimits(
             server.integer("socket.request.max.bytes"),
             receiveMemoryBytes < 0 ? defaultReceiveMemoryBytes(standard) : receiveMemoryBytes,
@@ -371,8 +408,7 @@ public final class BrokerSettings {
     return List.copyOf(directories);
   }
 
-  private List<Listener> parseListeners(Map<String, String> protocols, boolean isBroker) {
-    List<Listener> all = clientListeners("listeners");
+  private void requireProtocols(List<Listener> all, Map<String, String> protocols) {
     for (Listener listener : all) {
       if (!ListenerProtocols.NAMES.contains(
           protocols.getOrDefault(listener.name(), listener.name()))) {
@@ -383,6 +419,11 @@ public final class BrokerSettings {
                 .formatted(listener.name(), listener.name(), PROTOCOL_MAP));
       }
     }
+  }
+
+  private List<Listener> parseListeners(Map<String, String> protocols, boolean isBroker) {
+    List<Listener> all = listenersIn("listeners", /* ofControllers= */ false);
+    requireProtocols(all, protocols);
     if (!isBroker && !all.isEmpty()) {
       throw InvalidSettingException.of(
           server,
@@ -401,17 +442,15 @@ public final class BrokerSettings {
   private Map<String, InetSocketAddress> parseAdvertised() {
     String value = explicit().getOrDefault(ADVERTISED, "");
     return AdvertisedListeners.resolve(
-        value, value.isEmpty() ? List.of() : clientListeners(ADVERTISED), listeners);
+        value,
+        value.isEmpty() ? List.of() : listenersIn(ADVERTISED, /* ofControllers= */ false),
+        listeners);
   }
 
-  /** The listeners in a setting, without the controller listeners. */
-  private List<Listener> clientListeners(String name) {
-    Set<String> controllers = new HashSet<>();
-    for (String controller : server.text("controller.listener.names").split(",", -1)) {
-      controllers.add(controller.trim().toUpperCase(Locale.ROOT));
-    }
+  /** The controller listeners in a setting, or the others. */
+  private List<Listener> listenersIn(String name, boolean ofControllers) {
     return Listener.parse(name, server.text(name)).stream()
-        .filter(listener -> !controllers.contains(listener.name()))
+        .filter(listener -> server.isControllerListener(listener.name()) == ofControllers)
         .toList();
   }
 }

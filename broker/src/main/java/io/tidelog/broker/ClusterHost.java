@@ -3,6 +3,7 @@ package io.tidelog.broker;
 import io.tidelog.config.ClusterSettings;
 import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
+import io.tidelog.controller.Policies;
 import io.tidelog.disk.Internal;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.net.NetEvents;
@@ -22,7 +23,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.ServiceLoader;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.SSLEngine;
 import org.slf4j.Logger;
@@ -38,6 +38,7 @@ public final class ClusterHost {
   private final Limits limits;
   private final BrokerHooks hooks;
   private final Parts parts;
+  private final Policies policies;
   private final Listeners ofBroker;
   private final Listeners ofController;
   private final List<InetSocketAddress> controllerAddresses = new ArrayList<>();
@@ -57,6 +58,7 @@ public final class ClusterHost {
     this.limits = limits;
     this.hooks = hooks;
     this.parts = parts.add(new Parts());
+    this.policies = new PolicyLoader(settings, this.parts).load();
     this.ofBroker = ofBroker;
     this.ofController =
         this.parts.add(
@@ -97,6 +99,10 @@ public final class ClusterHost {
 
   public Surroundings around() {
     return around;
+  }
+
+  public Policies policies() {
+    return policies;
   }
 
   public Limits limits() {
@@ -177,10 +183,6 @@ public final class ClusterHost {
             (name, server) -> {
               hooks.listening(server);
               controllerAddresses.add(server.address());
-              LOG.info(
-                  "Controller listener {} is bound to {}",
-                  name,
-                  Broker.hostAndPort(server.address()));
             });
     return servers;
   }
@@ -201,9 +203,7 @@ public final class ClusterHost {
   }
 
   Map<String, List<X509Certificate>> certificates() {
-    Map<String, List<X509Certificate>> all = new TreeMap<>(ofBroker.certificates());
-    all.putAll(ofController.certificates());
-    return all;
+    return ofBroker.certificatesWith(ofController);
   }
 
   List<InetSocketAddress> controllerAddresses() {

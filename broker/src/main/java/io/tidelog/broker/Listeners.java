@@ -18,6 +18,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import javax.net.ssl.SSLEngine;
@@ -100,7 +101,13 @@ final class Listeners implements Closeable {
     return uses;
   }
 
-  Map<String, List<X509Certificate>> certificates() {
+  Map<String, List<X509Certificate>> certificatesWith(Listeners others) {
+    Map<String, List<X509Certificate>> all = new TreeMap<>(certificates());
+    all.putAll(others.certificates());
+    return all;
+  }
+
+  private Map<String, List<X509Certificate>> certificates() {
     return authentication == null ? Map.of() : authentication.certificates();
   }
 
@@ -147,17 +154,60 @@ final class Listeners implements Closeable {
     Map<String, Server> servers = new LinkedHashMap<>();
     for (Listener listener : listeners) {
       String name = listener.name();
-      Server server =
-          Server.start(
+      servers.put(
+          name,
+          start(
               secure(settings.net(listener)),
+              kind,
               dispatcher,
               events.apply(name),
               nanoClock,
-              connections.gate(name, kind));
-      parts.add(server::close);
-      servers.put(name, server);
+              parts));
     }
     return servers;
+  }
+
+  /** Opens a controller listener with the very logins of one of these listeners. */
+  void openBeside(
+      Listener client,
+      NetSettings plain,
+      Dispatcher dispatcher,
+      LongSupplier nanoClock,
+      Parts parts)
+      throws IOException {
+    start(
+        withSecurityOf(client.name(), plain),
+        ConnectionQuotas.Kind.CONTROLLER,
+        dispatcher,
+        NetEvents.NONE,
+        nanoClock,
+        parts);
+  }
+
+  private Server start(
+      NetSettings net,
+      ConnectionQuotas.Kind role,
+      Dispatcher dispatcher,
+      NetEvents events,
+      LongSupplier nanoClock,
+      Parts parts)
+      throws IOException {
+    Server server =
+        Server.start(
+            net, dispatcher, events, nanoClock, connections.gate(net.listenerName(), role));
+    parts.add(server::close);
+    if (role == ConnectionQuotas.Kind.CONTROLLER) {
+      LOG.info(
+          "Controller listener {} is bound to {}",
+          net.listenerName(),
+          Broker.hostAndPort(server.address()));
+    }
+    return server;
+  }
+
+  /** Whether every client of this listener must prove who it is. */
+  boolean authenticates(String name) {
+    return protocols.containsKey(name) && authentication.authenticatesClients(name);
   }
 
   ConnectionQuotas connections() {
@@ -176,14 +226,16 @@ final class Listeners implements Closeable {
   /** Adds the listener's security, and warns if other hosts can use it without authentication. */
   NetSettings secure(NetSettings plain) {
     String name = plain.listenerName();
-    boolean isSecured = protocols.containsKey(name);
-    if (!plain.listen().getAddress().isLoopbackAddress()
-        && !(isSecured && authentication.authenticatesClients(name))) {
+    if (!plain.listen().getAddress().isLoopbackAddress() && !authenticates(name)) {
       LOG.warn(
           "Listener {} accepts clients from other hosts without authentication. Use SASL or client certificates, or listen on 127.0.0.1. See docs/secure/authentication.md.",
           name);
     }
-    return isSecured ? plain.withSecurity(authentication.of(name)) : plain;
+    return withSecurityOf(name, plain);
+  }
+
+  private NetSettings withSecurityOf(String name, NetSettings plain) {
+    return protocols.containsKey(name) ? plain.withSecurity(authentication.of(name)) : plain;
   }
 
   @Override

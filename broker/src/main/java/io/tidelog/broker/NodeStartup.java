@@ -3,10 +3,16 @@ package io.tidelog.broker;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
+import io.tidelog.controller.Policies;
 import io.tidelog.feature.NodeFeature;
+import io.tidelog.handler.BrokerApis;
 import io.tidelog.metadata.IdentityFiles;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.metadata.StartupValidator;
+import io.tidelog.net.NetEvents;
+import io.tidelog.protocol.Dispatcher;
+import io.tidelog.quota.ConnectionQuotas;
+import io.tidelog.quota.Quotas;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.store.DirectoryHealth;
@@ -21,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -53,7 +60,7 @@ abstract class NodeStartup {
   void serve(CombinedNode node) throws IOException {}
 
   /** The listeners are open. */
-  void listening() throws IOException {}
+  abstract void listening(CombinedNode node, BrokerApis apis) throws IOException;
 
   LogStore openStore(StoreSettings plain, List<NodeFeature.Provider> features) throws IOException {
     StoreSettings storeSettings =
@@ -89,6 +96,8 @@ abstract class NodeStartup {
   static final class Alone extends NodeStartup {
     private static final Logger LOG = LoggerFactory.getLogger(Broker.class);
     private final CompletableFuture<String> fault = new CompletableFuture<>();
+    private Listeners ofBroker;
+    private Listeners ofController;
 
     Alone(BrokerSettings settings, Surroundings around, Limits limits, Parts parts) {
       super(settings, around, limits, parts);
@@ -99,6 +108,16 @@ abstract class NodeStartup {
         AccessControl access, Listeners listeners, List<NodeFeature.Provider> features)
         throws IOException {
       ServerSettings server = settings.server();
+      Policies policies = new PolicyLoader(settings, parts).load();
+      ofBroker = listeners;
+      ofController =
+          parts.add(
+              new Listeners(
+                  settings,
+                  settings.controllerListeners(),
+                  listeners.connections(),
+                  ConnectionQuotas.Kind.CONTROLLER,
+                  around.clock()));
       StartupValidator validator =
           new StartupValidator(around.disk(), settings.dataDirectories(), server);
       LogStore store =
@@ -120,9 +139,36 @@ abstract class NodeStartup {
             }
             fault.complete(sentence);
           });
-      node.takeCertificatesFrom(listeners::certificates);
-      node.control().checkBrokerConfigsWith(listeners::validate);
+      node.controller().enforce(policies);
+      node.takeCertificatesFrom(() -> ofBroker.certificatesWith(ofController));
+      node.control()
+          .checkBrokerConfigsWith(
+              dynamic -> {
+                ofBroker.validate(dynamic);
+                ofController.validate(dynamic);
+              });
       return node;
+    }
+
+    @Override
+    void listening(CombinedNode node, BrokerApis apis) throws IOException {
+      List<Listener> optional = settings.optionalControllerListeners();
+      if (optional.isEmpty() && settings.controllerListeners().isEmpty()) {
+        return;
+      }
+      Dispatcher dispatcher =
+          Quotas.over(
+              node.cache(),
+              around.clock(),
+              request -> false,
+              apis.controllerDispatcher(
+                  node, new ClusterFacts(node), settings.advertisedControllers()));
+      LongSupplier nanoClock = around.platform()::nanoTime;
+      ofController.follow(node.cache());
+      ofController.open(dispatcher, name -> NetEvents.NONE, nanoClock, parts);
+      for (Listener listener : optional) {
+        new ControllerPort(settings, ofBroker).open(listener, dispatcher, nanoClock, parts);
+      }
     }
 
     @Override
@@ -198,7 +244,7 @@ abstract class NodeStartup {
     }
 
     @Override
-    void listening() throws IOException {
+    void listening(CombinedNode node, BrokerApis apis) throws IOException {
       member.unfence();
     }
   }

@@ -20,9 +20,13 @@ final class UnsupportedSettings {
   private UnsupportedSettings() {}
 
   static void checkSecurity(Map<String, String> values) {
-    requireEmpty(values, "create.topic.policy.class.name", "the policy would not be enforced");
-    requireEmpty(values, "client.quota.callback.class", "its quotas would not be enforced");
-    requireEmpty(values, "alter.config.policy.class.name", "the policy would not be enforced");
+    String callback = values.getOrDefault("client.quota.callback.class", "");
+    if (!callback.isEmpty()) {
+      throw new InvalidSettingException(
+          StartupError.UNSUPPORTED_SECURITY,
+          "client.quota.callback.class=%s is not supported: its quotas would not be enforced. Remove the setting to run without this protection."
+              .formatted(callback));
+    }
   }
 
   /** Checks the settings of a single node. Expects values that the table has validated. */
@@ -35,25 +39,5 @@ final class UnsupportedSettings {
                 .formatted(name, settings.text(name)));
       }
     }
-  }
-
-  private static void requireEmpty(Map<String, String> values, String name, String reason) {
-    requireValue(values, name, "", reason);
-  }
-
-  private static void requireValue(
-      Map<String, String> values, String name, String supported, String reason) {
-    String value = values.getOrDefault(name, "");
-    if (!value.isEmpty() && !value.equalsIgnoreCase(supported)) {
-      throw security(values, name, reason);
-    }
-  }
-
-  private static InvalidSettingException security(
-      Map<String, String> values, String name, String reason) {
-    return new InvalidSettingException(
-        StartupError.UNSUPPORTED_SECURITY,
-        "%s=%s is not supported: %s. Remove the setting to run without this protection."
-            .formatted(name, values.get(name), reason));
   }
 }

@@ -255,7 +255,12 @@ public final class BrokerConfigDef {
         "controller.listener.names",
         LIST,
         "",
-        "The listeners of controllers. A node of a cluster uses the first to reach them. Only a controller of a cluster opens them.");
+        "The listeners of controllers. A node of a cluster uses the first to reach them.");
+    define(
+        "tidelog.controller.listener.open",
+        STRING,
+        "auto",
+        "Whether a single node [opens its controller listeners](../operate/controllers.md#the-controller-listener-of-a-single-node): `always`, `never`, or with `auto` if that gives nobody new access.");
     number(
         "num.network.threads",
         INT,
@@ -412,6 +417,16 @@ public final class BrokerConfigDef {
         STRING,
         "",
         "The class that [authorizes](../secure/authorization.md) requests. Without one, every client may do everything.");
+    define(
+        "create.topic.policy.class.name",
+        STRING,
+        null,
+        "A [policy](../secure/authorization.md#policies) that may reject a new topic.");
+    define(
+        "alter.config.policy.class.name",
+        STRING,
+        null,
+        "A [policy](../secure/authorization.md#policies) that may reject a change of configs.");
     define(
         "super.users",
         STRING,

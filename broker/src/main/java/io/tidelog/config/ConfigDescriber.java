@@ -47,9 +47,10 @@ public final class ConfigDescriber {
   /** Every config that Kafka describes for a broker, Tidelog's own, and any other that is set. */
   public List<DescribedConfig> thisBroker(ConfigurationsImage image) {
     Set<String> names = new TreeSet<>(ServerConfigs.publicNames());
-    BrokerConfigDef.all().forEach(setting -> names.add(setting.name()));
-    // Kafka does not define these, so they are listed only if they are set.
-    names.removeAll(Set.of("cluster.id", "super.users", "allow.everyone.if.no.acl.found"));
+    BrokerConfigDef.all().stream()
+        .map(Setting::name)
+        .filter(name -> name.startsWith("tidelog."))
+        .forEach(names::add);
     names.addAll(lookup.serverValues(lookup.altered(image)).keySet());
     return names.stream().map(name -> ofThisBroker(image, name)).toList();
   }

@@ -45,9 +45,6 @@ public final class ConfigRules {
       case BROKER -> checkBroker(image, resource, wanted);
       case GROUP -> checkGroup(resource.name());
       case CLIENT_METRICS -> ClientMetrics.check(resource.name(), wanted);
-      case BROKER_LOGGER ->
-          throw new InvalidConfigurationException(
-              "Altering log levels is not supported. Set them in the logging configuration.");
       default ->
           throw new InvalidRequestException(
               "Altering configs of resource type " + resource.type() + " is not supported.");

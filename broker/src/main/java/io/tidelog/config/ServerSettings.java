@@ -54,6 +54,16 @@ public record ServerSettings(Map<String, String> explicit) {
     return ClusterSettings.isCluster(explicit);
   }
 
+  /** Whether controller.listener.names has this name. */
+  public boolean isControllerListener(String name) {
+    for (String controller : text("controller.listener.names").split(",", -1)) {
+      if (controller.trim().equalsIgnoreCase(name)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   public int partitions() {
     return integer("num.partitions");
   }

@@ -4,6 +4,7 @@ import io.tidelog.config.ConfigEdit;
 import io.tidelog.config.ConfigRules;
 import io.tidelog.metadata.MetadataRecords;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,11 +35,11 @@ public final class ConfigAlteration {
   /** The outcome that each edit would have. */
   public Map<ConfigResource, Outcome<Void>> validate(
       MetadataImage image, Map<ConfigResource, ConfigEdit> edits) {
-    return decide(image, edits).response();
+    return decide(image, edits, Policies.NONE).response();
   }
 
   ControllerResult<Map<ConfigResource, Outcome<Void>>> decide(
-      MetadataImage image, Map<ConfigResource, ConfigEdit> edits) {
+      MetadataImage image, Map<ConfigResource, ConfigEdit> edits, Policies policies) {
     List<ApiMessageAndVersion> records = new ArrayList<>();
     Map<ConfigResource, Outcome<Void>> outcomes = new LinkedHashMap<>();
     edits.forEach(
@@ -47,14 +48,14 @@ public final class ConfigAlteration {
                 resource,
                 Outcome.from(
                     () -> {
-                      records.addAll(edit(image, resource, edit));
+                      records.addAll(edit(image, resource, edit, policies));
                       return null;
                     })));
     return new ControllerResult<>(records, outcomes);
   }
 
   private List<ApiMessageAndVersion> edit(
-      MetadataImage image, ConfigResource resource, ConfigEdit edit) {
+      MetadataImage image, ConfigResource resource, ConfigEdit edit, Policies policies) {
     Map<String, String> current = image.configs().configMapForResource(resource);
     Map<String, String> wanted = edit.apply(current);
     wanted.values().forEach(ConfigAlteration::checkLength);
@@ -64,6 +65,15 @@ public final class ConfigAlteration {
         && !resource.isDefault()) {
       brokerCheck.accept(wanted);
     }
+    Map<String, String> changes = new HashMap<>();
+    for (String name : edit.namedConfigs(wanted)) {
+      // As in Kafka, the policy also gets a broker config that keeps its value.
+      if (resource.type() == ConfigResource.Type.BROKER
+          || !Objects.equals(current.get(name), wanted.get(name))) {
+        changes.put(name, wanted.get(name));
+      }
+    }
+    policies.checkConfigs(resource, changes);
     TreeSet<String> names = new TreeSet<>(current.keySet());
     names.addAll(wanted.keySet());
     List<ApiMessageAndVersion> records = new ArrayList<>();

@@ -76,6 +76,7 @@ public final class Controller implements ControlPlane {
   private final ProducerIds producerIds;
   private final RandomGenerator random;
   private final Limit partitionLimit;
+  private volatile Policies policies = Policies.NONE;
 
   /**
    * Creates a controller; call {@link #activate} before any change.
@@ -231,7 +232,9 @@ public final class Controller implements ControlPlane {
               topic.partitions() > 0 ? topic.partitions() : defaultPartitions);
     }
     return submit(
-        mode, partitions, image -> topicCreation.decide(image, topics, withinLimit(quota)));
+        mode,
+        partitions,
+        image -> topicCreation.decide(image, topics, policies, withinLimit(quota)));
   }
 
   public CompletableFuture<List<Outcome<Void>>> createPartitions(
@@ -312,13 +315,18 @@ public final class Controller implements ControlPlane {
 
   public CompletableFuture<Map<ConfigResource, Outcome<Void>>> alterConfigs(
       Map<ConfigResource, ConfigEdit> edits, Mode mode) {
-    return submit(mode, 0, image -> configAlteration.decide(image, edits));
+    return submit(mode, 0, image -> configAlteration.decide(image, edits, policies));
   }
 
   /** Passes the dynamic configs that this broker would have to a check that may reject them. */
   @Override
   public void checkBrokerConfigsWith(Consumer<Map<String, String>> check) {
     configAlteration.checkBrokerConfigsWith(check);
+  }
+
+  /** Applies the policies to all later changes. */
+  public void enforce(Policies policies) {
+    this.policies = policies;
   }
 
   /** Changes all feature levels or none; fails with InvalidUpdateVersionException. */

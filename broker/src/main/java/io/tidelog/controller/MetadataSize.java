@@ -94,7 +94,9 @@ public record MetadataSize(long partitions, long bytes) {
 
   /** The limits themselves are not counted, so that a full one can be raised. */
   public static boolean isCounted(ConfigResource resource, String config) {
-    return resource.type() != ConfigResource.Type.BROKER || !Limits.isDynamic(config);
+    return resource.type() == ConfigResource.Type.BROKER
+        ? !Limits.isDynamic(config)
+        : resource.type() != ConfigResource.Type.BROKER_LOGGER;
   }
 
   private static long acls(MetadataImage image) {

@@ -47,7 +47,10 @@ final class TopicCreation {
    * @throws PolicyViolationException if the topics have too many partitions in total
    */
   ControllerResult<List<Outcome<CreatedTopic>>> decide(
-      MetadataImage image, List<NewTopic> requests, ObjIntConsumer<String> quota) {
+      MetadataImage image,
+      List<NewTopic> requests,
+      Policies policies,
+      ObjIntConsumer<String> quota) {
     checkTotal(requests);
     List<ApiMessageAndVersion> records = new ArrayList<>();
     List<Outcome<CreatedTopic>> outcomes = new ArrayList<>();
@@ -57,6 +60,7 @@ final class TopicCreation {
           Outcome.from(
               () -> {
                 CreatedTopic topic = check(image, request, taken);
+                policies.checkTopic(request, topic.partitions());
                 quota.accept(request.name(), topic.partitions());
                 return topic;
               });

@@ -4,6 +4,7 @@ import io.tidelog.coordinator.group.GroupSettings;
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.handler.admin.AdminApis;
+import io.tidelog.handler.admin.DescribeClusterHandler;
 import io.tidelog.handler.common.AdvertisedAddress;
 import io.tidelog.handler.common.ResponseBudget;
 import io.tidelog.handler.config.ConfigApis;
@@ -15,14 +16,19 @@ import io.tidelog.handler.token.TokenApis;
 import io.tidelog.handler.txn.TransactionApis;
 import io.tidelog.protocol.BrokerFacts;
 import io.tidelog.protocol.Dispatcher;
+import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Workers;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
+import io.tidelog.security.acl.ControllerRules;
 import io.tidelog.store.Surroundings;
 import java.io.Closeable;
 import java.net.InetSocketAddress;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.clients.admin.EndpointType;
+import org.apache.kafka.common.message.ApiMessageType.ListenerType;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -30,6 +36,7 @@ import org.apache.kafka.common.protocol.Errors;
 public final class BrokerApis implements Closeable {
   private final Workers workers;
   private final FetchApis fetch;
+  private final List<Map<ApiKeys, RequestHandler>> families;
   private final RequestDispatcher dispatcher;
 
   /**
@@ -65,26 +72,24 @@ public final class BrokerApis implements Closeable {
     node.features().add(shares);
     SlowRequests slow = new SlowRequests(cache, workers);
     ResponseBudget responses = new ResponseBudget(cache.limits().requestMemoryBytes());
-    dispatcher =
-        new RequestDispatcher(
-            facts,
-            node.access(),
-            List.of(
-                ProduceApis.handlers(cache, node.access(), transactions, workers, node.features()),
-                slow.offload(fetch.handlers()),
-                shares.handlers(),
-                SaslApis.handlers(),
-                TokenApis.handlers(node, around),
-                slow.offload(
-                    GroupApis.handlers(
-                        node, groups, transactions, config.groups(), address, responses)),
-                slow.offload(
-                    TransactionApis.handlers(
-                        node, transactions, groups, workers.compute()::executorFor, responses)),
-                slow.offload(
-                    ConfigApis.handlers(
-                        node, config.groups(), transactions, around, workers.disk()::executorFor)),
-                slow.offload(AdminApis.handlers(node, facts, address, around))));
+    families =
+        List.of(
+            ProduceApis.handlers(cache, node.access(), transactions, workers, node.features()),
+            slow.offload(fetch.handlers()),
+            shares.handlers(),
+            SaslApis.handlers(),
+            TokenApis.handlers(node, around),
+            slow.offload(
+                GroupApis.handlers(
+                    node, groups, transactions, config.groups(), address, responses)),
+            slow.offload(
+                TransactionApis.handlers(
+                    node, transactions, groups, workers.compute()::executorFor, responses)),
+            slow.offload(
+                ConfigApis.handlers(
+                    node, config.groups(), transactions, around, workers.disk()::executorFor)),
+            slow.offload(AdminApis.handlers(node, facts, address, around)));
+    dispatcher = new RequestDispatcher(facts, node.access(), families);
   }
 
   /**
@@ -97,9 +102,30 @@ public final class BrokerApis implements Closeable {
     Errors.NONE.code();
   }
 
-  /** The dispatcher that all listeners share. */
+  /** The dispatcher that all broker listeners share. */
   public Dispatcher dispatcher() {
     return dispatcher;
+  }
+
+  /**
+   * The dispatcher for the controller listeners of a single node. It has the admin APIs, and none
+   * of those between nodes.
+   */
+  public Dispatcher controllerDispatcher(
+      CombinedNode node, BrokerFacts facts, Map<String, InetSocketAddress> advertised) {
+    Map<ApiKeys, RequestHandler> handlers = new EnumMap<>(ApiKeys.class);
+    families.forEach(handlers::putAll);
+    handlers
+        .keySet()
+        .removeIf(api -> !api.inScope(ListenerType.CONTROLLER) || api == ApiKeys.FETCH);
+    handlers.put(
+        ApiKeys.DESCRIBE_CLUSTER,
+        new DescribeClusterHandler(
+            node.cache(),
+            new AdvertisedAddress(advertised),
+            node.access(),
+            EndpointType.CONTROLLER));
+    return new RequestDispatcher(facts, node.access(), ControllerRules::of, List.of(handlers));
   }
 
   /** The threads that handlers use for slow work. {@link #close} leaves them running. */

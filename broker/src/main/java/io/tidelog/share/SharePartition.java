@@ -22,6 +22,7 @@ import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -95,6 +96,7 @@ public final class SharePartition implements PartitionListener {
 
   private CompletableFuture<ReadBatches> slowRead;
   private ReadUpTo slowReadBound;
+  private boolean isSlowReadLocal;
 
   /** When a finished slow read is dropped, or the pause after an empty one ends. */
   private long slowReadEndMs = NEVER;
@@ -369,6 +371,7 @@ public final class SharePartition implements PartitionListener {
         return reader.tryRead(offset, count, maxBytes, bound());
       } catch (WouldBlockException cold) {
         slowReadBound = bound();
+        isSlowReadLocal = !source.isRemote(offset);
         slowRead = reader.readLater(offset, count, maxBytes, slowReadBound, disk);
         CompletableFuture<?> unused = slowRead.whenComplete((read, failure) -> afterSlowRead());
         return null;
@@ -377,6 +380,11 @@ public final class SharePartition implements PartitionListener {
       slowReadEndMs = host.nowMs() + MIN_BACKOFF_MS;
       return null;
     }
+  }
+
+  /** The read from the local disk that the next fetch will take, if there is one. */
+  public synchronized Optional<CompletableFuture<?>> diskRead() {
+    return isSlowReadLocal ? Optional.ofNullable(slowRead) : Optional.empty();
   }
 
   private void afterSlowRead() {

@@ -103,8 +103,6 @@ class BrokerSettingsTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "create.topic.policy.class.name | com.example.Policy",
-        "alter.config.policy.class.name | com.example.Policy",
         "advertised.listeners | SSL://localhost:9093",
         "inter.broker.listener.name | SSL",
         "security.inter.broker.protocol | SASL_SSL",

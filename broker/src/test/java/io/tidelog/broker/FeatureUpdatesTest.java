@@ -2,11 +2,14 @@ package io.tidelog.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import org.apache.kafka.clients.admin.FeatureUpdate.UpgradeType;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.StreamsGroupDescribeRequestData;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.UpdateFeaturesRequestData;
 import org.apache.kafka.common.message.UpdateFeaturesRequestData.FeatureUpdateKey;
 import org.apache.kafka.common.message.UpdateFeaturesResponseData;
@@ -20,6 +23,7 @@ import org.apache.kafka.common.requests.UpdateFeaturesRequest;
 import org.apache.kafka.common.requests.UpdateFeaturesResponse;
 import org.apache.kafka.server.common.MetadataVersion;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Feature levels change as in Kafka, and what they turn off is off at once. */
 class FeatureUpdatesTest extends WithBroker {
@@ -163,5 +167,19 @@ class FeatureUpdatesTest extends WithBroker {
 
   private int level(String feature) {
     return broker.topics().image().features().finalizedVersions().getOrDefault(feature, (short) 0);
+  }
+
+  @Test
+  void a_disabled_group_protocol_gets_an_error_and_keeps_its_connection(@TempDir Path data)
+      throws IOException {
+    BrokerSettings settings =
+        BrokerSettings.embedded(data).with("group.coordinator.rebalance.protocols", "classic");
+    try (TestBroker classic = TestBroker.start(settings);
+        RawClient wire = classic.connect()) {
+      assertThat(wire.errorOf(new ConsumerGroupHeartbeatRequestData(), 1))
+          .isEqualTo(Errors.UNSUPPORTED_VERSION);
+      assertThat(wire.errorOf(new StreamsGroupHeartbeatRequestData(), 0))
+          .isEqualTo(Errors.UNSUPPORTED_VERSION);
+    }
   }
 }

@@ -14,11 +14,13 @@ import io.tidelog.replica.Topic;
 import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -61,6 +63,7 @@ class ShareFetchTest {
   private static DataClient client;
   private static Admin admin;
   private static int tests;
+  private static final AtomicLong skippedMs = new AtomicLong();
 
   private final List<ShareMember> members = new ArrayList<>();
   private final String group = "group-" + ++tests;
@@ -79,7 +82,8 @@ class ShareFetchTest {
                 .with("allow.everyone.if.no.acl.found", "true")
                 .with("group.share.max.size", "100")
                 .with("group.share.max.share.sessions", Integer.toString(MAX_SESSIONS))
-                .with("tidelog.max.share.partitions", "1000"));
+                .with("tidelog.max.share.partitions", "1000"),
+            () -> Instant.now().plusMillis(skippedMs.get()));
     client = broker.dataClient();
     admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + broker.broker().port()));
   }
@@ -481,5 +485,26 @@ class ShareFetchTest {
         return opened;
       }
     }
+  }
+
+  @Test
+  void one_response_has_the_cold_records_of_one_partition_and_the_new_ones_of_another()
+      throws IOException {
+    topic = broker.create("three-" + tests, 3, Map.of());
+    startAt(0, 1);
+    ShareMember member = member();
+    member.template.setMaxWaitMs(0);
+    member.fetch();
+    until(() -> probe().windows(group::equals, 10).size() == 3);
+    produce("cold");
+    skippedMs.addAndGet(2_000);
+    client.produce(topic, 1, Batches.of("new"));
+
+    member.template.setMaxWaitMs(Integer.MAX_VALUE);
+    member.send();
+
+    assertThat(member.receive().responses().iterator().next().partitions())
+        .flatMap(ShareMember::acquired)
+        .containsExactly("0-0#1", "0-0#1");
   }
 }

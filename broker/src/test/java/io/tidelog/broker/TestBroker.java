@@ -53,11 +53,15 @@ final class TestBroker implements Closeable {
   }
 
   static TestBroker start(BrokerSettings settings) throws IOException {
+    return start(settings, InstantSource.system());
+  }
+
+  static TestBroker start(BrokerSettings settings, InstantSource clock) throws IOException {
     return start(
         settings,
         new Surroundings(
             new NioDisk(),
-            InstantSource.system(),
+            clock,
             new SplittableRandom(),
             ThreadScheduler.start(3, LoggerFactory.getLogger(Broker.class)::error),
             BrokerHooks.loggedEvents()));

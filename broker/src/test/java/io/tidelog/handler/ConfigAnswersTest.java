@@ -3,11 +3,12 @@ package io.tidelog.handler;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.controller.NewTopic;
-import io.tidelog.handler.config.LoggerLevels;
 import io.tidelog.log.LogSettings;
 import io.tidelog.replica.Topic;
 import io.tidelog.testkit.SimDisk;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
@@ -24,9 +25,12 @@ import org.apache.kafka.common.requests.DescribeConfigsRequest;
 import org.apache.kafka.common.requests.DescribeConfigsResponse;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigType;
+import org.apache.kafka.coordinator.group.streams.assignor.MockAssignor;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /** What is told about configs, and what altering them does. */
 class ConfigAnswersTest {
@@ -291,12 +295,18 @@ class ConfigAnswersTest {
   }
 
   @Test
-  void levels_of_loggers_are_told_and_not_altered() throws Exception {
+  void the_log_levels_of_an_application_are_described_but_not_altered() throws Exception {
     assertThat(configs.describe(LOGGERS, "1", null).configs())
         .extracting(DescribeConfigsResourceResult::name)
         .containsExactly("io.tidelog", "org.apache.kafka", "root");
     DescribeConfigsResourceResult root = configs.row(LOGGERS, "1", "root");
-    assertThat(root.value()).isEqualTo(LoggerLevels.now().get("root"));
+    assertThat(root.value())
+        .isEqualTo(
+            Arrays.stream(Level.values())
+                .filter(LoggerFactory.getLogger("root")::isEnabledForLevel)
+                .max(Comparator.naturalOrder())
+                .orElseThrow()
+                .name());
     assertThat(root.readOnly()).isTrue();
     assertThat(root.configSource())
         .as("where Kafka's tools look for loggers")
@@ -307,5 +317,33 @@ class ConfigAnswersTest {
         .isEqualTo(Errors.INVALID_REQUEST);
     assertThat(configs.alter(LOGGERS, "1", ConfigClient.step("root", OpType.SET, "DEBUG")))
         .isEqualTo(Errors.INVALID_CONFIG);
+  }
+
+  @Test
+  void an_internal_config_is_accepted_and_described_only_while_it_is_set() throws Exception {
+    String name = "streams.num.warmup.replicas";
+    assertThat(configs.describe(BROKER, "1", List.of("group." + name)).configs()).isEmpty();
+    assertThat(configs.describe(GROUP, "g", List.of(name)).configs()).isEmpty();
+
+    assertThat(configs.alter(GROUP, "g", ConfigClient.step(name, OpType.SET, "-1")))
+        .isEqualTo(Errors.INVALID_CONFIG);
+    assertThat(configs.alter(GROUP, "g", ConfigClient.step(name, OpType.SET, "5")))
+        .isEqualTo(Errors.NONE);
+    assertThat(configs.row(GROUP, "g", name).value()).isEqualTo("5");
+  }
+
+  @Test
+  void a_group_inherits_an_internal_setting_and_the_name_of_a_custom_assignor() throws Exception {
+    Map<String, String> settings =
+        Map.of(
+            "group.streams.assignors",
+            MockAssignor.class.getName() + ",sticky",
+            "group.streams.num.warmup.replicas",
+            "4");
+    try (TopicServer custom = TopicServer.start(new SimDisk(4), settings)) {
+      ConfigClient client = new ConfigClient(custom);
+      assertThat(client.row(GROUP, "g", "streams.assignor.name").value()).isEqualTo("mock");
+      assertThat(client.row(GROUP, "g", "streams.num.warmup.replicas").value()).isEqualTo("4");
+    }
   }
 }

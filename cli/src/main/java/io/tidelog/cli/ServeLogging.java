@@ -107,6 +107,8 @@ record ServeLogging(Map<String, String> properties, boolean isJson) {
     // A class path with more than Tidelog's jar may bring another provider, which SLF4J finds.
     if (!System.getProperty("java.class.path", "").contains(File.pathSeparator)) {
       SimpleLogging.start();
+    } else {
+      SimpleLogging.replaceSimpleProvider();
     }
   }
 }

@@ -1,9 +1,15 @@
 package io.tidelog.cli;
 
 import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.ServiceLoader;
 import org.slf4j.LoggerFactory;
+import org.slf4j.simple.SimpleLogger;
+import org.slf4j.simple.SimpleServiceProvider;
+import org.slf4j.spi.SLF4JServiceProvider;
 
 /**
  * Starts SLF4J's simple logger without opening a jar. Otherwise SLF4J searches every jar for
@@ -33,8 +39,7 @@ final class SimpleLogging {
   /** System properties that are already set take precedence. */
   static void start() {
     Properties system = System.getProperties();
-    system.putIfAbsent("slf4j.provider", "org.slf4j.simple.SimpleServiceProvider");
-    system.putIfAbsent("slf4j.internal.verbosity", "WARN");
+    selectProvider();
     DEFAULTS.forEach((key, value) -> system.putIfAbsent(PREFIX + key, value));
     Thread thread = Thread.currentThread();
     ClassLoader usual = thread.getContextClassLoader();
@@ -44,6 +49,34 @@ final class SimpleLogging {
     } finally {
       thread.setContextClassLoader(usual);
     }
+  }
+
+  /** Selects our provider, unless the class path has another one before the simple logger. */
+  static void replaceSimpleProvider() {
+    if (ServiceLoader.load(SLF4JServiceProvider.class).findFirst().orElse(null)
+        instanceof SimpleServiceProvider) {
+      selectProvider();
+    }
+  }
+
+  private static void selectProvider() {
+    System.getProperties().putIfAbsent("slf4j.provider", AdjustableLoggers.class.getName());
+    System.getProperties().putIfAbsent("slf4j.internal.verbosity", "WARN");
+  }
+
+  /** The loggers to which a default or a system property gives a level. */
+  static List<String> configuredLoggers() {
+    List<String> keys = new ArrayList<>(System.getProperties().stringPropertyNames());
+    for (String key : DEFAULTS.keySet()) {
+      keys.add(PREFIX + key);
+    }
+    List<String> loggers = new ArrayList<>();
+    for (String key : keys) {
+      if (key.startsWith(SimpleLogger.LOG_KEY_PREFIX)) {
+        loggers.add(key.substring(SimpleLogger.LOG_KEY_PREFIX.length()));
+      }
+    }
+    return loggers;
   }
 
   /** The simple logger asks the context class loader for its file. */

@@ -153,7 +153,7 @@ class ServeCommandTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "create.topic.policy.class.name=com.example.Policy | unsupported-security",
+        "client.quota.callback.class=com.example.Quotas | unsupported-security",
         "listeners=SASL_SSL://127.0.0.1:9093 | unsupported-security",
         "listeners=SASL_SSL://:${PORT} | unsupported-security",
         "listeners=PLAINTEXT://127.0.0.1,SSL://127.0.0.1 | unsupported-security",

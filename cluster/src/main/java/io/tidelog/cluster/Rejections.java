@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.image.FeaturesImage;
 import org.apache.kafka.server.common.MetadataVersion;
 
@@ -86,10 +87,11 @@ final class Rejections {
             .formatted(address));
   }
 
-  /** The only controller may be a single node, which looks like a node that is down. */
+  /** The only controller may be a single node, whose listener is closed or lacks the Fetch API. */
   static String hintAtSingleNode(ClusterSettings cluster, String problems) {
-    return cluster.controllers().size() == 1 && problems.contains("Cannot connect")
-        ? " If a Tidelog node with both roles runs there, it is a single node, which opens no controller listener. Run `tidelog cluster grow` on it, or start it with tidelog.cluster.enable=true and an empty directory."
+    return cluster.controllers().size() == 1
+            && (problems.contains("Cannot connect") || problems.contains(ApiKeys.FETCH.name()))
+        ? " If a Tidelog node with both roles runs there, it is a single node, which no other node can join. Run `tidelog cluster grow` on it, or start it with tidelog.cluster.enable=true and an empty directory."
         : "";
   }
 

@@ -3,6 +3,7 @@ package io.tidelog.cluster;
 import static io.tidelog.cluster.controller.Quorums.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.broker.BrokerSettings;
 import io.tidelog.testkit.CapturedLog;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -165,5 +166,19 @@ class QuorumJoinTest {
   void a_node_that_names_a_single_node_waits_and_says_what_to_set() {
     assertThat(Startups.waitingReason(listing(2, 1), "Cannot connect"))
         .contains(cluster.controllerAddress(1), "tidelog.cluster.enable=true", "cluster grow");
+  }
+
+  @Test
+  void a_node_that_reaches_the_controller_listener_of_a_single_node_says_what_to_set()
+      throws Exception {
+    BrokerSettings single =
+        BrokerSettings.embedded(root.resolve("single"))
+            .with("controller.listener.names", "CONTROLLER")
+            .with(
+                "listeners",
+                "PLAINTEXT://127.0.0.1:0,CONTROLLER://" + cluster.controllerAddress(1));
+    cluster.start(1, single.explicit());
+
+    assertThat(Startups.waitingReason(listing(2, 1), "FETCH")).contains("cluster grow");
   }
 }

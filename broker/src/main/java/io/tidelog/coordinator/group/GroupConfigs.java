@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.stream.Stream;
-import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.ConfigKey;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
@@ -26,11 +25,10 @@ public final class GroupConfigs {
     this.settings = settings;
   }
 
-  /** All keys, sorted by name. */
+  /** All keys, including the internal ones, sorted by name. */
   public static List<ConfigKey> keys() {
     return Stream.of(GroupConfig.CONFIG_DEF, ShareSettings.OWN_GROUP_CONFIGS)
         .flatMap(definition -> definition.configKeys().values().stream())
-        .filter(key -> !key.internalConfig)
         .sorted((a, b) -> a.name.compareTo(b.name))
         .toList();
   }
@@ -41,13 +39,12 @@ public final class GroupConfigs {
   }
 
   /**
-   * Converts a broker value to a group value. If the broker lists several choices, the first
-   * applies.
+   * Converts a broker value to a group value. A group uses the name of the broker's first assignor.
    */
-  public static String ofServer(ConfigKey config, String value) {
-    boolean isChoice =
-        serverKey(config).type == ConfigDef.Type.LIST && config.type != ConfigDef.Type.LIST;
-    return isChoice ? value.split(",", -1)[0].trim() : value;
+  public String ofServer(ConfigKey config, String value) {
+    return config.name.equals(GroupConfig.STREAMS_ASSIGNOR_NAME_CONFIG)
+        ? settings.config().streamsGroupAssignorNames().get(0)
+        : value;
   }
 
   /**

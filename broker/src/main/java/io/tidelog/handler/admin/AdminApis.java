@@ -18,6 +18,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
+import org.apache.kafka.clients.admin.EndpointType;
 import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
@@ -85,7 +86,9 @@ public final class AdminApis {
         ApiKeys.ALTER_REPLICA_LOG_DIRS,
         new AlterReplicaLogDirsHandler(cache, node.logDirs(), background));
 
-    handlers.put(ApiKeys.DESCRIBE_CLUSTER, new DescribeClusterHandler(cache, address, access));
+    handlers.put(
+        ApiKeys.DESCRIBE_CLUSTER,
+        new DescribeClusterHandler(cache, address, access, EndpointType.BROKER));
     handlers.putAll(acls(cache, access, around.scheduler().lane(Lane.REQUESTS)::execute));
     if (node.cluster().isPresent()) {
       RequestHandler forwarding = new ForwardingHandler(node.cluster().get());

@@ -20,14 +20,20 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.DescribeClusterRequest;
 import org.apache.kafka.image.MetadataImage;
 
-/** DescribeCluster: returns the brokers that have the listener of the request. */
+/**
+ * DescribeCluster: returns the brokers that have the listener of the request, or a single node as
+ * its own controller.
+ */
 public final class DescribeClusterHandler implements RequestHandler {
   private final MetadataCache cache;
   private final boolean isCluster;
   private final AdvertisedAddress address;
   private final AccessControl access;
+  private final EndpointType type;
 
-  DescribeClusterHandler(MetadataCache cache, AdvertisedAddress address, AccessControl access) {
+  public DescribeClusterHandler(
+      MetadataCache cache, AdvertisedAddress address, AccessControl access, EndpointType type) {
+    this.type = type;
     this.cache = cache;
     this.isCluster = cache.settings().isCluster();
     this.address = address;
@@ -37,8 +43,7 @@ public final class DescribeClusterHandler implements RequestHandler {
   @Override
   public void handle(Request request, Responder responder) {
     DescribeClusterRequestData requested = request.body(DescribeClusterRequest.class).data();
-    responder.complete(
-        rejection(request, EndpointType.BROKER).orElseGet(() -> describe(request, requested)));
+    responder.complete(rejection(request, type).orElseGet(() -> describe(request, requested)));
   }
 
   /** The error response, if the request is for another type of endpoint than the one it reached. */
@@ -80,6 +85,7 @@ public final class DescribeClusterHandler implements RequestHandler {
     }
     DescribeClusterResponseData body =
         new DescribeClusterResponseData()
+            .setEndpointType(type.id())
             .setClusterId(node.clusterId())
             .setControllerId(ClusterView.controllerId(alive, node.nodeId()));
     for (Node broker : listed) {

@@ -12,6 +12,7 @@ import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestFaults;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
+import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -40,7 +41,8 @@ import org.apache.kafka.common.requests.IncrementalAlterConfigsRequest;
  * IncrementalAlterConfigs, which changes individual configs, and AlterConfigs, which replaces all
  * configs of a resource. Each resource succeeds or fails separately.
  */
-record AlterConfigsHandler(ConfigWriter writer, Supplier<GroupConfigs> groups, AccessControl access)
+record AlterConfigsHandler(
+    MetadataCache cache, ConfigWriter writer, Supplier<GroupConfigs> groups, AccessControl access)
     implements RequestHandler {
   /** A controller compares each appended or subtracted item with all items of the list. */
   private static final int MAX_LIST_ITEMS = 20_000;
@@ -84,12 +86,23 @@ record AlterConfigsHandler(ConfigWriter writer, Supplier<GroupConfigs> groups, A
       ConfigResource resource = entry.resource();
       try {
         ConfigChange change = parse(entry, request.apiKey() == ApiKeys.ALTER_CONFIGS);
-        new ConfigAccess(access, request).requireAlter(resource);
-        writer.validate(resource, change);
-        accepted.put(resource, change);
+        ConfigAccess client = new ConfigAccess(access, request);
+        if (resource.type() == ConfigResource.Type.BROKER_LOGGER && !change.replacesAll()) {
+          new LoggerLevels(cache)
+              .alter(client, resource.name(), change.steps().steps(), validateOnly);
+          errors.put(resource, ApiError.NONE);
+        } else {
+          client.requireAlter(resource);
+          writer.validate(resource, change);
+          accepted.put(resource, change);
+        }
       } catch (ApiException e) {
         errors.put(resource, ApiError.fromThrowable(e));
       }
+    }
+    if (accepted.isEmpty()) { // Log levels can change while there is no active controller.
+      responder.complete(response(request, entries, errors));
+      return;
     }
     responder.completeWhenDone(
         writer.write(request, accepted, validateOnly),
@@ -134,7 +147,10 @@ record AlterConfigsHandler(ConfigWriter writer, Supplier<GroupConfigs> groups, A
             entry.configs().stream().map(AlterConfigsHandler::step).toList(),
             name -> keys(type).get(name)),
         replacesAll,
-        type == ConfigResource.Type.GROUP ? wanted -> groups.get().check(wanted) : wanted -> {});
+        // ConfigRules rejects a group without a name, whatever its configs.
+        type == ConfigResource.Type.GROUP && !entry.name().isEmpty()
+            ? wanted -> groups.get().check(wanted)
+            : wanted -> {});
   }
 
   private static Map<String, ConfigKey> keys(ConfigResource.Type type) {

@@ -1,5 +1,6 @@
 package io.tidelog.handler.config;
 
+import io.tidelog.config.ServerSettings;
 import io.tidelog.protocol.Request;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.Permission;
@@ -27,6 +28,15 @@ record ConfigAccess(AccessControl access, Request request) {
       case GROUP -> require(Permission.ALTER_GROUP_CONFIGS, resource.name());
       default -> require(Permission.ALTER_CLUSTER_CONFIGS, Resource.CLUSTER_NAME);
     }
+  }
+
+  /** As in Kafka, a controller listener asks for another permission than a broker listener. */
+  void requireAlterLoggers(ServerSettings settings) {
+    require(
+        settings.isControllerListener(request.listenerName())
+            ? Permission.CLUSTER_ACTION
+            : Permission.ALTER_CLUSTER_CONFIGS,
+        Resource.CLUSTER_NAME);
   }
 
   private void require(Permission permission, String name) {

@@ -43,7 +43,7 @@ public final class ConfigApis {
     if (node.cluster().isPresent()) {
       RequestHandler alter =
           new AlterConfigsHandler(
-              new ForwardedConfigs(node.cluster().get()), groups, node.access());
+              cache, new ForwardedConfigs(node.cluster().get()), groups, node.access());
       configs = offLoop(new GiveUpHandler(node, alter), background);
       quotas = new ForwardingHandler(node.cluster().get());
       credentials = quotas;
@@ -51,7 +51,7 @@ public final class ConfigApis {
       Controller controller = node.controller();
       configs =
           new GiveUpHandler(
-              node, new AlterConfigsHandler(writerOf(controller), groups, node.access()));
+              node, new AlterConfigsHandler(cache, writerOf(controller), groups, node.access()));
       quotas =
           new AlterClientQuotasHandler(
               (request, edits, validateOnly) ->
@@ -65,7 +65,7 @@ public final class ConfigApis {
     }
     return Map.of(
         ApiKeys.DESCRIBE_CONFIGS,
-        new DescribeConfigsHandler(cache, node.access(), /* hasReplicas= */ true),
+        new DescribeConfigsHandler(cache, groups, node.access(), /* hasReplicas= */ true),
         ApiKeys.ALTER_CONFIGS,
         configs,
         ApiKeys.INCREMENTAL_ALTER_CONFIGS,
@@ -82,12 +82,7 @@ public final class ConfigApis {
         ApiKeys.ALTER_CLIENT_QUOTAS,
         quotas,
         ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS,
-        (request, responder) ->
-            responder.complete(
-                cache
-                    .image()
-                    .scram()
-                    .describe(request.body(DescribeUserScramCredentialsRequest.class).data())),
+        describeCredentials(cache),
         ApiKeys.ALTER_USER_SCRAM_CREDENTIALS,
         credentials);
   }
@@ -138,18 +133,32 @@ public final class ConfigApis {
     // Loading the group coordinator's settings would slow the startup of a controller.
     Supplier<GroupConfigs> groups =
         () -> new GroupConfigs(GroupSettings.of(cache.settings().explicit()));
-    RequestHandler alter = offLoop(new AlterConfigsHandler(configs, groups, access), background);
+    RequestHandler alter =
+        offLoop(new AlterConfigsHandler(cache, configs, groups, access), background);
     return Map.of(
         ApiKeys.DESCRIBE_CONFIGS,
-        offLoop(new DescribeConfigsHandler(cache, access, /* hasReplicas= */ false), background),
+        offLoop(
+            new DescribeConfigsHandler(cache, groups, access, /* hasReplicas= */ false),
+            background),
         ApiKeys.ALTER_CONFIGS,
         alter,
         ApiKeys.INCREMENTAL_ALTER_CONFIGS,
         alter,
         ApiKeys.ALTER_CLIENT_QUOTAS,
         new AlterClientQuotasHandler(quotas, background),
+        ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS,
+        describeCredentials(cache),
         ApiKeys.ALTER_USER_SCRAM_CREDENTIALS,
         new AlterUserScramCredentialsHandler(credentials));
+  }
+
+  private static RequestHandler describeCredentials(MetadataCache cache) {
+    return (request, responder) ->
+        responder.complete(
+            cache
+                .image()
+                .scram()
+                .describe(request.body(DescribeUserScramCredentialsRequest.class).data()));
   }
 
   private static RequestHandler offLoop(RequestHandler handler, Executor background) {

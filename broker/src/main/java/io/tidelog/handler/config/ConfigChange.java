@@ -2,6 +2,7 @@ package io.tidelog.handler.config;
 
 import io.tidelog.config.ConfigEdit;
 import io.tidelog.config.ConfigSteps;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
@@ -19,5 +20,10 @@ public record ConfigChange(
     Map<String, String> wanted = steps.apply(replacesAll ? Map.of() : current);
     check.accept(wanted);
     return wanted;
+  }
+
+  @Override
+  public List<String> namedConfigs(Map<String, String> wanted) {
+    return steps.steps().stream().map(ConfigSteps.Step::config).toList();
   }
 }

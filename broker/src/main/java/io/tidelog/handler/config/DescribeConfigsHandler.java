@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.ConfigEntry.ConfigSource;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.ConfigKey;
@@ -47,10 +48,16 @@ final class DescribeConfigsHandler implements RequestHandler {
 
   private final MetadataCache cache;
   private final ConfigDescriber describer;
+  private final Supplier<GroupConfigs> groups;
   private final AccessControl access;
   private final boolean hasReplicas;
 
-  DescribeConfigsHandler(MetadataCache cache, AccessControl access, boolean hasReplicas) {
+  DescribeConfigsHandler(
+      MetadataCache cache,
+      Supplier<GroupConfigs> groups,
+      AccessControl access,
+      boolean hasReplicas) {
+    this.groups = groups;
     this.hasReplicas = hasReplicas;
     this.cache = cache;
     this.describer = new ConfigDescriber(cache.configs());
@@ -125,7 +132,7 @@ final class DescribeConfigsHandler implements RequestHandler {
       case BROKER -> ofBroker(request, image, name);
       case GROUP -> ofGroup(image, name);
       case CLIENT_METRICS -> ofClientMetrics(image, name);
-      case BROKER_LOGGER -> ofLoggers(name);
+      case BROKER_LOGGER -> new LoggerLevels(cache).describe(name);
       default ->
           throw new InvalidRequestException(
               "Unsupported resource type: "
@@ -148,7 +155,14 @@ final class DescribeConfigsHandler implements RequestHandler {
       throw new InvalidRequestException("Group name must not be empty.");
     }
     Map<String, String> own = image.configs().configMapForResource(ConfigLookup.group(name));
-    return GroupConfigs.keys().stream().map(key -> groupConfig(image, own, key)).toList();
+    List<DescribedConfig> configs = new ArrayList<>();
+    for (ConfigKey key : GroupConfigs.keys()) {
+      DescribedConfig config = groupConfig(image, own, key);
+      if (!key.internalConfig || config.synonyms().get(0).source() != ConfigSource.DEFAULT_CONFIG) {
+        configs.add(config);
+      }
+    }
+    return configs;
   }
 
   private DescribedConfig groupConfig(MetadataImage image, Map<String, String> own, ConfigKey key) {
@@ -162,7 +176,7 @@ final class DescribeConfigsHandler implements RequestHandler {
         new ConfigValue(broker.name, TopicConfigs.defaultOf(broker), ConfigSource.DEFAULT_CONFIG));
     String first = synonyms.get(0).value();
     return DescribedConfig.of(
-        key, own.containsKey(key.name) ? first : GroupConfigs.ofServer(key, first), synonyms);
+        key, own.containsKey(key.name) ? first : groups.get().ofServer(key, first), synonyms);
   }
 
   private List<DescribedConfig> ofClientMetrics(MetadataImage image, String name) {
@@ -176,7 +190,7 @@ final class DescribeConfigsHandler implements RequestHandler {
     if (name.isEmpty()) {
       return describer.allBrokers(image.configs());
     }
-    checkId(name, " or empty string");
+    checkId(name);
     List<DescribedConfig> all = new ArrayList<>(describer.thisBroker(image.configs()));
     if (hasReplicas) {
       List<Healer.Unavailable> replicas = Healer.toGiveUp(cache);
@@ -195,32 +209,12 @@ final class DescribeConfigsHandler implements RequestHandler {
     return new DescribedConfig(name, ConfigDef.Type.STRING, null, value, List.of(), true);
   }
 
-  private List<DescribedConfig> ofLoggers(String name) {
-    if (name.isEmpty()) {
-      throw new InvalidRequestException("Broker id must not be empty");
-    }
-    checkId(name, "");
-    return LoggerLevels.now().entrySet().stream()
-        .map(logger -> loggerConfig(logger.getKey(), logger.getValue()))
-        .toList();
-  }
-
-  /** Kafka's tools only list loggers that have this source. */
-  private static DescribedConfig loggerConfig(String name, String level) {
-    ConfigValue value = new ConfigValue(name, level, ConfigSource.DYNAMIC_BROKER_LOGGER_CONFIG);
-    return new DescribedConfig(name, ConfigDef.Type.STRING, null, level, List.of(value), true);
-  }
-
-  private void checkId(String name, String otherwise) {
+  private void checkId(String name) {
     String expected = cache.configs().thisBroker().name();
     if (!name.equals(expected)) {
       throw new InvalidRequestException(
-          "Unexpected broker id, expected "
-              + expected
-              + otherwise
-              + ", but received "
-              + name
-              + ".");
+          "Unexpected broker id, expected %s or empty string, but received %s."
+              .formatted(expected, name));
     }
   }
 }

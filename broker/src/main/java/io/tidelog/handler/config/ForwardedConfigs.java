@@ -35,11 +35,9 @@ record ForwardedConfigs(ClusterControl cluster) implements ConfigWriter {
   @Override
   public CompletableFuture<Map<ConfigResource, ApiError>> write(
       Request request, Map<ConfigResource, ConfigChange> changes, boolean validateOnly) {
-    return changes.isEmpty()
-        ? CompletableFuture.completedFuture(Map.of())
-        : cluster
-            .forward(request, only(changes.keySet(), request))
-            .thenApply(ForwardedConfigs::errorsOf);
+    return cluster
+        .forward(request, only(changes.keySet(), request))
+        .thenApply(ForwardedConfigs::errorsOf);
   }
 
   private static Map<ConfigResource, ApiError> errorsOf(AbstractResponse response) {

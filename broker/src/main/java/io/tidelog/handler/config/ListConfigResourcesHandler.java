@@ -1,5 +1,6 @@
 package io.tidelog.handler.config;
 
+import io.tidelog.handler.common.Brokers;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
@@ -8,13 +9,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.ListConfigResourcesResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ListConfigResourcesRequest;
 
 /**
- * ListConfigResources: lists all topics, this broker and its loggers, and the groups and client
+ * ListConfigResources: lists all topics, the brokers and their loggers, and the groups and client
  * metrics subscriptions that have configs.
  */
 final class ListConfigResourcesHandler implements RequestHandler {
@@ -52,7 +54,7 @@ final class ListConfigResourcesHandler implements RequestHandler {
     }
     for (ConfigResource.Type type : OF_BROKER) {
       if (wanted.contains(type.id())) {
-        resources.add(resource(type, cache.configs().thisBroker().name()));
+        brokerIds(request).forEach(id -> resources.add(resource(type, id)));
       }
     }
     cache.image().configs().resourceData().keySet().stream()
@@ -60,6 +62,14 @@ final class ListConfigResourcesHandler implements RequestHandler {
         .filter(resource -> wanted.contains(resource.type().id()))
         .forEach(resource -> resources.add(resource(resource.type(), resource.name())));
     responder.complete(body.setConfigResources(resources));
+  }
+
+  private List<String> brokerIds(Request request) {
+    return cache.settings().isCluster()
+        ? Brokers.registered(cache.image(), request.listenerName()).stream()
+            .map(Node::idString)
+            .toList()
+        : List.of(cache.configs().thisBroker().name());
   }
 
   private static ListConfigResourcesResponseData.ConfigResource resource(

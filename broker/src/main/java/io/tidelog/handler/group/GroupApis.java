@@ -51,19 +51,18 @@ public final class GroupApis {
     handlers.put(ApiKeys.DESCRIBE_GROUPS, admin::describeClassic);
     handlers.put(ApiKeys.LIST_GROUPS, responses.handler(admin::list));
     handlers.put(ApiKeys.DELETE_GROUPS, admin::delete);
-    if (settings.offersConsumerProtocol()) {
-      FeatureGate gate = new FeatureGate(cache, GroupVersion.FEATURE_NAME);
-      handlers.put(ApiKeys.CONSUMER_GROUP_HEARTBEAT, gate.before(members::consumerHeartbeat));
-      handlers.put(ApiKeys.CONSUMER_GROUP_DESCRIBE, gate.before(admin::describeConsumer));
-    }
-    if (settings.offersStreamsProtocol()) {
-      FeatureGate gate = new FeatureGate(cache, StreamsVersion.FEATURE_NAME);
-      StreamsGroupHandlers streams = new StreamsGroupHandlers(groups, node.control(), access);
-      handlers.put(ApiKeys.STREAMS_GROUP_HEARTBEAT, gate.before(streams.heartbeat()));
-      handlers.put(ApiKeys.STREAMS_GROUP_DESCRIBE, gate.before(streams.description()));
-      handlers.put(
-          ApiKeys.STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE, gate.before(streams.topologyUpdate()));
-    }
+    FeatureGate consumerGate =
+        new FeatureGate(cache, GroupVersion.FEATURE_NAME, settings.offersConsumerProtocol());
+    handlers.put(ApiKeys.CONSUMER_GROUP_HEARTBEAT, consumerGate.before(members::consumerHeartbeat));
+    handlers.put(ApiKeys.CONSUMER_GROUP_DESCRIBE, consumerGate.before(admin::describeConsumer));
+    FeatureGate streamsGate =
+        new FeatureGate(cache, StreamsVersion.FEATURE_NAME, settings.offersStreamsProtocol());
+    StreamsGroupHandlers streams = new StreamsGroupHandlers(groups, node.control(), access);
+    handlers.put(ApiKeys.STREAMS_GROUP_HEARTBEAT, streamsGate.before(streams.heartbeat()));
+    handlers.put(ApiKeys.STREAMS_GROUP_DESCRIBE, streamsGate.before(streams.description()));
+    handlers.put(
+        ApiKeys.STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE,
+        streamsGate.before(streams.topologyUpdate()));
     addShareGroups(handlers, groups, cache, access);
     return handlers;
   }
@@ -75,7 +74,7 @@ public final class GroupApis {
       MetadataCache cache,
       AccessControl access) {
     RequestHandler forClients =
-        new FeatureGate(cache, ShareVersion.FEATURE_NAME)
+        new FeatureGate(cache, ShareVersion.FEATURE_NAME, /* isEnabled= */ true)
             .before(
                 (request, responder) ->
                     new ShareGroupHandlers(groups, cache, access, request, responder).handle());

@@ -4,6 +4,7 @@ import io.tidelog.handler.common.LogErrors;
 import io.tidelog.handler.common.PartitionLookup;
 import io.tidelog.protocol.EventLoop;
 import io.tidelog.protocol.Responder;
+import io.tidelog.protocol.SliceRecords;
 import io.tidelog.share.Demand;
 import io.tidelog.share.PartitionId;
 import io.tidelog.share.SharePartition;
@@ -13,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -26,7 +28,8 @@ import org.apache.kafka.common.protocol.Errors;
 
 /**
  * The part of a ShareFetch that acquires records, and waits while there are none. It responds as
- * soon as it has any. Runs on one event loop; any thread may call {@link #wake}.
+ * soon as it has any and the disk has been read for the other partitions. Runs on one event loop;
+ * any thread may call {@link #wake}.
  */
 final class ShareFetch implements SharePartition.Waiter {
   static final byte RECORD_LIMIT = 1;
@@ -75,6 +78,10 @@ final class ShareFetch implements SharePartition.Waiter {
   private boolean isDone;
   private int bytes;
   private long records;
+  private int partitionsWithRecords;
+
+  /** The reads that were under way when the first records were acquired; null until then. */
+  private CompletableFuture<?> diskReads;
 
   /**
    * @param maxBytes the broker's limit
@@ -149,13 +156,45 @@ final class ShareFetch implements SharePartition.Waiter {
     if (needsMoreBytes) {
       needsMoreBytes = !isExpired && !hasMinBytes();
     }
+    boolean hasReadDisk = diskReads != null && diskReads.isDone();
     if (!needsMoreBytes && session.isOpen()) {
       acquire();
     }
-    if (isExpired || mustRespond || records > 0 || results.size() == targets.size()) {
-      abandon();
+    boolean isComplete = isExpired || mustRespond || results.size() == targets.size();
+    if (isComplete || (records > 0 && (hasReadDisk || isFull() || !awaitDiskReads()))) {
+      stopWaiting();
       then.accept(results);
     }
+  }
+
+  /**
+   * Records count as cold two seconds after their append. Kafka returns them together with newer
+   * ones, so the fetch waits for one round of reads.
+   *
+   * @return false if there is nothing to wait for
+   */
+  private boolean awaitDiskReads() {
+    if (diskReads == null) {
+      List<CompletableFuture<?>> reads = new ArrayList<>();
+      for (Target target : targets) {
+        if (!results.containsKey(target.id)) {
+          target.share.diskRead().ifPresent(reads::add);
+        }
+      }
+      if (reads.isEmpty()) {
+        return false;
+      }
+      unwatchAll();
+      diskReads = CompletableFuture.allOf(reads.toArray(CompletableFuture<?>[]::new));
+      CompletableFuture<?> unused = diskReads.whenComplete((done, failure) -> wake());
+    }
+    return true;
+  }
+
+  private boolean isFull() {
+    return records >= data.maxRecords()
+        || bytes >= maxBytes
+        || partitionsWithRecords == MAX_PARTITIONS_WITH_RECORDS;
   }
 
   private boolean hasMinBytes() {
@@ -174,13 +213,9 @@ final class ShareFetch implements SharePartition.Waiter {
   }
 
   private void acquire() {
-    int served = 0;
     for (Target target : targets) {
       PartitionLookup found = open(target);
-      if (found == null
-          || records >= data.maxRecords()
-          || bytes >= maxBytes
-          || served == MAX_PARTITIONS_WITH_RECORDS) {
+      if (found == null || isFull()) {
         continue;
       }
       Demand demand =
@@ -196,7 +231,7 @@ final class ShareFetch implements SharePartition.Waiter {
             target.share.fetch(demand, maxBytes - bytes, isFirst, waiter, disk);
         if (fetched != null) {
           add(target, found, fetched);
-          served++;
+          partitionsWithRecords++;
         }
       } catch (IOException | RuntimeException e) {
         fail(target, found, e);
@@ -258,13 +293,30 @@ final class ShareFetch implements SharePartition.Waiter {
         ShareResponses.empty(target.id).setErrorCode(error.code()).setErrorMessage(message));
   }
 
-  /** Stops waiting. It holds no records while it waits. */
+  /**
+   * Closing the connection closes the session, which releases the locks of the acquired records.
+   */
   private void abandon() {
+    if (!isDone) {
+      stopWaiting();
+      for (PartitionData result : results.values()) {
+        if (result.records() instanceof SliceRecords slice) {
+          slice.release();
+        }
+      }
+    }
+  }
+
+  private void stopWaiting() {
     isDone = true;
     if (timeout != null) {
       timeout.cancel();
       purgatory.fetches.remove(this);
     }
+    unwatchAll();
+  }
+
+  private void unwatchAll() {
     for (Target target : targets) {
       if (target.share != null) {
         target.share.unwatch(this);

@@ -14,7 +14,6 @@ import io.tidelog.security.acl.Permission;
 import io.tidelog.store.Scheduler.Lane;
 import io.tidelog.store.Surroundings;
 import java.util.Comparator;
-import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -76,10 +75,8 @@ public final class TokenApis {
   /** The handlers of a broker. A single node also schedules the removal of expired tokens. */
   public static Map<ApiKeys, RequestHandler> handlers(CombinedNode node, Surroundings around) {
     ServerSettings settings = node.cache().settings();
-    DelegationTokens tokens;
     TokenWriter writer;
     if (node.cluster().isPresent()) {
-      tokens = DelegationTokens.readOnly(settings, around.clock());
       writer =
           request ->
               node.cluster()
@@ -87,8 +84,8 @@ public final class TokenApis {
                   .forward(request, request.body())
                   .thenApply(AbstractResponse::data);
     } else {
-      tokens = node.controller().delegationTokens(settings, around.clock());
-      SingleNodeTokens own = new SingleNodeTokens(tokens);
+      SingleNodeTokens own =
+          new SingleNodeTokens(node.controller().delegationTokens(settings, around.clock()));
       if (DelegationTokens.areEnabled(settings)) {
         around
             .scheduler()
@@ -97,16 +94,7 @@ public final class TokenApis {
       }
       writer = withinShares(node.cache(), own);
     }
-    TokenApis apis = new TokenApis(node.cache(), node.access(), writer, false);
-    Map<ApiKeys, RequestHandler> handlers = new EnumMap<>(apis.changes());
-    handlers.put(
-        ApiKeys.DESCRIBE_DELEGATION_TOKEN,
-        (request, responder) ->
-            Background.run(
-                around.scheduler().lane(Lane.REQUESTS)::execute,
-                responder,
-                () -> responder.complete(apis.describe(request, tokens))));
-    return handlers;
+    return new TokenApis(node.cache(), node.access(), writer, false).all(around);
   }
 
   /** A writer that creates only the tokens that fit. For a node that writes the metadata. */
@@ -119,13 +107,22 @@ public final class TokenApis {
             : writer.write(request);
   }
 
-  /** The handlers that change tokens. */
-  public Map<ApiKeys, RequestHandler> changes() {
+  /** The handlers of all four APIs. */
+  public Map<ApiKeys, RequestHandler> all(Surroundings around) {
+    DelegationTokens tokens = DelegationTokens.readOnly(cache.settings(), around.clock());
     return Map.of(
+        ApiKeys.DESCRIBE_DELEGATION_TOKEN,
+        (request, responder) ->
+            Background.run(
+                around.scheduler().lane(Lane.REQUESTS)::execute,
+                responder,
+                () -> responder.complete(describe(request, tokens))),
         ApiKeys.CREATE_DELEGATION_TOKEN,
-            (request, responder) -> responder.completeWhenDone(create(request)),
-        ApiKeys.RENEW_DELEGATION_TOKEN, this::setExpiry,
-        ApiKeys.EXPIRE_DELEGATION_TOKEN, this::setExpiry);
+        (request, responder) -> responder.completeWhenDone(create(request)),
+        ApiKeys.RENEW_DELEGATION_TOKEN,
+        this::setExpiry,
+        ApiKeys.EXPIRE_DELEGATION_TOKEN,
+        this::setExpiry);
   }
 
   /** A token must not be able to outlive itself by creating or renewing tokens. */

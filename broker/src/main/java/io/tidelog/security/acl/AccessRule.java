@@ -1,5 +1,6 @@
 package io.tidelog.security.acl;
 
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -18,7 +19,9 @@ public record AccessRule(List<Permission> required, List<Permission> inHandler) 
   }
 
   AccessRule andHandlerChecks(Permission... permissions) {
-    return new AccessRule(required, List.of(permissions));
+    List<Permission> all = new ArrayList<>(inHandler);
+    all.addAll(List.of(permissions));
+    return new AccessRule(required, all);
   }
 
   boolean declares(Permission permission) {

@@ -40,6 +40,7 @@ public final class ControllerRules {
           requires(CLUSTER_ACTION);
       case DESCRIBE_CLUSTER ->
           requires(ALTER_CLUSTER).andHandlerChecks(Permission.DESCRIBE_CLUSTER);
+      case INCREMENTAL_ALTER_CONFIGS -> ApiRules.of(api).andHandlerChecks(CLUSTER_ACTION);
       default -> ApiRules.of(api);
     };
   }

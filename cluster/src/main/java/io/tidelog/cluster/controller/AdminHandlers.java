@@ -97,7 +97,8 @@ final class AdminHandlers {
             isForwarded);
     handlers.putAll(AdminApis.topics(image.cache(), topics, access));
     handlers.put(ApiKeys.DELETE_TOPICS, onCurrentImage(handlers.get(ApiKeys.DELETE_TOPICS)));
-    handlers.putAll(new TokenApis(image.cache(), access, tokens, isForwarded).changes());
+    handlers.putAll(
+        new TokenApis(image.cache(), access, tokens, isForwarded).all(context.around()));
     handlers.put(ApiKeys.DESCRIBE_CLUSTER, new DescribeControllers(context, raft, image, access));
     handlers.put(
         ApiKeys.LIST_PARTITION_REASSIGNMENTS,

@@ -90,6 +90,8 @@ public final class ControllerNode {
                     context.nodeId(), features, List.copyOf(context.cluster().voters().keySet())))
             .setConfigSchema(ControllerConfigs.schema())
             .setConfigurationValidator(new ControllerConfigs(image.cache()))
+            .setCreateTopicPolicy(context.host().policies().topics())
+            .setAlterConfigPolicy(context.host().policies().configs())
             .setStaticConfig(Map.copyOf(settings.explicit()))
             // Kafka logs an error for each event that waits 2 s, as all do without a majority.
             .setControllerPerformanceAlwaysLogThresholdMs(TimeUnit.DAYS.toMillis(1))

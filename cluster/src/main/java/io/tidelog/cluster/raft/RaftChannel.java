@@ -208,7 +208,8 @@ final class RaftChannel implements NetworkChannel {
       RaftRequest.Outbound request, AbstractResponse response, Throwable failure) {
     observer.accept(request.destination(), failure);
     ApiKeys api = ApiKeys.forId(request.data().apiKey());
-    if (failure instanceof UnsupportedVersionException) {
+    // The listener of a single node lacks Fetch. That is a wrong setting, and reported below.
+    if (failure instanceof UnsupportedVersionException && api != ApiKeys.FETCH) {
       return RaftUtil.errorResponse(api, Errors.UNSUPPORTED_VERSION);
     }
     Node node = request.destination();

@@ -21,6 +21,7 @@ import static org.apache.kafka.common.protocol.Errors.RESOURCE_NOT_FOUND;
 import static org.apache.kafka.common.protocol.Errors.TOPIC_ALREADY_EXISTS;
 import static org.apache.kafka.common.protocol.Errors.TOPIC_AUTHORIZATION_FAILED;
 import static org.apache.kafka.common.protocol.Errors.UNACCEPTABLE_CREDENTIAL;
+import static org.apache.kafka.common.protocol.Errors.UNKNOWN_SERVER_ERROR;
 import static org.apache.kafka.common.protocol.Errors.UNKNOWN_TOPIC_OR_PARTITION;
 
 import io.tidelog.testkit.kafka.RawClient;
@@ -47,6 +48,8 @@ import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.DeleteAclsRequestData;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
+import org.apache.kafka.common.message.DescribeDelegationTokenRequestData;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.ElectLeadersRequestData;
 import org.apache.kafka.common.message.ExpireDelegationTokenRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
@@ -124,7 +127,43 @@ final class AdminTable {
                 "unknown controller",
                 new UnregisterControllerRequestData().setControllerId(7),
                 CONTROLLER_ID_NOT_REGISTERED));
+    table.each(
+        ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS,
+        name -> table.add("all users", new DescribeUserScramCredentialsRequestData()));
+    table.each(
+        ApiKeys.DESCRIBE_DELEGATION_TOKEN,
+        name -> table.addAsGuest("own tokens", new DescribeDelegationTokenRequestData()));
+    table.policies();
     return table.rows;
+  }
+
+  /** The nodes have {@link RecordingPolicy}. */
+  private void policies() {
+    version = ApiKeys.CREATE_TOPICS.latestVersion();
+    add(
+        "policies fail single topics",
+        create(
+            topic("violating", 1),
+            topic("throwing", 1),
+            topic("unlinked", 1),
+            topic("allowed", -1)),
+        POLICY_VIOLATION,
+        UNKNOWN_SERVER_ERROR,
+        UNKNOWN_SERVER_ERROR);
+    CreatableTopic assigned = topic("assigned", -1).setReplicationFactor((short) -1);
+    assigned
+        .assignments()
+        .add(new CreateTopicsRequestData.CreatableReplicaAssignment().setBrokerIds(List.of(1)));
+    add("with assignments", create(assigned));
+    version = 1;
+    String config = "streams.num.warmup.replicas";
+    add("policy rejects", step(0, GROUP, "violating", config, "5"), POLICY_VIOLATION);
+    add("policy throws", step(0, GROUP, "throwing", config, "5"), UNKNOWN_SERVER_ERROR);
+    add("policy lacks a class", step(0, GROUP, "unlinked", config, "5"), UNKNOWN_SERVER_ERROR);
+    add("no group name", step(0, GROUP, "", config, "-1"), INVALID_REQUEST);
+    add("internal group config", step(0, GROUP, "allowed", config, "5"));
+    add("unchanged value", step(0, GROUP, "allowed", config, "5"));
+    add("implicit deletion", whole(GROUP, "allowed", "streams.num.standby.replicas", "1"));
   }
 
   private void each(ApiKeys api, Consumer<String> rowsOfName) {
@@ -307,6 +346,10 @@ final class AdminTable {
     add("append", step(2, TOPIC, name, "cleanup.policy", "compact"));
     add("append to a number", step(2, TOPIC, name, "retention.ms", "1"), INVALID_CONFIG);
     add("subtract", step(3, TOPIC, name, "cleanup.policy", "delete"));
+    addAsGuest(
+        "log level",
+        step(0, ConfigResource.Type.BROKER_LOGGER.id(), "1", "root", "INFO"),
+        CLUSTER_AUTHORIZATION_FAILED);
     add("unknown operation", step(9, TOPIC, name, "retention.ms", "1"), INVALID_REQUEST);
     add("only validated", step(0, TOPIC, name, "retention.ms", "1").setValidateOnly(true));
   }

@@ -21,6 +21,7 @@ import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.ApiMessageType.ListenerType;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
@@ -28,6 +29,8 @@ import org.apache.kafka.common.message.CreateDelegationTokenRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.EnvelopeRequestData;
 import org.apache.kafka.common.message.ExpireDelegationTokenRequestData;
+import org.apache.kafka.common.message.ListConfigResourcesRequestData;
+import org.apache.kafka.common.message.ListConfigResourcesResponseData;
 import org.apache.kafka.common.message.VoteRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -85,7 +88,7 @@ class DedicatedControllerTest {
     settings.put(
         "listener.name.users.plain.sasl.jaas.config",
         "org.apache.kafka.common.security.plain.PlainLoginModule required"
-            + " user_nobody=\"secret\" user_node=\"secret\";");
+            + " user_nobody=\"secret\" user_operator=\"secret\" user_node=\"secret\";");
     settings.put(
         "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
     settings.put("super.users", "User:ANONYMOUS");
@@ -147,10 +150,8 @@ class DedicatedControllerTest {
                       .setClientSoftwareName("test")
                       .setClientSoftwareVersion("1"));
 
-      // Kafka advertises these two, but has no handler for them.
       Set<ApiKeys> served = EnumSet.copyOf(ApiKeys.apisForListener(ListenerType.CONTROLLER));
-      served.remove(ApiKeys.DESCRIBE_DELEGATION_TOKEN);
-      served.remove(ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS);
+
       assertThat(response.data().apiKeys().stream().map(ApiVersion::apiKey).map(ApiKeys::forId))
           .containsExactlyInAnyOrderElementsOf(served);
     }
@@ -253,6 +254,39 @@ class DedicatedControllerTest {
     assertThat(cluster.broker(1).isBroker()).isFalse();
     try (Admin admin = Admin.create(Map.of("bootstrap.servers", cluster.address(2)))) {
       await("the broker serves", () -> admin.describeCluster().nodes().get().size() == 1);
+    }
+  }
+
+  @Test
+  void altering_log_levels_on_a_controller_needs_cluster_action() throws Exception {
+    var request = AdminTable.step(0, ConfigResource.Type.BROKER_LOGGER.id(), "1", "root", "INFO");
+    // This JVM has its own logging, so a permitted request fails later.
+    var expected =
+        Map.of(
+            AclOperation.ALTER_CONFIGS, DENIED, AclOperation.CLUSTER_ACTION, Errors.INVALID_CONFIG);
+    try (RawClient wire = loggedIn("operator")) {
+      for (AclOperation operation :
+          List.of(AclOperation.ALTER_CONFIGS, AclOperation.CLUSTER_ACTION)) {
+        AclBinding acl = grant("operator", operation, ResourceType.CLUSTER, "kafka-cluster");
+        assertThat(wire.errorOf(request, 1)).isEqualTo(expected.get(operation));
+        superUser.deleteAcls(List.of(acl.toFilter())).all().get();
+      }
+    }
+  }
+
+  @Test
+  void a_broker_lists_the_config_resources_of_all_brokers() throws Exception {
+    cluster.start(3);
+    var request =
+        new ListConfigResourcesRequestData()
+            .setResourceTypes(
+                List.of(ConfigResource.Type.BROKER.id(), ConfigResource.Type.BROKER_LOGGER.id()));
+    try (RawClient wire = RawClient.connect(cluster.address(3))) {
+      assertThat(((ListConfigResourcesResponseData) wire.call(request).data()).configResources())
+          .extracting(resource -> resource.resourceName())
+          .containsExactly("2", "3", "2", "3");
+    } finally {
+      cluster.stop(3);
     }
   }
 }

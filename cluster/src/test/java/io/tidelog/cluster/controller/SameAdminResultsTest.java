@@ -1,13 +1,16 @@
 package io.tidelog.cluster.controller;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
+import io.tidelog.broker.BrokerStartException;
 import io.tidelog.broker.Parts;
 import io.tidelog.cluster.TestCluster;
 import io.tidelog.config.ConfigLookup;
+import io.tidelog.testkit.Ports;
 import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -28,8 +31,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** Sends {@link AdminTable} to a single node, to a broker of a cluster and to a controller. */
+/**
+ * Sends {@link AdminTable} to both listeners of a single node, to a broker of a cluster and to a
+ * controller.
+ */
 class SameAdminResultsTest {
   private static final String LOGIN =
       "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"admin\" password=\"secret\" user_admin=\"secret\" user_guest=\"secret\";";
@@ -55,22 +63,27 @@ class SameAdminResultsTest {
     settings.put("super.users", "User:admin");
     settings.put("delegation.token.secret.key", "key");
     settings.put("tidelog.max.partitions", "100");
+    settings.put("listener.name.controller.plain.sasl.jaas.config", LOGIN);
+    settings.put("create.topic.policy.class.name", RecordingPolicy.class.getName());
+    settings.put("alter.config.policy.class.name", RecordingPolicy.class.getName());
     return settings;
   }
 
-  private Target singleNode() throws IOException {
+  private Target singleNode(String name, boolean isDirect) throws IOException {
     Map<String, String> settings = secured();
     settings.put("node.id", "1");
-    settings.put("listeners", "PLAINTEXT://127.0.0.1:0");
-    settings.put("log.dirs", root.resolve("single").toString());
+    String controller = "127.0.0.1:" + Ports.free();
+    settings.put("controller.listener.names", "CONTROLLER");
+    settings.put("listeners", "PLAINTEXT://127.0.0.1:0,CONTROLLER://" + controller);
+    settings.put("log.dirs", root.resolve(name).toString());
     Broker node = Broker.start(BrokerSettings.of(settings));
     parts.add(node::close);
-    return connect("single node", node, "127.0.0.1:" + node.port());
+    return connect(name, node, isDirect ? controller : "127.0.0.1:" + node.port());
   }
 
   private Target cluster(String name, boolean isDirect) throws IOException {
     Map<String, String> settings = secured();
-    settings.put("listener.name.controller.plain.sasl.jaas.config", LOGIN);
+
     settings.put("inter.broker.listener.name", "PLAINTEXT");
     settings.put("sasl.mechanism.inter.broker.protocol", "PLAIN");
     settings.put("sasl.mechanism.controller.protocol", "PLAIN");
@@ -92,7 +105,11 @@ class SameAdminResultsTest {
   @TestFactory
   Stream<DynamicTest> every_request_has_the_same_errors_and_effects() throws IOException {
     List<Target> targets =
-        List.of(singleNode(), cluster("broker", false), cluster("controller", true));
+        List.of(
+            singleNode("single", false),
+            singleNode("single-controller", true),
+            cluster("broker", false),
+            cluster("controller", true));
     return Stream.concat(
         AdminTable.rows().stream()
             .map(
@@ -104,7 +121,9 @@ class SameAdminResultsTest {
                                 row.version(),
                                 row.claim()),
                         () -> check(row, targets))),
-        Stream.of(dynamicTest("the metadata is the same", () -> compareMetadata(targets))));
+        Stream.of(
+            dynamicTest("the metadata is the same", () -> compareMetadata(targets)),
+            dynamicTest("the policies get the same calls", () -> comparePolicyCalls(targets))));
   }
 
   private static void check(AdminTable.Row row, List<Target> targets) throws IOException {
@@ -125,6 +144,34 @@ class SameAdminResultsTest {
         .allSatisfy(
             (target, errors) ->
                 assertThat(errors).as(target).containsExactlyInAnyOrderElementsOf(row.errors()));
+  }
+
+  private void comparePolicyCalls(List<Target> targets) throws IOException {
+    parts.close();
+    List<List<String>> calls =
+        targets.stream()
+            .map(target -> target.node().internals().node().cache().settings().text("log.dirs"))
+            .map(RecordingPolicy.CALLS::remove)
+            .toList();
+    assertThat(calls.get(0)).endsWith("close", "close");
+    assertThat(calls)
+        .allSatisfy(ofNode -> assertThat(ofNode).containsExactlyInAnyOrderElementsOf(calls.get(0)));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "create.topic.policy.class.name, com.example.Missing, not on the class path",
+    "alter.config.policy.class.name, java.lang.String, AlterConfigPolicy"
+  })
+  void an_unusable_policy_stops_startup_with_its_name_before_any_file_is_written(
+      String setting, String className, String problem) throws IOException {
+    BrokerSettings inCluster = BrokerSettings.of(new TestCluster(root, 1, Map.of()).settingsOf(1));
+    for (BrokerSettings settings : List.of(BrokerSettings.embedded(root), inCluster)) {
+      assertThatThrownBy(() -> Broker.start(settings.with(setting, className)).close())
+          .isInstanceOf(BrokerStartException.class)
+          .hasMessageContainingAll(setting, className, problem);
+    }
+    assertThat(root).isEmptyDirectory();
   }
 
   private static void compareMetadata(List<Target> targets) {
