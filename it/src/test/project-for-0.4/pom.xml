@@ -12,6 +12,7 @@
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-broker</artifactId><version>${tidelog.version}</version></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-tiered</artifactId><version>${tidelog.version}</version></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-console</artifactId><version>${tidelog.version}</version></dependency>
+    <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-embedded</artifactId><version>${tidelog.version}</version></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><version>5.14.4</version><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><version>4.3.0</version><scope>test</scope></dependency>
   </dependencies>

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.config.Build;
 import io.tidelog.testkit.ChildJvm;
-import io.tidelog.testkit.Ports;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -86,7 +85,7 @@ class ExamplesIT {
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
   void a_pom_for_release_0_4_still_gets_the_backup_and_the_registry(@TempDir Path work)
       throws Exception {
-    assertPasses(Path.of("src/test/project-for-0.4"), 1, work);
+    assertPasses(Path.of("src/test/project-for-0.4"), 2, work);
   }
 
   private static void assertPasses(Path source, int tests, Path work) throws Exception {
@@ -106,7 +105,6 @@ class ExamplesIT {
                 "-Dmaven.repo.local=" + repository,
                 "-Dtidelog.version=" + Build.VERSION,
                 "-DargLine=" + quick,
-                "-Dfree.port=" + Ports.free(),
                 "test")
             .directory(work.toFile())
             .redirectErrorStream(true)
