@@ -46,7 +46,7 @@ for (const [type, [name, part, ...texts]] of Object.entries(FORMATS)) {
   assert.equal(await confluent().register(subject, second), id)
   assert.equal(await confluent().getVersion(subject, second), 2)
   assert.equal(await confluent().testSubjectCompatibility(subject, broken), false)
-  await fails(409, confluent().register(subject, broken))
+  await fails(40901, confluent().register(subject, broken))
   await fails(42201, confluent().register(subject, { ...first, schema: '{' }))
   await fails(40401, confluent().getAllVersions('none'))
   await fails(40402, confluent().getSchemaMetadata(subject, 9))

@@ -58,7 +58,7 @@ for kind, texts in VERSIONS.items():
     assert client().get_latest_version(subject).schema_id == ids[1]
     assert client().lookup_schema(subject, client().get_schema(ids[0])).version == 1
     assert client().test_compatibility(subject, second) and not client().test_compatibility(subject, broken)
-    fails(409, lambda: client().register_schema(subject, broken))
+    fails(40901, lambda: client().register_schema(subject, broken))
     fails(42201, lambda: client().register_schema(subject, Schema("{", kind)))
     fails(40403, lambda: client().lookup_schema(subject, broken))
     fails(40403, lambda: client().get_schema(999999))

@@ -60,7 +60,7 @@ class JavaClient {
 
     AvroSchema broken = schema(",{'name':'c','type':'int'}");
     assert client().testCompatibilityVerbose("java-value", broken).get(0).contains("c");
-    fails(409, () -> client().register("java-value", broken));
+    fails(40901, () -> client().register("java-value", broken));
     fails(40401, () -> client().getAllVersions("none"));
     fails(40402, () -> client().getSchemaMetadata("java-value", 9));
     fails(40403, () -> client().getSchemaById(999_999));

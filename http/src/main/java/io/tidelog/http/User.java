@@ -56,6 +56,11 @@ public final class User {
     return may(onCluster, Resource.CLUSTER_NAME);
   }
 
+  /** Writes a denial to the audit log, for a response that does not admit it. */
+  public void audit(Permission permission, String resource) {
+    ask(permission, resource, true);
+  }
+
   /**
    * Requires a permission. A denial goes to the audit log.
    *

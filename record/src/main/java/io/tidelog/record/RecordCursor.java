@@ -1,5 +1,6 @@
 package io.tidelog.record;
 
+import io.tidelog.disk.Internal;
 import io.tidelog.record.InvalidBatchException.Reason;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -182,6 +183,20 @@ public final class RecordCursor {
   public HeaderCursor headers() {
     headers.open(bytes.slice(headersStart, bodyEnd - headersStart), headerCount);
     return headers;
+  }
+
+  /** The value of the last header with this key; null if there is none. */
+  @Internal
+  public ByteBuffer lastHeader(ByteBuffer key) {
+    ByteBuffer value = null;
+    if (headerCount > 0) {
+      for (HeaderCursor header = headers(); header.next(); ) {
+        if (header.key().equals(key)) {
+          value = header.value();
+        }
+      }
+    }
+    return value;
   }
 
   /** The encoded key, value and headers, starting at the key length. */

@@ -25,6 +25,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,6 +33,10 @@ import org.slf4j.LoggerFactory;
 public final class RegistryServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RegistryServer.class);
   private static final String NAME = "registry";
+
+  /** How containers name their host. Nobody can register a name under .internal to rebind it. */
+  private static final List<String> CONTAINER_HOSTS =
+      List.of("host.docker.internal", "host.containers.internal", "host.testcontainers.internal");
 
   private final SchemaStore store;
   private final Site site;
@@ -53,7 +58,10 @@ public final class RegistryServer implements AutoCloseable {
     Scope scope = HttpSettings.isLoopback(endpoint.address()) ? Scope.LOOPBACK : Scope.ANY_NAME;
     this.site =
         new Site(
-            Site.Mode.REGISTRY, RegistryApi.routesOf(store), new SiteCheck(scope, hosts), gate);
+            Site.Mode.REGISTRY,
+            RegistryApi.routesOf(store),
+            new SiteCheck(scope, Stream.concat(hosts.stream(), CONTAINER_HOSTS.stream()).toList()),
+            gate);
     try {
       this.server = WebServer.start(endpoint, connections, site, System::nanoTime);
     } catch (ListenException e) {

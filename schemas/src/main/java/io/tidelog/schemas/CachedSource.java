@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 
 /**
  * Spares a source, and those who wait for it. A source that has failed is left alone for a while.
@@ -52,6 +53,11 @@ final class CachedSource implements SchemaSource {
   @Override
   public Optional<Registered> byId(int id) throws IOException {
     return find(id, 0, () -> source.byId(id));
+  }
+
+  @Override
+  public Optional<Registered> byGuid(UUID guid) throws IOException {
+    return find(guid, 0, () -> source.byGuid(guid));
   }
 
   @Override

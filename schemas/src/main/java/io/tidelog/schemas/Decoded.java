@@ -9,7 +9,7 @@ import java.util.List;
  *
  * @param json compact UTF-8 on one line; null on failure
  * @param error a lower-case clause that may hold users' text; null on success
- * @param id null without a prefix
+ * @param id null without a prefix, and for a GUID whose id is unknown
  * @param schema null if none was found
  * @param name the full name of the record or message, or null
  * @param fields null unless they were asked for and there is a schema

@@ -15,18 +15,26 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
+import java.util.function.Supplier;
 
 /**
  * Finds the schema of a key or a value, and decodes it. Confluent's prefix is a zero byte and the
- * schema's id in four bytes, big-endian.
+ * schema's id in four bytes, big-endian. A header may hold the prefix instead, or the byte 1 and a
+ * GUID. Protobuf's message indexes are then in the header too.
  */
 public final class Schemas implements AutoCloseable {
   public static final int PREFIX_BYTES = 5;
+  public static final String KEY_HEADER = "__key_schema_id";
+  public static final String VALUE_HEADER = "__value_schema_id";
+
+  private static final int GUID_PREFIX_BYTES = 17;
 
   /** A parsed schema takes about ten times its text. */
   private static final long MAX_CACHED_CHARS = Schema.MAX_CHARS;
 
   private static final int LOOK_UP_WORK = 64 << 10;
+  private static final String TOO_LARGE = "it has more than " + Decoding.MAX_BYTES + " bytes";
 
   /** Registries count ids from 1 or from 100,001. */
   private static final int MAX_LIKELY_ID = 1 << 20;
@@ -44,7 +52,7 @@ public final class Schemas implements AutoCloseable {
   private final List<SchemaSource> sources = new ArrayList<>();
   private final InstantSource clock;
   private final Cache<Texts, Result> parsed;
-  private final Cache<Integer, Result> byId = new Cache<>(MAX_CACHED_CHARS);
+  private final Cache<Object, Result> byIdOrGuid = new Cache<>(MAX_CACHED_CHARS);
 
   /**
    * @param sources in the order in which they are asked
@@ -89,6 +97,38 @@ public final class Schemas implements AutoCloseable {
     return decode(bytes, file, false);
   }
 
+  /**
+   * Decodes a key or value whose schema id may be in a header.
+   *
+   * @param header the value of the last {@link #KEY_HEADER} or {@link #VALUE_HEADER}; may be null
+   */
+  public Decoded decode(ByteBuffer bytes, ByteBuffer header, SchemaFile file) {
+    if (bytes == null || header == null) {
+      return decode(bytes, file);
+    }
+    Integer id = id(header);
+    ByteBuffer prefix = header.slice();
+    if (id == null && (prefix.remaining() < GUID_PREFIX_BYTES || prefix.get(0) != 1)) {
+      return failure("its header holds neither a schema id nor a GUID", null, 0);
+    } else if (bytes.remaining() > Decoding.MAX_BYTES - prefix.remaining()) {
+      return failure(TOO_LARGE, id, 0);
+    }
+    ByteBuffer whole = ByteBuffer.allocate(prefix.remaining() + bytes.remaining());
+    whole.put(prefix).put(bytes.duplicate()).flip();
+    int start = id == null ? GUID_PREFIX_BYTES : PREFIX_BYTES;
+    Decoded byFile =
+        file == null ? null : run(whole, start, id, file.schema, file.message, false, 0);
+    if (byFile != null && byFile.error() == null) {
+      return byFile;
+    }
+    Decoded registered = id == null ? byGuid(whole) : byId(whole, id, false);
+    return byFile != null && registered.schema() == null ? byFile : registered;
+  }
+
+  private static Decoded failure(String error, Integer id, long work) {
+    return new Decoded(null, error, id, null, null, null, work);
+  }
+
   /** As {@link #decode}, with the places of the first fields. */
   public Decoded locate(ByteBuffer bytes, SchemaFile file) {
     return decode(bytes, file, true);
@@ -100,8 +140,7 @@ public final class Schemas implements AutoCloseable {
       return null;
     }
     if (buffer.remaining() > Decoding.MAX_BYTES) {
-      String error = "it has more than " + Decoding.MAX_BYTES + " bytes";
-      return new Decoded(null, error, id, null, null, null, 0);
+      return failure(TOO_LARGE, id, 0);
     }
     if (file == null) {
       return byId(buffer, id, findsFields);
@@ -110,11 +149,11 @@ public final class Schemas implements AutoCloseable {
     Decoded plain =
         mayBePrefixed && Boolean.TRUE.equals(file.isPrefixed)
             ? null
-            : run(buffer, null, file.schema, file.message, findsFields, 0);
+            : run(buffer, 0, null, file.schema, file.message, findsFields, 0);
     if (!mayBePrefixed) {
       return plain;
     }
-    Decoded prefixed = run(buffer, id, file.schema, file.message, findsFields, 0);
+    Decoded prefixed = run(buffer, PREFIX_BYTES, id, file.schema, file.message, findsFields, 0);
     boolean fitsPlain = plain != null && plain.error() == null;
     if (fitsPlain != (prefixed.error() == null)) {
       return fitsPlain ? plain : prefixed;
@@ -130,21 +169,42 @@ public final class Schemas implements AutoCloseable {
   }
 
   private Decoded byId(ByteBuffer buffer, int id, boolean findsFields) {
-    Result found = byId.get(id);
+    return registered(
+        buffer,
+        PREFIX_BYTES,
+        id,
+        () -> find("schema " + id, id, source -> source.byId(id)),
+        findsFields);
+  }
+
+  private Decoded byGuid(ByteBuffer buffer) {
+    UUID guid = new UUID(buffer.getLong(1), buffer.getLong(1 + Long.BYTES));
+    return registered(
+        buffer,
+        GUID_PREFIX_BYTES,
+        guid,
+        () -> find("schema " + guid, 0, source -> source.byGuid(guid)),
+        false);
+  }
+
+  private Decoded registered(
+      ByteBuffer buffer, int start, Object idOrGuid, Supplier<Result> lookUp, boolean findsFields) {
+    Result found = byIdOrGuid.get(idOrGuid);
     long work = 0;
     if (found == null || clock.millis() >= found.untilMs) {
-      found = find("schema " + id, id, source -> source.byId(id));
-      byId.put(id, found, found.chars);
+      found = lookUp.get();
+      byIdOrGuid.put(idOrGuid, found, found.chars);
       work = LOOK_UP_WORK + found.chars;
     }
-    if (found.schema == null) {
-      return new Decoded(null, found.error, id, null, null, null, work);
-    }
-    return run(buffer, id, found.schema, null, findsFields, work);
+    Integer id = found.id > 0 ? found.id : null;
+    return found.schema == null
+        ? failure(found.error, id, work)
+        : run(buffer, start, id, found.schema, null, findsFields, work);
   }
 
   private static Decoded run(
       ByteBuffer buffer,
+      int start,
       Integer id,
       Schema schema,
       String message,
@@ -152,14 +212,14 @@ public final class Schemas implements AutoCloseable {
       long work) {
     byte[] bytes = new byte[buffer.remaining()];
     buffer.get(buffer.position(), bytes);
-    Decoding decoding = new Decoding(bytes, id == null ? 0 : PREFIX_BYTES, findsFields);
+    Decoding decoding = new Decoding(bytes, start, findsFields);
     byte[] json = null;
     String error = null;
     try {
       json = decoding.run(schema, message);
     } catch (SchemaException e) {
       error =
-          "it does not match " + (id == null ? "the schema" : "its schema") + ": " + e.getMessage();
+          "it does not match " + (start == 0 ? "the schema" : "its schema") + ": " + e.getMessage();
     }
     return new Decoded(
         json, error, id, schema, decoding.name(), decoding.fields(), work + decoding.work());
@@ -213,7 +273,7 @@ public final class Schemas implements AutoCloseable {
     }
     String reasons = problems.isEmpty() ? "no registry is set" : String.join("; ", problems);
     String error = what + " is not available: " + reasons;
-    return new Result(0, null, error, error.length(), clock.millis() + CachedSource.RETRY_MS);
+    return new Result(usualId, null, error, error.length(), clock.millis() + CachedSource.RETRY_MS);
   }
 
   private Result parse(Registered schema, SchemaSource source) throws IOException, SchemaException {

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 
 /** Schemas in memory. Their ids count from 1, and the subject of each is "s" and its id. */
 final class Known implements SchemaSource {
@@ -72,6 +73,11 @@ final class Known implements SchemaSource {
       throw new IOException("memory is down");
     }
     return all.stream().filter(schema -> schema.id() == id).findFirst();
+  }
+
+  @Override
+  public Optional<Registered> byGuid(UUID guid) throws IOException {
+    return byId((int) guid.getLeastSignificantBits());
   }
 
   @Override

@@ -187,4 +187,21 @@ class SchemasTest {
     ByteBuffer bytes = ByteBuffer.wrap(file.encoder(null).encode(value.getBytes(UTF_8)));
     assertThat(text(schemas().decode(bytes, file))).isEqualTo(value);
   }
+
+  @Test
+  void a_header_has_the_guid_and_the_message_indexes_and_wins_over_a_prefix() {
+    Schemas schemas =
+        new Known()
+            .add("syntax = 'proto3'; message A {} message B { int32 x = 1; }")
+            .add("'bytes'")
+            .schemas();
+    String guid = "01" + "00".repeat(15);
+    assertThat(schemas.decode(bytes("0803"), bytes(guid + "01 0202"), null).name()).isEqualTo("B");
+    ByteBuffer likePrefix = bytes("0000000001 00");
+    assertThat(text(schemas.decode(likePrefix, bytes(guid + "02"), null)))
+        .isEqualTo("\"AAAAAAEA\"");
+    assertThat(schemas.decode(likePrefix, bytes(guid + "03"), null).error())
+        .contains("-000000000003 is not available");
+    assertThat(schemas.decode(likePrefix, bytes(guid), null).error()).contains("its header");
+  }
 }

@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.time.InstantSource;
 import java.util.function.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.header.Header;
 
 /** Decodes keys and values, and reports those that fail. Loads no decoder until one is needed. */
 final class Decoding implements AutoCloseable {
@@ -62,13 +63,17 @@ final class Decoding implements AutoCloseable {
   Consumed.Part decode(ConsumerRecord<byte[], byte[]> record, Side side) {
     byte[] bytes = side.of(record.key(), record.value());
     SchemaFile file = side == Side.KEY ? keyFile : valueFile;
-    if (bytes == null || (file == null && (bytes.length < PREFIX_BYTES || bytes[0] != 0))) {
+    Header header = record.headers().lastHeader(side.of(Schemas.KEY_HEADER, Schemas.VALUE_HEADER));
+    ByteBuffer id =
+        header == null || header.value() == null ? null : ByteBuffer.wrap(header.value());
+    boolean hasPrefix = bytes != null && bytes.length >= PREFIX_BYTES && bytes[0] == 0;
+    if (bytes == null || (file == null && id == null && !hasPrefix)) {
       return Consumed.Part.plain(bytes);
     }
     if (schemas == null) {
       schemas = options.open(broker, clock);
     }
-    Decoded decoded = schemas.decode(ByteBuffer.wrap(bytes), file);
+    Decoded decoded = schemas.decode(ByteBuffer.wrap(bytes), id, file);
     if (decoded == null) {
       return Consumed.Part.plain(bytes);
     }

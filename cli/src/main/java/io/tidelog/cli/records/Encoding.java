@@ -22,6 +22,12 @@ record Encoding(Map<Side, Encoder> encoders) {
     return encoders.containsKey(side);
   }
 
+  /** Whether a header holds a schema id, which would contradict the newly encoded bytes. */
+  boolean replaces(String header) {
+    return encoders.keySet().stream()
+        .anyMatch(side -> header.equals(side.of(Schemas.KEY_HEADER, Schemas.VALUE_HEADER)));
+  }
+
   boolean takesArrays() {
     return has(Side.VALUE) && encoders.get(Side.VALUE).takesArrays();
   }

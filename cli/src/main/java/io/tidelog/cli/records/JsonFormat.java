@@ -179,7 +179,7 @@ final class JsonFormat {
     return new Input(
         encoded(Side.KEY, pair),
         encoded(Side.VALUE, pair),
-        headers,
+        headers.stream().filter(header -> !rules.encoding().replaces(header.key())).toList(),
         partition == null ? null : Integer.valueOf(partition.intValue()),
         // Records of message format 0 have timestamp -1, which a producer cannot send.
         timestamp == null || timestamp < 0 ? null : timestamp);

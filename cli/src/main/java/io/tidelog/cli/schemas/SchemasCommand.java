@@ -58,6 +58,7 @@ public final class SchemasCommand {
         .addSubcommand(new Register(streams))
         .addSubcommand(new Check(streams))
         .addSubcommand(new Delete(streams))
+        .addSubcommand(new SchemasInspectCommand(streams))
         .addSubcommand(new TakeOver(streams))
         .addSubcommand(new SchemasServeCommand(clock, streams, stop));
   }
@@ -358,12 +359,15 @@ public final class SchemasCommand {
 
     @Override
     void run(Output output) {
-      JsonNode result =
-          send(
-              "POST",
-              "/compatibility" + pathOf(subject) + "/versions?verbose=true&normalize=" + normalizes,
-              request());
+      String path = "/compatibility" + pathOf(subject) + "/versions?normalize=" + normalizes;
+      JsonNode request = request();
+      JsonNode result = send("POST", path + "&verbose=true&warnings=true", request);
+      result
+          .path("warnings")
+          .forEach(warning -> streams.err().println("warning: " + OneLine.of(warning.asText())));
       if (!result.path("is_compatible").asBoolean()) {
+        // Only without "verbose" does a registry respond to an invalid schema with an error.
+        JsonNode unused = send("POST", path, request);
         output.table(
             result
                 .path("messages")

@@ -10,8 +10,11 @@ import io.tidelog.cli.terminal.JsonLine;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -66,6 +69,26 @@ class SchemaRecordsTest {
 
   private static String stored(String topic) {
     return HexFormat.of().formatHex(cli.run("consume -e " + topic).outBytes());
+  }
+
+  @Test
+  void a_guid_in_a_header_is_decoded_and_left_out_when_the_value_is_encoded_again()
+      throws Exception {
+    byte[] id =
+        ByteBuffer.allocate(17)
+            .put((byte) 1)
+            .put(MessageDigest.getInstance("MD5").digest(ORDER.getBytes(UTF_8)))
+            .array();
+    Object header =
+        Map.of("key", "__value_schema_id", "valueBase64", Base64.getEncoder().encodeToString(id));
+    cli.ok(
+        JsonLine.of(Map.of("value", "\2\4OK", "headers", List.of(header))),
+        "produce --json " + topic);
+    cli.ok(
+        cli.ok("consume -e --decode --json " + topic), "produce --json --subject order " + topic);
+
+    assertThat(cli.ok("consume -e --decode " + topic).lines())
+        .containsExactly(ORDER_JSON, ORDER_JSON);
   }
 
   @Test

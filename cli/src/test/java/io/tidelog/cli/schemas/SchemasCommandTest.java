@@ -11,6 +11,7 @@ import io.tidelog.registry.RegistryServer;
 import io.tidelog.registry.node.PooledSchemas;
 import io.tidelog.registry.store.ClientLog;
 import io.tidelog.registry.store.Level;
+import io.tidelog.registry.store.SchemaLog;
 import io.tidelog.registry.store.SchemaStore;
 import io.tidelog.testkit.Ports;
 import java.io.IOException;
@@ -19,6 +20,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,12 +34,21 @@ class SchemasCommandTest {
     return CommandRun.of(("schemas " + command + " --registry " + url).split(" "));
   }
 
+  private static SchemaLog.Entry entry(String key, String value) {
+    return new SchemaLog.Entry(
+        -1,
+        -1,
+        key.replace('\'', '"').getBytes(StandardCharsets.UTF_8),
+        value.replace('\'', '"').getBytes(StandardCharsets.UTF_8),
+        "another");
+  }
+
   private Path file(String name, String text) throws IOException {
     return Files.writeString(directory.resolve(name), "syntax = \"proto3\"; " + text);
   }
 
   @Test
-  void schemas_are_registered_checked_listed_and_deleted() throws IOException {
+  void schemas_are_registered_checked_listed_deleted_and_inspected() throws IOException {
     try (Broker broker = Broker.start(BrokerSettings.embedded(directory.resolve("data")));
         ClientLog log =
             new ClientLog(Map.of("bootstrap.servers", "127.0.0.1:" + broker.port()), "_schemas");
@@ -47,6 +58,10 @@ class SchemasCommandTest {
                 new InetSocketAddress("127.0.0.1", 0),
                 InstantSource.system())) {
       url = server.url();
+      String[] inspect = {"schemas", "inspect", "-b", "127.0.0.1:" + broker.port()};
+      assertThat(CommandRun.of(inspect).err()).contains("does not exist");
+      assertThat(log.end()).isEmpty();
+
       String order = "import \"a/money.proto\"; message Order { %s total = 1; }";
       String good =
           "orders-value "
@@ -72,6 +87,25 @@ class SchemasCommandTest {
       assertThat(run("delete orders-value --execute").exitCode()).isZero();
       assertThat(run("list orders-value").err()).contains("not found");
       assertThat(run("take-over --execute").exitCode()).isZero();
+
+      run("register n " + file("one.proto", "message N { int32 count = 1; }"));
+      CommandRun repeated =
+          run("check n " + file("many.proto", "message N { repeated int32 count = 1; }"));
+      assertThat(repeated.exitCode()).isZero();
+      assertThat(repeated.err()).contains("warning: ", "count");
+
+      assertThat(CommandRun.of(inspect).exitCode()).isZero();
+      log.beginWrite()
+          .append(
+              List.of(
+                  entry("{'keytype':'CONFIG','subject':'n'}", "{'compatibilityGroup':'major'}"),
+                  entry(
+                      "{'keytype':'SCHEMA','subject':'x','version':1}", "{'id':9,'schema':'{'}")));
+      var end = log.end();
+      CommandRun found = CommandRun.of(inspect);
+      assertThat(found.exitCode()).isEqualTo(ExitCode.FAILED);
+      assertThat(found.out()).contains("subject=n feature=compatibilityGroup", "subject=x");
+      assertThat(log.end()).isEqualTo(end);
     }
     assertThat(run("list").exitCode()).isEqualTo(ExitCode.UNREACHABLE);
   }

@@ -180,7 +180,7 @@ record ByteView(
         boolean isKey = field.name().equals("key");
         Decoded decoded =
             decoder != null && (isKey || field.name().equals("value"))
-                ? decoder.show(field.bytes(), isKey, true)
+                ? decoder.locate(field.bytes(), isKey)
                 : null;
         fields.addAll(decoded == null ? List.of(whole) : SchemaFields.of(whole, decoded));
       }

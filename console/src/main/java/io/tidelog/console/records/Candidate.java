@@ -71,7 +71,7 @@ final class Candidate implements Filter.Input {
     } else if (!isKnown[index]) {
       isKnown[index] = true;
       parts[index] = index == 0 ? record.key() : record.value();
-      var decoded = query.decoder().decode(parts[index], index == 0);
+      var decoded = query.decoder().decode(record, index == 0);
       work += decoded == null ? 0 : decoded.work();
       if (decoded != null && decoded.json() != null) {
         parts[index] = ByteBuffer.wrap(decoded.json());

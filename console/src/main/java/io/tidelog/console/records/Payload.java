@@ -1,6 +1,7 @@
 package io.tidelog.console.records;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.tidelog.record.RecordCursor;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.StandardCharsets;
@@ -34,9 +35,9 @@ record Payload(int size, String text, String base64, boolean truncated, AsJson d
       String schema) {}
 
   /** A key or a value. Null for null. */
-  static Payload of(ByteBuffer bytes, boolean isKey, RecordQuery query) {
-    Payload stored = of(bytes, query.payloadBytes());
-    var decoded = query.decoder().show(bytes, isKey, false);
+  static Payload of(RecordCursor record, boolean isKey, RecordQuery query) {
+    Payload stored = of(isKey ? record.key() : record.value(), query.payloadBytes());
+    var decoded = query.decoder().show(record, isKey);
     if (decoded == null) {
       return stored;
     }

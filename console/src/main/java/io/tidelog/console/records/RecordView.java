@@ -85,8 +85,8 @@ sealed interface RecordView {
         record.offset(),
         record.timestamp(),
         batch.timestampType() == TimestampType.LOG_APPEND_TIME ? "LogAppendTime" : "CreateTime",
-        payload(record.key(), true, batch, query),
-        payload(record.value(), false, batch, query),
+        payload(record, true, batch, query),
+        payload(record, false, batch, query),
         headers(record.headers(), query.payloadBytes()),
         record.headerCount(),
         lowerCase(batch.compression()),
@@ -99,10 +99,10 @@ sealed interface RecordView {
   }
 
   private static Payload payload(
-      ByteBuffer bytes, boolean isKey, RecordBatch batch, RecordQuery query) {
+      RecordCursor record, boolean isKey, RecordBatch batch, RecordQuery query) {
     return batch.isControl()
-        ? Payload.of(bytes, query.payloadBytes())
-        : Payload.of(bytes, isKey, query);
+        ? Payload.of(isKey ? record.key() : record.value(), query.payloadBytes())
+        : Payload.of(record, isKey, query);
   }
 
   private static ControlType controlType(ByteBuffer key) {

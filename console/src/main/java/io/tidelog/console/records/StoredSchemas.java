@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 
 /** The topic _schemas, as the user of one request may read it. */
 final class StoredSchemas implements SchemaSource {
@@ -51,6 +52,11 @@ final class StoredSchemas implements SchemaSource {
   @Override
   public Optional<Registered> byId(int id) throws IOException {
     return find(source -> source.byId(id));
+  }
+
+  @Override
+  public Optional<Registered> byGuid(UUID guid) throws IOException {
+    return find(source -> source.byGuid(guid));
   }
 
   @Override

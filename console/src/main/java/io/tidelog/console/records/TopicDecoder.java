@@ -1,9 +1,11 @@
 package io.tidelog.console.records;
 
+import io.tidelog.record.RecordCursor;
 import io.tidelog.schemas.Decoded;
 import io.tidelog.schemas.SchemaFile;
 import io.tidelog.schemas.Schemas;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.util.function.Supplier;
 
@@ -15,6 +17,9 @@ public final class TopicDecoder {
   private static final long MAX_SHOWN_MS = 10_000;
   private static final int MAX_SHOWN_JSON_BYTES = 1 << 20;
   private static final int MIN_JSON_BYTES = 256;
+  private static final ByteBuffer KEY_HEADER = StandardCharsets.UTF_8.encode(Schemas.KEY_HEADER);
+  private static final ByteBuffer VALUE_HEADER =
+      StandardCharsets.UTF_8.encode(Schemas.VALUE_HEADER);
 
   private final boolean isInternal;
   private final SchemaFile keyFile;
@@ -41,8 +46,18 @@ public final class TopicDecoder {
   }
 
   /** Null if there is nothing to decode. The caller bounds the work. */
-  Decoded decode(ByteBuffer bytes, boolean isKey) {
-    return applies(bytes, isKey) ? schemas().decode(bytes, isKey ? keyFile : valueFile) : null;
+  Decoded decode(RecordCursor record, boolean isKey) {
+    ByteBuffer bytes = isKey ? record.key() : record.value();
+    ByteBuffer header = idHeader(record, isKey);
+    return applies(bytes, header, isKey) ? schemas().decode(bytes, header, file(isKey)) : null;
+  }
+
+  private static ByteBuffer idHeader(RecordCursor record, boolean isKey) {
+    return record.lastHeader(isKey ? KEY_HEADER : VALUE_HEADER);
+  }
+
+  private SchemaFile file(boolean isKey) {
+    return isKey ? keyFile : valueFile;
   }
 
   /** Notes a record that a search left out without having seen its fields. */
@@ -58,10 +73,11 @@ public final class TopicDecoder {
     return undecoded;
   }
 
-  private boolean applies(ByteBuffer bytes, boolean isKey) {
+  private boolean applies(ByteBuffer bytes, ByteBuffer header, boolean isKey) {
     return bytes != null
         && !isInternal
-        && ((isKey ? keyFile : valueFile) != null
+        && (file(isKey) != null
+            || header != null
             || (bytes.remaining() >= Schemas.PREFIX_BYTES && bytes.get(bytes.position()) == 0));
   }
 
@@ -72,22 +88,27 @@ public final class TopicDecoder {
     return schemas;
   }
 
-  /**
-   * Decodes for the response. Null if there is nothing to decode.
-   *
-   * @param findsFields whether the result says where the fields are
-   */
-  public Decoded show(ByteBuffer bytes, boolean isKey, boolean findsFields) {
-    if (!applies(bytes, isKey)) {
-      return null;
-    }
+  /** Decodes for the response. Null if there is nothing to decode. */
+  Decoded show(RecordCursor record, boolean isKey) {
+    return applies(isKey ? record.key() : record.value(), idHeader(record, isKey), isKey)
+        ? withinLimits(() -> decode(record, isKey))
+        : null;
+  }
+
+  /** Finds the fields of a key or value by its prefix or its file. Null if it has neither. */
+  public Decoded locate(ByteBuffer bytes, boolean isKey) {
+    return applies(bytes, null, isKey)
+        ? withinLimits(() -> schemas().locate(bytes, file(isKey)))
+        : null;
+  }
+
+  private Decoded withinLimits(Supplier<Decoded> decoding) {
     if (shownWork > MAX_SHOWN_WORK || shownMs > MAX_SHOWN_MS) {
       String error = "the records before it took all the work that one response may do";
       return new Decoded(null, error, null, null, null, null, 0);
     }
     long startMs = clock.millis();
-    Decoded decoded =
-        findsFields ? schemas().locate(bytes, isKey ? keyFile : valueFile) : decode(bytes, isKey);
+    Decoded decoded = decoding.get();
     shownMs += clock.millis() - startMs;
     shownWork += decoded == null ? 0 : decoded.work();
     return decoded;

@@ -174,6 +174,18 @@ class DecodedRecordsTest {
   }
 
   @Test
+  void a_schema_id_in_a_header_decodes_for_a_filter_and_the_response() throws Exception {
+    new Clients(console).createTopic("headed", 1);
+    ProducerRecord<byte[], byte[]> record = new ProducerRecord<>("headed", new byte[] {8, 3});
+    record.headers().add("__value_schema_id", HexFormat.of().parseHex("000000000700"));
+    try (var producer = producer(console)) {
+      producer.send(record).get();
+    }
+    JsonNode found = console.get("/api/topics/headed/records?filter=value.x%3D3").json();
+    assertThat(found.at("/records/0/value/decoded/json").asText()).isEqualTo("{\"x\":3}");
+  }
+
+  @Test
   void a_schema_file_decodes_records_without_a_prefix(@TempDir Path directory) {
     send(console, "bare", List.of("0805"));
     assertThat(

@@ -16,6 +16,7 @@ import io.tidelog.registry.RegistrySettings;
 import io.tidelog.registry.store.Nodes;
 import io.tidelog.replica.UnavailableConfigs;
 import io.tidelog.schemas.source.Registry;
+import io.tidelog.testkit.CapturedLog;
 import io.tidelog.testkit.kafka.TestClients;
 import io.tidelog.testkit.security.TestAuthority;
 import java.io.IOException;
@@ -241,7 +242,17 @@ class RegistryApiTest {
     assertThat(alice.get("/subjects").text()).isEqualTo("[\"orders-value\"]");
     assertThat(alice.get("/schemas/ids/" + id).status()).isEqualTo(200);
     assertThat(alice.get("/subjects/part/versions/1").status()).isEqualTo(200);
-    assertThat(codeOf(alice.get("/schemas/ids/" + hidden))).isEqualTo(40403);
+    assertThat(codeOf(alice.send("POST", "/subjects/part", fixed("Part")))).isEqualTo(200);
+    Object unreferenced = schema("AVRO", "{'type':'fixed','name':'Part','size':1,'doc':'new'}");
+    register("part", unreferenced);
+    assertThat(codeOf(alice.send("POST", "/subjects/part", unreferenced))).isEqualTo(40301);
+    try (CapturedLog log = CapturedLog.start()) {
+      assertThat(codeOf(alice.get("/schemas/ids/" + hidden))).isEqualTo(40403);
+      assertThat(log.linesWith("User:alice is Denied"))
+          .singleElement()
+          .asString()
+          .contains("hidden");
+    }
     assertThat(codeOf(alice.send("POST", "/subjects/orders-key/versions", fixed("K"))))
         .isEqualTo(40301);
 
@@ -477,8 +488,8 @@ class RegistryApiTest {
   }
 
   @Test
-  void health_names_another_writer_and_a_record_that_cannot_be_parsed(@TempDir Path data)
-      throws Exception {
+  void health_names_another_writer_an_unsupported_config_and_a_record_that_cannot_be_parsed(
+      @TempDir Path data) throws Exception {
     try (TestConsole open =
         TestConsole.start(data, Map.of(RegistrySettings.ADDRESS, "127.0.0.1:0"))) {
       ApiClient client = new ApiClient(open.registryUrl());
@@ -486,6 +497,11 @@ class RegistryApiTest {
       assertThat(open.get("/metrics").text()).contains("\ntidelog_registry_schemas 1");
 
       open.producer().send(new ProducerRecord<>("_schemas", "no key", "no value")).get();
+      open.producer()
+          .send(
+              new ProducerRecord<>(
+                  "_schemas", "{\"keytype\":\"CONFIG\",\"subject\":\"old\"}", "{\"alias\":\"s\"}"))
+          .get();
 
       assertThat(client.send("POST", "/subjects/t/versions", fixed("B")).text())
           .contains("42205", "another program has written");
@@ -494,7 +510,11 @@ class RegistryApiTest {
           .untilAsserted(
               () ->
                   assertThat(open.get("/api/health/cluster").text())
-                      .contains("registry-read-only", "schemas-unreadable"));
+                      .contains(
+                          "registry-read-only",
+                          "schemas-unreadable",
+                          "schemas-unsupported",
+                          "alias in old"));
     }
   }
 
@@ -562,28 +582,6 @@ class RegistryApiTest {
           .isInstanceOf(IOException.class)
           .hasMessageNotContaining("responded");
     }
-  }
-
-  @Test
-  void an_invalid_default_is_no_default_and_a_decimal_keeps_its_scale() {
-    String record =
-        "{'type':'record','name':'R','fields':[{'name':'d','type':{'type':'bytes','logicalType':'decimal','precision':9,'scale':%d}}%s]}";
-    register("money", schema("AVRO", record.formatted(2, "")));
-
-    assertThat(post("money", schema("AVRO", record.formatted(4, ""))).text())
-        .contains("409", "R.d is a decimal");
-    assertThat(
-            post(
-                    "money",
-                    schema(
-                        "AVRO",
-                        record.formatted(2, ",{'name':'s','type':'string','default':null}")))
-                .text())
-        .contains("409", "no valid default");
-    register(
-        "money",
-        schema(
-            "AVRO", record.formatted(2, ",{'name':'s','type':['string','null'],'default':null}")));
   }
 
   @Test

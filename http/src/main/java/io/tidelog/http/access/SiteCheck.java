@@ -54,7 +54,7 @@ public final class SiteCheck {
     Matcher host = HOST.matcher(values.get(0).toLowerCase(Locale.ROOT));
     if (!host.matches() || !isKnown(host.group(1))) {
       throw HttpException.forbidden(
-          "The host \"%s\" is not a name of this console. If it should be, add it to tidelog.console.hosts."
+          "The host \"%s\" is not a name of this server. If it should be, add it to tidelog.console.hosts."
               .formatted(OneLine.of(values.get(0))));
     }
   }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tidelog.cli.Tidelog;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.it.RegistryNode;
@@ -19,6 +20,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -28,21 +30,24 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.utils.Utils;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Eight clients register on three nodes, whose leaders are killed. */
+/** Eight clients register on three nodes, which are killed or upgraded. */
 @Tag("long")
 @Tag("cluster")
 class RegistryClusterIT {
@@ -57,6 +62,7 @@ class RegistryClusterIT {
   private final Map<Integer, String> schemasOfIds = new ConcurrentHashMap<>();
 
   private final Map<String, Integer> idsOfVersions = new ConcurrentHashMap<>();
+  private final Map<Integer, JsonNode> firstResponses = new ConcurrentHashMap<>();
   private final AtomicInteger numbers = new AtomicInteger();
   private volatile boolean isDone;
 
@@ -105,10 +111,14 @@ class RegistryClusterIT {
   }
 
   private void start(ProcessCluster cluster, int... ids) throws Exception {
+    start(Program.TIDELOG, cluster, ids);
+  }
+
+  private void start(Program program, ProcessCluster cluster, int... ids) throws Exception {
     for (int id : ids) {
       Map<String, String> settings = cluster.settingsOf(id);
       settings.put("tidelog.registry.address", urls.get(id));
-      cluster.launch(Program.TIDELOG, id, settings, List.of());
+      cluster.launch(program, id, settings, List.of());
     }
     for (int id : ids) {
       cluster.awaitReady(id);
@@ -276,6 +286,95 @@ class RegistryClusterIT {
     }
     System.out.println(
         "REGISTRY " + idsOfVersions.size() + " versions of " + numbers + " attempts");
+  }
+
+  /** Schemas that release 0.4 prints, compares or fingerprints in another way. */
+  private static JsonNode changedSince04(int number) {
+    String oneof = "oneof how { string card = 2; }";
+    String field = "int64 total" + number / 4 + " = 1;";
+    String message = "syntax = \"proto3\"; message M { %s map<string, N> tags = 3; message N {} }";
+    ObjectNode protobuf = Nodes.object().put("schemaType", "PROTOBUF");
+    return switch (number % 4) {
+      case 0 -> protobuf.put("schema", message.formatted(oneof + field));
+      case 1 -> protobuf.put("schema", message.formatted(field + oneof));
+      case 2 ->
+          Nodes.object().put("schema", "{\"z\": " + number + ", \"a\": 1, \"type\": \"int\"}");
+      default ->
+          ((ObjectNode) request(number, 0))
+              .set("metadata", Nodes.parse("{\"sensitive\": [\"z\", \"a\"]}"));
+    };
+  }
+
+  /** Every response to one request has the same id, version, text and GUID. */
+  private void registerAsBefore(String url, int number) throws IOException {
+    String path =
+        "/subjects/u%d-%d/versions?normalize=%b"
+            .formatted(number / 4, Math.max(1, number % 4), number / 4 % 2 == 1);
+    JsonNode added = ok(url, "POST", path, changedSince04(number));
+    assertThat(added).as(path).isEqualTo(firstResponses.computeIfAbsent(number, first -> added));
+    String text = added.get("schema").asText();
+    assertThat(schemasOfIds.computeIfAbsent(added.get("id").asInt(), id -> text)).isEqualTo(text);
+  }
+
+  private Void registerNewAndOld(int client) {
+    Random random = new Random(client);
+    while (!isDone) {
+      try {
+        int number =
+            random.nextBoolean() ? numbers.incrementAndGet() : random.nextInt(numbers.get() + 1);
+        registerAsBefore(urls.get(1 + random.nextInt(3)), number);
+      } catch (IOException nodeIsDown) {
+        // The result is in doubt.
+      }
+      LockSupport.parkNanos(200_000_000);
+    }
+    return null;
+  }
+
+  @Test
+  @Timeout(value = 10, unit = TimeUnit.MINUTES)
+  void no_id_changes_or_is_given_twice_while_a_cluster_of_release_04_is_upgraded()
+      throws Exception {
+    for (int id = 1; id <= 3; id++) {
+      urls.put(id, "127.0.0.1:" + Ports.free());
+    }
+    try (ProcessCluster cluster = new ProcessCluster(root, 3, Map.of())) {
+      start(Program.CFA99913, cluster, 1, 2, 3);
+      soon().ignoreExceptions().until(() -> partition(cluster).isr().size() == 3);
+      // In this order, an old leader serves a new node, and then a new leader serves an old node.
+      Iterator<Node> old = partition(cluster).replicas().iterator();
+      ExecutorService threads = Executors.newFixedThreadPool(CLIENTS);
+      List<Future<Void>> clients =
+          IntStream.range(0, CLIENTS)
+              .mapToObj(client -> threads.submit(() -> registerNewAndOld(client)))
+              .toList();
+      try {
+        for (int upgraded = 0; upgraded <= 3; upgraded++) {
+          int before = firstResponses.size();
+          soon()
+              .until(
+                  () ->
+                      firstResponses.size() > before + 60
+                          || clients.stream().anyMatch(Future::isDone));
+          if (old.hasNext()) {
+            int id = old.next().id();
+            assertThat(cluster.stop(id)).isZero();
+            start(cluster, id);
+            soon().ignoreExceptions().until(() -> partition(cluster).isr().size() == 3);
+          }
+        }
+      } finally {
+        isDone = true;
+        threads.shutdown();
+      }
+      for (Future<Void> client : clients) {
+        client.get();
+      }
+      for (int number : firstResponses.keySet()) {
+        registerAsBefore(urls.get(1 + number % 3), number);
+      }
+    }
+    System.out.println("REGISTRY " + firstResponses.size() + " requests kept their responses");
   }
 
   private static TopicPartitionInfo partition(ProcessCluster cluster) throws Exception {

@@ -126,6 +126,11 @@ final class NodeLog implements SchemaLog {
   }
 
   @Override
+  public String clusterId() {
+    return node.cache().node().clusterId();
+  }
+
+  @Override
   public String name() {
     return "nodes";
   }

@@ -10,16 +10,20 @@ import io.tidelog.health.FeatureReport;
 import io.tidelog.health.FeatureReport.Problem;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.RecordRule;
+import io.tidelog.protocol.OneLine;
 import io.tidelog.registry.store.Change;
 import io.tidelog.registry.store.Level;
 import io.tidelog.registry.store.Nodes;
 import io.tidelog.registry.store.RegistryException;
 import io.tidelog.registry.store.SchemaStore;
+import io.tidelog.registry.store.Subjects;
+import io.tidelog.registry.store.Unsupported;
 import io.tidelog.replica.CombinedNode;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -34,6 +38,7 @@ public final class NodeRegistry implements NodeFeature, SchemaIds {
 
   private static final Logger LOG = LoggerFactory.getLogger(NodeRegistry.class);
   private static final long FOLLOW_EVERY_MS = 1000;
+  private static final int MAX_LISTED = 10;
 
   private final NodeLog log;
   private final SchemaStore store;
@@ -48,6 +53,14 @@ public final class NodeRegistry implements NodeFeature, SchemaIds {
 
   /** Once the topic has existed, only a write creates it again. */
   private boolean hasSeenTopic;
+
+  /**
+   * The state and offset that {@link #unsupported} describes, so an idle registry scans nothing.
+   */
+  private Subjects inspected;
+
+  private long inspectedTo;
+  private Optional<Problem> unsupported = Optional.empty();
 
   public NodeRegistry(CombinedNode node, Groups groups, InstantSource clock) {
     this.log = new NodeLog(node, groups, clock, () -> isClosed);
@@ -82,7 +95,8 @@ public final class NodeRegistry implements NodeFeature, SchemaIds {
         log.createIfMissing(); // Before a client's request creates it with a retention.
         hasSeenTopic = true;
       }
-      List<Long> skipped = store.catchUp().unreadableOffsets();
+      Subjects all = store.catchUp();
+      List<Long> skipped = all.unreadableOffsets();
       List<Problem> found = new ArrayList<>();
       store
           .whyReadOnly()
@@ -104,6 +118,12 @@ public final class NodeRegistry implements NodeFeature, SchemaIds {
                 "Their ids are not given again. Read them with `tidelog consume _schemas --from %d`. Produce a valid value or a tombstone with the same key, then run `tidelog schemas take-over`."
                     .formatted(skipped.get(0))));
       }
+      if (all != inspected || all.next() != inspectedTo) {
+        inspected = all;
+        inspectedTo = all.next();
+        unsupported = problemWith(Unsupported.in(all));
+      }
+      unsupported.ifPresent(found::add);
       problems = List.copyOf(found);
     } catch (IOException | RuntimeException e) {
       LOG.debug("The schema registry cannot read its topic", e);
@@ -115,6 +135,22 @@ public final class NodeRegistry implements NodeFeature, SchemaIds {
                   "the schema registry cannot read _schemas: " + e.getMessage(),
                   "It serves only the ids that it has read. Give that partition a leader."));
     }
+  }
+
+  private static Optional<Problem> problemWith(List<Unsupported> all) {
+    return all.stream()
+        .limit(MAX_LISTED)
+        .map(found -> OneLine.of(found.feature()) + " in " + OneLine.of(found.subject()))
+        .reduce((first, second) -> first + ", " + second)
+        .map(
+            list ->
+                new Problem(
+                    RegistrySpec.SCHEMAS_UNSUPPORTED,
+                    "",
+                    "the schema registry does not support "
+                        + list
+                        + (all.size() > MAX_LISTED ? ", and more" : ""),
+                    "Another registry has stored this in _schemas. `tidelog schemas inspect` lists each case with its effect."));
   }
 
   @Override

@@ -22,6 +22,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
@@ -51,6 +52,14 @@ public final class RegistryApi {
     RegistryApi api = new RegistryApi(store);
     api.get("/", call -> Map.of());
     api.get("/contexts", call -> List.of("."));
+    api.get(
+        "/v1/metadata/id",
+        call -> {
+          var clusters =
+              Map.of(
+                  "kafka-cluster", store.clusterId(), "schema-registry-cluster", "schema-registry");
+          return Map.of("scope", Map.of("path", List.of(), "clusters", clusters));
+        });
     api.addSchemas();
     api.addSubjects();
     api.addSettings(Change.Kind.CONFIG, "/config", View::config);
@@ -108,7 +117,7 @@ public final class RegistryApi {
     long limit = call.number("limit", -1, -1, Long.MAX_VALUE);
     Stream<?> page =
         all.skip(call.number("offset", 0, 0, Long.MAX_VALUE))
-            .limit(limit < 0 ? Long.MAX_VALUE : limit);
+            .limit(limit <= 0 ? Long.MAX_VALUE : limit);
     return Reply.stream(
         type,
         out -> {
@@ -186,20 +195,15 @@ public final class RegistryApi {
                           : view.all().versionsOf(name).values().stream().filter(isWanted))
               .map(Version::toJson);
         });
-    get("/schemas/ids/{id}", call -> byId(call, view -> id(call)));
-    get("/schemas/ids/{id}/schema", call -> byId(call, view -> id(call)).get("schema").asText());
+    get("/schemas/ids/{id}", call -> byId(call, view -> id(call, view)));
     get(
-        "/schemas/ids/{id}/subjects",
-        call ->
-            view(call).withId(id(call)).stream()
-                .filter(wanted(call))
-                .map(Version::subject)
-                .distinct());
+        "/schemas/ids/{id}/schema",
+        call -> byId(call, view -> id(call, view)).get("schema").asText());
+    get("/schemas/ids/{id}/subjects", call -> usersOfId(call).map(Version::subject).distinct());
     get(
         "/schemas/ids/{id}/versions",
         call ->
-            view(call).withId(id(call)).stream()
-                .filter(wanted(call))
+            usersOfId(call)
                 .map(
                     one ->
                         Nodes.object().put("subject", one.subject()).put("version", one.number())));
@@ -215,14 +219,36 @@ public final class RegistryApi {
                   "context",
                   ".",
                   "id",
-                  view.anyWithId(view.all().idOfGuid(call.path("guid"))).id()));
+                  anyWithId(call, view, view.all().idOfGuid(call.path("guid"))).id()));
         });
   }
 
-  private static int id(Call call) {
-    return call.path("id").matches("[0-9]{1,10}")
-        ? (int) Math.min(Integer.MAX_VALUE, Long.parseLong(call.path("id")))
-        : 0;
+  private Stream<Version> usersOfId(Call call) {
+    View view = view(call);
+    return view.withId(anyWithId(call, view, id(call, view)).id()).stream().filter(wanted(call));
+  }
+
+  /** The response does not reveal that a forbidden id exists, but the audit log does. */
+  private static Version anyWithId(Call call, View view, int id) {
+    try {
+      return view.anyWithId(id, call.text("subject", ""));
+    } catch (RegistryException notFound) {
+      view.all().withId(id).stream()
+          .findFirst()
+          .ifPresent(
+              hidden ->
+                  call.user().audit(Permission.DESCRIBE_TOPIC, View.topicOf(hidden.subject())));
+      throw notFound;
+    }
+  }
+
+  private static int id(Call call, View view) {
+    int id =
+        call.path("id").matches("[0-9]{1,10}")
+            ? (int) Math.min(Integer.MAX_VALUE, Long.parseLong(call.path("id")))
+            : 0;
+    view.requireDefaultContext(id, call.text("subject", ""));
+    return id;
   }
 
   private static Predicate<Version> wanted(Call call) {
@@ -248,12 +274,19 @@ public final class RegistryApi {
       }
     }
     View view = store.known(readableBy(call.user())).orElseThrow();
-    return view.toJson(view.anyWithId(id.applyAsInt(view)), call.text("format", ""))
-        .remove(List.of("subject", "version"));
+    return view.toJson(anyWithId(call, view, id.applyAsInt(view)), call.text("format", ""))
+        .remove(List.of("subject", "version", "deleted"));
   }
 
   private void addSubjects() {
-    get("/subjects", call -> view(call).names(prefix(call), wanted(call)));
+    get(
+        "/subjects",
+        call -> {
+          View view = view(call);
+          boolean isDeletedOnly = flag(call, "deletedOnly");
+          return view.names(prefix(call), wanted(call))
+              .filter(name -> !isDeletedOnly || view.live(name).isEmpty());
+        });
     add("POST", SUBJECT, this::lookUp);
     add(
         "DELETE",
@@ -317,20 +350,29 @@ public final class RegistryApi {
     if (found == null || !view.isVisible(found)) {
       call.user().require(Permission.DESCRIBE_TOPIC, View.topicOf(subject));
     }
+    view.requireNoAlias(subject);
     return response.apply(view, view.version(subject, number, flag(call, "deleted")));
   }
 
+  /** A user who may not read the subject finds the versions that a readable schema refers to. */
   private JsonNode lookUp(Call call) {
-    String subject = subject(call);
-    JsonNode body = body(call);
+    String subject = View.subjectOf(call.path("subject"));
     View view = view(call);
-    List<Version> unused = view.versions(subject, flag(call, "deleted"));
-    Version found =
-        new Candidate(view, subject, body, flag(call, "normalize"))
-            .find(flag(call, "deleted"))
-            .orElseThrow(
-                () -> new RegistryException(RegistryException.NO_SCHEMA, "Schema not found"));
-    return view.toJson(found, call.text("format", ""));
+    boolean withDeleted = flag(call, "deleted");
+    boolean mayRead = view.mayRead().test(subject);
+    Predicate<Version> isWanted =
+        version -> (withDeleted || !version.isDeleted()) && (mayRead || view.isVisible(version));
+    Optional<Version> found =
+        view.all().versionsOf(subject).values().stream().anyMatch(isWanted)
+            ? new Candidate(view, subject, body(call), flag(call, "normalize")).find(isWanted)
+            : Optional.empty();
+    if (found.isEmpty()) {
+      call.user().require(Permission.DESCRIBE_TOPIC, View.topicOf(subject));
+      view.requireNoAlias(subject);
+      List<Version> unused = view.versions(subject, withDeleted);
+      throw new RegistryException(RegistryException.NO_SCHEMA, "Schema not found");
+    }
+    return view.toJson(found.get(), call.text("format", ""));
   }
 
   private JsonNode register(Call call) {
@@ -373,12 +415,28 @@ public final class RegistryApi {
     int number = version == null ? -1 : View.numberOf(version);
     JsonNode body = body(call);
     View view = view(call);
-    Candidate candidate = new Candidate(view, subject, body, flag(call, "normalize"));
-    List<String> problems =
-        version == null || (number < 0 && view.live(subject).isEmpty())
-            ? candidate.problems()
-            : candidate.problemsWith(List.of(view.version(subject, number, false)));
-    ObjectNode result = Nodes.object().put("is_compatible", problems.isEmpty());
+    boolean isNew = view.live(subject).isEmpty();
+    if (isNew && number > 0) {
+      throw RegistryException.noVersion(number);
+    }
+    ObjectNode result = Nodes.object();
+    List<String> problems;
+    try {
+      Candidate candidate = new Candidate(view, subject, body, flag(call, "normalize"));
+      problems =
+          version == null || isNew
+              ? candidate.problems()
+              : candidate.problemsWith(List.of(view.version(subject, number, false)));
+      if (flag(call, "warnings")) { // Only on request, since clients may reject unknown fields.
+        result.set("warnings", Nodes.of(candidate.warnings()));
+      }
+    } catch (RegistryException e) {
+      if (e.code() != RegistryException.INVALID_SCHEMA || !flag(call, "verbose")) {
+        throw e;
+      }
+      problems = List.of(e.getMessage());
+    }
+    result.put("is_compatible", problems.isEmpty());
     return flag(call, "verbose") ? result.set("messages", Nodes.of(problems)) : result;
   }
 

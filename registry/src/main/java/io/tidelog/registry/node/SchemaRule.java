@@ -3,7 +3,6 @@ package io.tidelog.registry.node;
 import io.tidelog.disk.WouldBlockException;
 import io.tidelog.log.LogSettings.SchemaValidation;
 import io.tidelog.log.RecordRule;
-import io.tidelog.record.HeaderCursor;
 import io.tidelog.record.RecordCursor;
 import io.tidelog.registry.store.SchemaStore;
 import io.tidelog.registry.store.Subjects;
@@ -12,6 +11,7 @@ import io.tidelog.registry.store.View;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.function.IntSupplier;
 import org.apache.kafka.common.errors.NotEnoughReplicasException;
@@ -69,13 +69,7 @@ final class SchemaRule implements RecordRule {
 
   /** A header wins, as it does in the clients. */
   private static ByteBuffer idOf(Part part, RecordCursor record, ByteBuffer data) {
-    ByteBuffer id = data;
-    if (record.headerCount() > 0) {
-      for (HeaderCursor headers = record.headers(); headers.next(); ) {
-        id = headers.key().equals(part.header) && headers.value() != null ? headers.value() : id;
-      }
-    }
-    return id;
+    return Objects.requireNonNullElse(record.lastHeader(part.header), data);
   }
 
   private String whyNot(Part part, ByteBuffer bytes, boolean mayWait) {

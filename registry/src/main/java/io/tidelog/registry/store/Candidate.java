@@ -7,19 +7,20 @@ import io.tidelog.schemas.format.Schema;
 import io.tidelog.schemas.format.SchemaException;
 import io.tidelog.schemas.source.Registered.Reference;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
+import java.util.TreeMap;
+import java.util.function.IntSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The schema in a request, which is compared with the versions of a subject. Not thread-safe. */
@@ -27,90 +28,68 @@ public final class Candidate {
   /** The size limit of one schema. Other registries and their clients can read such records. */
   public static final int MAX_CHARS = Math.min(1_000_000, Schema.MAX_CHARS);
 
-  private static final int MAX_METADATA_CHARS = 20_000;
-  private static final Pattern EXTENSION =
-      Pattern.compile("\\bextend (?!\\.?google\\.protobuf\\.)");
-
-  /** The fields of a config that change what a schema means, and that this registry lacks. */
-  static final List<String> UNSUPPORTED_CONFIGS =
-      List.of(
-          "alias",
-          "compatibilityGroup",
-          "compatibilityPolicy",
-          "defaultMetadata",
-          "overrideMetadata",
-          "defaultRuleSet",
-          "overrideRuleSet");
+  /** How closely a version's metadata matches the request's, the closest first. */
+  private enum Match {
+    EQUAL,
+    AGREES,
+    INHERITED,
+    UNSPECIFIED,
+    NONE
+  }
 
   private final View view;
   private final String subject;
-  private final boolean isNormalized;
-
-  /**
-   * Serializers send a Protobuf descriptor in Base64. It must match the text that it was compiled
-   * from.
-   */
-  private final boolean isDescriptor;
-
+  private final JsonNode request;
+  private final ObjectNode config;
   private final Compatibility work = new Compatibility();
-  private final Schema schema;
-  private final Content content;
+  private final Optional<Content> latest;
+  private final Content given;
+  private final VersionSearch search;
+
+  /** That of a new version, after inheritance and the subject's config. May be null. */
+  private final JsonNode metadata;
 
   public Candidate(View view, String subject, JsonNode request, boolean normalizes) {
-    this.view = view;
-    this.subject = subject;
-    ObjectNode config = view.config(subject, true);
-    for (String name : UNSUPPORTED_CONFIGS) {
-      if (Nodes.isSet(config.path(name))) {
-        throw RegistryException.unsupported(
-            name + ", which another registry has stored in the config of '" + subject + "'");
-      }
-    }
-    for (String name : List.of("ruleSet", "schemaTagsToAdd", "schemaTagsToRemove")) {
+    view.requireNoAlias(subject);
+    for (String name : List.of("schemaTagsToAdd", "schemaTagsToRemove")) {
       if (Nodes.isSet(request.path(name))) {
         throw RegistryException.unsupported("data rules and field tags (" + name + ")");
       }
     }
-    this.isNormalized = normalizes || config.path("normalize").asBoolean();
-    Content given = Content.of(request);
-    this.isDescriptor =
-        given.type().equals("PROTOBUF") && given.text().matches("[A-Za-z0-9+/=\\s]+");
-    if (given.text().isBlank()) {
+    this.view = view;
+    this.subject = subject;
+    this.request = request;
+    this.config = view.config(subject, true);
+    this.latest = view.live(subject).stream().reduce((older, newer) -> newer).map(Version::content);
+    boolean isOnlyMetadata =
+        request.path("schema").asText("").isBlank() && request.path("metadata").isObject();
+    Content sent =
+        isOnlyMetadata && latest.isPresent()
+            ? latest.get().with(request.get("metadata"))
+            : Content.of(request);
+    if (sent.text().isBlank()) {
       throw RegistryException.invalidSchema("it is empty");
     }
-    requireSize(given.text().length(), MAX_CHARS, "it");
-    requireSize(String.valueOf(given.metadata()).length(), MAX_METADATA_CHARS, "its metadata");
-    List<Reference> references = given.references().stream().map(this::pinned).toList();
-    try {
-      String text =
-          parse(view.all(), given.with(given.text(), references), work).canonical(isNormalized);
-      requireSize(text.length(), MAX_CHARS, "it");
-      this.content = given.with(text, ordered(references));
-      if (!StandardCharsets.UTF_8
-          .newEncoder()
-          .canEncode(content.addTo(Nodes.object()).toString())) {
-        throw RegistryException.invalidSchema(
-            "it has half of a surrogate pair, which UTF-8 cannot store");
-      }
-      // Clients will get the canonical text, so that is what must be valid.
-      this.schema = parse(view.all(), content, work);
-      schema.requireComplete();
-    } catch (SchemaException e) {
-      throw RegistryException.invalidSchema(e.getMessage());
-    }
+    this.given =
+        sent.with(sent.text(), sent.references().stream().map(this::pinned).toList())
+            .with(Metadata.merged(sent.metadata()));
+    this.search =
+        new VersionSearch(
+            view.all(), given, normalizes || config.path("normalize").asBoolean(), work);
+    this.metadata =
+        Metadata.merged(
+            config.get(Metadata.DEFAULT),
+            given.metadata() != null
+                ? given.metadata()
+                : latest.map(Content::metadata).orElse(null),
+            config.get(Metadata.OVERRIDE));
   }
 
-  private static void requireSize(int chars, int maxChars, String what) {
+  static void requireSize(int chars, int maxChars, String what) {
     if (chars > maxChars) {
       throw RegistryException.invalidSchema(
           "%s has %d characters, and the limit is %d".formatted(what, chars, maxChars));
     }
-  }
-
-  private List<Reference> ordered(List<Reference> references) {
-    return isNormalized
-        ? references.stream().sorted(Comparator.comparing(Reference::name)).toList()
-        : references;
   }
 
   /** With a version number in place of "latest". */
@@ -119,9 +98,8 @@ public final class Candidate {
     String name = View.subjectOf(reference.subject());
     NavigableMap<Integer, Version> versions = view.all().versionsOf(name);
     return (reference.version() < 0
-            ? versions.descendingMap().values().stream()
+            ? versions.descendingMap().values().stream().filter(version -> !version.isDeleted())
             : Stream.ofNullable(versions.get(reference.version())))
-        .filter(one -> !one.isDeleted())
         .findFirst()
         .filter(view::isVisible)
         .map(one -> new Reference(reference.name(), name, one.number()))
@@ -147,8 +125,17 @@ public final class Candidate {
                             .formatted(content.type())));
     try {
       Map<String, String> texts = new LinkedHashMap<>();
-      work.parses(addReferences(all, content, new HashSet<>(), texts, 0));
+      countParsing(work, addReferences(all, content, new HashSet<>(), texts, 0));
+      all.parses.increment();
       return Schema.parse(type, content.text(), texts, name -> null);
+    } catch (SchemaException e) {
+      throw RegistryException.invalidSchema(e.getMessage());
+    }
+  }
+
+  static void countParsing(Compatibility work, long chars) {
+    try {
+      work.parses(chars);
     } catch (SchemaException e) {
       throw RegistryException.invalidSchema(e.getMessage());
     }
@@ -180,80 +167,126 @@ public final class Candidate {
     return chars;
   }
 
-  Content content() {
+  /** The version that a lookup finds. Without metadata in the request, any metadata matches. */
+  public Optional<Version> find(Predicate<Version> isWanted) {
+    return search.among(ranked(isWanted));
+  }
+
+  /** The version that makes a registration unnecessary. Release 0.4 took any metadata here too. */
+  Optional<Version> registered(Predicate<Version> isWanted) {
+    return search.sameAmong(
+        ranked(
+            isWanted.and(
+                version ->
+                    !version.isDeleted()
+                        && (version.isFromRelease04() || matchOf(version) != Match.UNSPECIFIED))));
+  }
+
+  /** Live versions first, then by their metadata, then the newest first. */
+  private List<Version> ranked(Predicate<Version> isWanted) {
+    return view.all().versionsOf(subject).descendingMap().values().stream()
+        .filter(isWanted)
+        .collect(Collectors.groupingBy(this::matchOf, TreeMap::new, Collectors.toList()))
+        .headMap(Match.NONE)
+        .values()
+        .stream()
+        .flatMap(List::stream)
+        .sorted(Comparator.comparing(Version::isDeleted))
+        .toList();
+  }
+
+  private Match matchOf(Version version) {
+    JsonNode stored = version.content().metadata();
+    JsonNode sent = given.metadata();
+    if (given.ruleSet() != null && !given.ruleSet().equals(version.content().ruleSet())) {
+      return Match.NONE;
+    } else if (Objects.equals(sent, stored)) {
+      return Match.EQUAL;
+    } else if (Metadata.hasVersion(sent)
+        && !Metadata.versionIn(sent).equals(Metadata.versionIn(stored))) {
+      return Match.NONE;
+    } else if (Metadata.agree(sent, stored)) {
+      return Match.AGREES;
+    } else if (Metadata.agree(metadata, stored)) {
+      return Match.INHERITED;
+    }
+    return sent == null || sent.isEmpty() ? Match.UNSPECIFIED : Match.NONE;
+  }
+
+  /** The next version, with the id of an equal schema if there is one. */
+  Version next(int number, IntSupplier newId) {
+    if (latest.map(Content::ruleSet).isPresent()) {
+      throw RegistryException.unsupported(
+          "data rules, and a new version would silently drop those of the last one");
+    }
+    boolean isNumbered =
+        request.path("version").asInt() != 0
+            || (Metadata.hasVersion(metadata) && !Metadata.hasVersion(given.metadata()));
+    Content content =
+        storable(
+            search
+                .printedContent()
+                .with(isNumbered ? Metadata.withVersion(metadata, number) : metadata));
+    return search
+        .twinOf(content)
+        .map(twin -> twin.copyAs(subject, number))
+        .orElseGet(() -> new Version(subject, number, newId.getAsInt(), content.guid(), content));
+  }
+
+  /**
+   * A version that another registry has accepted, so the rules for new schemas do not apply. If the
+   * request has the GUID of its text, both stay as they are.
+   */
+  Version imported(int number, int id) {
+    Content printed = storable(search.printedContent());
+    if (!view.all().withId(id).isEmpty()) {
+      return search
+          .among(
+              view.all().withId(id).stream()
+                  .filter(version -> Metadata.agree(version.content().metadata(), given.metadata()))
+                  .toList())
+          .orElseThrow(
+              () ->
+                  new RegistryException(
+                      RegistryException.NOT_PERMITTED,
+                      "Overwrite new schema with id " + id + " is not permitted."))
+          .copyAs(subject, number);
+    }
+    String guid = request.path("guid").asText();
+    return !guid.isEmpty() && Content.of(request).guids().contains(guid)
+        ? new Version(subject, number, id, guid, storable(given))
+        : new Version(subject, number, id, printed.guid(), printed);
+  }
+
+  private Content storable(Content content) {
+    if (content.ruleSet() != null) {
+      throw RegistryException.unsupported("data rules and field tags (ruleSet)");
+    }
+    requireSize(content.text().length(), MAX_CHARS, "it");
+    requireSize(String.valueOf(content.metadata()).length(), Metadata.MAX_CHARS, "its metadata");
+    if (!StandardCharsets.UTF_8.newEncoder().canEncode(content.addTo(Nodes.object()).toString())) {
+      throw RegistryException.invalidSchema(
+          "it has half of a surrogate pair, which UTF-8 cannot store");
+    }
+    for (Reference reference : content.references()) {
+      Version target = view.all().versionsOf(reference.subject()).get(reference.version());
+      if (target == null || target.isDeleted()) {
+        throw missing(reference);
+      }
+    }
     return content;
   }
 
-  /** The newest version with this schema. Without metadata in the request, any metadata matches. */
-  public Optional<Version> find(boolean withDeleted) {
-    List<Version> similar =
-        view.all().versionsOf(subject).descendingMap().values().stream()
-            .filter(
-                one ->
-                    (withDeleted || !one.isDeleted())
-                        && one.content().type().equals(content.type())
-                        && (isDescriptor
-                            ? Set.copyOf(one.content().references())
-                                .equals(Set.copyOf(content.references()))
-                            : ordered(one.content().references()).equals(content.references()))
-                        && (content.metadata() == null
-                            || content.metadata().equals(one.content().metadata())))
-            .sorted(Comparator.comparing(Version::isDeleted))
-            .toList();
-    // Another registry has its own canonical form, and a stored text may not be normalized.
-    return similar.stream()
-        .filter(one -> one.content().text().equals(content.text()))
-        .findFirst()
-        .or(() -> similar.isEmpty() ? Optional.empty() : sameInCanonicalForm(similar));
-  }
-
-  private Optional<Version> sameInCanonicalForm(List<Version> versions) {
-    String hash = isDescriptor ? comparableHashOf(content) : hashOf(content.text());
-    return versions.stream()
-        .filter(one -> !hash.isEmpty() && hash.equals(canonicalHashOf(one)))
-        .findFirst();
-  }
-
-  /** Empty for an invalid schema. */
-  private String comparableHashOf(Content one) {
+  /** The rules for new schemas reject none that is stored, here or in another subject. */
+  private void requireValidOrStored() {
+    Content content = storable(search.printedContent());
     try {
-      Schema parsed = parse(view.all(), one, new Compatibility());
-      // Extensions are data, and the round trip would drop them with the custom options.
-      return hashOf(
-          isDescriptor && !EXTENSION.matcher(parsed.canonical(true)).find()
-              ? parse(
-                      view.all(),
-                      one.with(parsed.serialized(), one.references()),
-                      new Compatibility())
-                  .canonical(true)
-              : parsed.canonical(isNormalized || isDescriptor));
-    } catch (SchemaException | RegistryException invalid) {
-      return "";
-    }
-  }
-
-  private String canonicalHashOf(Version version) {
-    List<Object> key = List.of(version.content(), isNormalized, isDescriptor);
-    String hash = view.all().hashes.get(key);
-    if (hash == null) {
-      hash = comparableHashOf(version.content());
-      view.all().hashes.put(key, hash);
-      try {
-        work.parses(version.content().text().length());
-      } catch (SchemaException e) {
+      search.printed().requireComplete();
+    } catch (SchemaException e) {
+      if (search.twinOf(content).isEmpty()
+          && search.among(List.copyOf(view.all().versionsOf(subject).values())).isEmpty()) {
         throw RegistryException.invalidSchema(e.getMessage());
       }
-    }
-    return hash;
-  }
-
-  private static String hashOf(String text) {
-    try {
-      return Base64.getEncoder()
-          .encodeToString(
-              MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8)));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("Every JDK has SHA-256", e);
     }
   }
 
@@ -268,6 +301,9 @@ public final class Candidate {
 
   /** Those with the newest of these versions that has any. */
   public List<String> problemsWith(List<Version> earlier) {
+    Unsupported.requireNoBlockingConfig(subject, config);
+    requireValidOrStored();
+    Schema schema = search.printed();
     Level level = view.level(subject);
     List<String> problems = new ArrayList<>();
     try {
@@ -285,5 +321,10 @@ public final class Candidate {
       throw RegistryException.invalidSchema(e.getMessage());
     }
     return problems.stream().distinct().toList();
+  }
+
+  /** The changes that the checks so far have accepted, although consumers may misread data. */
+  public List<String> warnings() {
+    return work.warnings();
   }
 }

@@ -46,7 +46,10 @@ public final class ClientLog implements SchemaLog, AutoCloseable {
   private final TopicPartition partition;
   private final Admin admin;
   private final KafkaConsumer<byte[], byte[]> consumer;
-  private final KafkaProducer<byte[], byte[]> producer;
+  private final Map<String, Object> client;
+
+  /** Null until the first write, because a new producer makes the cluster allocate an id. */
+  private volatile KafkaProducer<byte[], byte[]> producer;
 
   /** Its records may still be written, however long that takes. */
   private volatile Future<?> lastSent = CompletableFuture.completedFuture(null);
@@ -67,19 +70,22 @@ public final class ClientLog implements SchemaLog, AutoCloseable {
                     10)),
             new ByteArrayDeserializer(),
             new ByteArrayDeserializer());
-    this.producer =
-        new KafkaProducer<>(
-            with(
-                client,
-                Map.of(
-                    "max.request.size",
-                    8 << 20,
-                    "max.block.ms",
-                    TIMEOUT_MS,
-                    "delivery.timeout.ms",
-                    Integer.MAX_VALUE)),
-            new ByteArraySerializer(),
-            new ByteArraySerializer());
+    this.client = client;
+  }
+
+  private KafkaProducer<byte[], byte[]> newProducer() {
+    return new KafkaProducer<>(
+        with(
+            client,
+            Map.of(
+                "max.request.size",
+                8 << 20,
+                "max.block.ms",
+                TIMEOUT_MS,
+                "delivery.timeout.ms",
+                Integer.MAX_VALUE)),
+        new ByteArraySerializer(),
+        new ByteArraySerializer());
   }
 
   private static Map<String, Object> with(Map<String, Object> client, Map<String, Object> more) {
@@ -100,6 +106,11 @@ public final class ClientLog implements SchemaLog, AutoCloseable {
       Thread.currentThread().interrupt();
       throw new IOException("interrupted", e);
     }
+  }
+
+  @Override
+  public String clusterId() throws IOException {
+    return await(admin.describeCluster().clusterId());
   }
 
   @Override
@@ -180,6 +191,9 @@ public final class ClientLog implements SchemaLog, AutoCloseable {
     return batch -> {
       List<Future<?>> sent = new ArrayList<>();
       try {
+        if (producer == null) {
+          producer = newProducer();
+        }
         for (Entry entry : batch) {
           ProducerRecord<byte[], byte[]> one =
               new ProducerRecord<>(partition.topic(), 0, entry.key(), entry.value());
@@ -217,7 +231,9 @@ public final class ClientLog implements SchemaLog, AutoCloseable {
 
   @Override
   public void close() {
-    producer.close(Duration.ofMillis(TIMEOUT_MS));
+    if (producer != null) {
+      producer.close(Duration.ofMillis(TIMEOUT_MS));
+    }
     admin.close(Duration.ZERO);
     synchronized (this) {
       consumer.close();

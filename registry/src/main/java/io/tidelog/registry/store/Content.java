@@ -4,15 +4,11 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tidelog.schemas.format.JsonValue;
+import io.tidelog.schemas.source.Guids;
 import io.tidelog.schemas.source.Registered;
 import io.tidelog.schemas.source.Registered.Reference;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.List;
 import java.util.Objects;
-import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
@@ -34,14 +30,11 @@ public record Content(
         json.hasNonNull("schemaType") ? plain.type() : "AVRO",
         plain.text(),
         plain.references(),
-        partOf(json, "metadata"),
-        partOf(json, "ruleSet"));
+        json.path("metadata").isObject() ? partOf(json, "metadata") : null,
+        Nodes.isSet(json.path("ruleSet")) ? partOf(json, "ruleSet") : null);
   }
 
   private static JsonNode partOf(JsonNode json, String name) {
-    if (!Nodes.isSet(json.path(name))) {
-      return null;
-    }
     ObjectNode part = Nodes.object();
     json.get(name)
         .propertyStream()
@@ -52,6 +45,10 @@ public record Content(
 
   Content with(String newText, List<Reference> newReferences) {
     return new Content(type, newText, newReferences, metadata, ruleSet);
+  }
+
+  Content with(JsonNode newMetadata) {
+    return new Content(type, text, references, newMetadata, ruleSet);
   }
 
   /** Adds the fields that responses and stored values share. The type is left out for Avro. */
@@ -79,21 +76,16 @@ public record Content(
 
   /** A fingerprint for record headers. Equal content is found by comparing, never by this. */
   String guid() {
-    try {
-      MessageDigest md5 = MessageDigest.getInstance("MD5");
-      md5.update(text.getBytes(StandardCharsets.UTF_8));
-      for (Reference one : references) {
-        md5.update((one.name() + one.subject()).getBytes(StandardCharsets.UTF_8));
-        md5.update(ByteBuffer.allocate(Integer.BYTES).putInt(one.version()).array());
-      }
-      Stream.of(metadata, ruleSet)
-          .filter(Objects::nonNull)
-          .forEach(part -> md5.update(part.toString().getBytes(StandardCharsets.UTF_8)));
-      ByteBuffer hash = ByteBuffer.wrap(md5.digest());
-      return new UUID(hash.getLong(), hash.getLong()).toString();
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("Every JDK has MD5", e);
-    }
+    return Guids.of(addTo(Nodes.object()));
+  }
+
+  /** The GUIDs that Confluent's registry and release 0.4 compute for it. */
+  List<String> guids() {
+    return List.of(guid(), guidOfRelease04());
+  }
+
+  String guidOfRelease04() {
+    return Guids.ofRelease04(addTo(Nodes.object()));
   }
 
   /** About the bytes of heap that it takes. */

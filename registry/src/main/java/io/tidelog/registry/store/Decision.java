@@ -12,8 +12,7 @@ import java.util.stream.Stream;
 
 /** The response to a change, and the records that carry it out. It changes nothing. */
 final class Decision {
-  private static final List<String> MODES =
-      List.of("READWRITE", "READONLY", "READONLY_OVERRIDE", "IMPORT");
+  static final List<String> MODES = List.of("READWRITE", "READONLY", "READONLY_OVERRIDE", "IMPORT");
 
   /** A null value deletes the key. */
   final List<Map.Entry<String, JsonNode>> records = new ArrayList<>();
@@ -76,9 +75,8 @@ final class Decision {
     int id = change.body().path("id").asInt();
     int number = change.body().path("version").asInt();
     Optional<Version> same =
-        candidate
-            .find(false)
-            .filter(one -> (id <= 0 || id == one.id()) && (number <= 0 || number == one.number()));
+        candidate.registered(
+            one -> (id <= 0 || id == one.id()) && (number <= 0 || number == one.number()));
     if (same.isPresent()) {
       return same.get().toJson();
     }
@@ -93,40 +91,35 @@ final class Decision {
                   : " is not in import mode"));
     }
     int nextNumber = view.all().lastVersionOf(subject) + 1;
-    if (nextNumber < 0
-        || (number > 0
-            && (imports
-                ? view.all().versionsOf(subject).containsKey(number)
-                : number != nextNumber))) {
+    Version replaced = view.all().versionsOf(subject).get(number);
+    boolean isTaken = replaced != null && !(replaced.isDeleted() && replaced.id() == id);
+    if (nextNumber < 0 || (number > 0 && (imports ? isTaken : number != nextNumber))) {
       throw imports
           ? notPermitted("Version " + number + " of subject " + subject + " exists")
           : RegistryException.invalidSchema(
               "its version is not one more than the previous version");
     }
-    Content content = imports ? candidate.content() : evolved(candidate);
-    if (imports && view.all().withId(id).stream().anyMatch(one -> !one.content().equals(content))) {
-      throw notPermitted("Overwrite new schema with id " + id + " is not permitted.");
+    if (!imports) {
+      requireCompatible(candidate);
     }
-    requireSpace(content.weight());
-    int chosen = imports ? id : view.all().idOf(content);
-    if (chosen == 0 && lastId >= Integer.MAX_VALUE) {
-      throw notPermitted("All schema ids are used");
-    }
-    chosen = chosen == 0 ? (int) lastId + 1 : chosen;
-    lastId = Math.max(lastId, chosen);
-    String guid =
-        view.all().withId(chosen).stream().map(Version::guid).findFirst().orElseGet(content::guid);
     Version version =
-        new Version(subject, number > 0 ? number : nextNumber, chosen, guid, content, false, null);
+        imports
+            ? candidate.imported(number > 0 ? number : nextNumber, id)
+            : candidate.next(nextNumber, this::newId);
+    requireSpace(version.content().weight());
+    lastId = Math.max(lastId, version.id());
     write(Key.of(version), version.toValue());
     return version.toJson();
   }
 
-  /**
-   * A new version must be compatible, and has the metadata of the last one unless it brings its
-   * own.
-   */
-  private Content evolved(Candidate candidate) {
+  private int newId() {
+    if (lastId >= Integer.MAX_VALUE) {
+      throw notPermitted("All schema ids are used");
+    }
+    return (int) lastId + 1;
+  }
+
+  private void requireCompatible(Candidate candidate) {
     List<String> problems = candidate.problems();
     if (!problems.isEmpty()) {
       throw new RegistryException(
@@ -134,19 +127,6 @@ final class Decision {
           "Schema being registered is incompatible with an earlier schema for subject \"%s\", details: [%s; the compatibility level is %s]"
               .formatted(subject, String.join("; ", problems), view.level(subject)));
     }
-    Content given = candidate.content();
-    Content last =
-        view.live(subject).isEmpty() ? given : view.version(subject, -1, false).content();
-    if (last.ruleSet() != null) {
-      throw RegistryException.unsupported(
-          "data rules, and a new version would silently drop those of the last one");
-    }
-    return new Content(
-        given.type(),
-        given.text(),
-        given.references(),
-        given.metadata() == null ? last.metadata() : given.metadata(),
-        null);
   }
 
   private JsonNode deleteSubject() {
@@ -175,7 +155,7 @@ final class Decision {
               .put("subject", subject)
               .put("version", live.get(live.size() - 1).number()));
     }
-    for (String type : List.of(Key.MODE, Key.CONFIG)) {
+    for (String type : change.flag() ? List.of(Key.MODE, Key.CONFIG) : List.of(Key.MODE)) {
       if (!view.all().setting(type, subject).isMissingNode()) {
         write(new Key(type, subject, 0), null);
       }
@@ -236,6 +216,12 @@ final class Decision {
       } else if (field.getKey().equals("normalize") && value.isBoolean()) {
         config.set("normalize", value);
         accepted.set("normalize", value);
+      } else if (List.of(Metadata.DEFAULT, Metadata.OVERRIDE).contains(field.getKey())
+          && Nodes.isSet(value)
+          && value.isObject()) {
+        Candidate.requireSize(value.toString().length(), Metadata.MAX_CHARS, field.getKey());
+        config.set(field.getKey(), Metadata.merged(value));
+        accepted.set(field.getKey(), config.get(field.getKey()));
       } else if (Nodes.isSet(value) && !value.asText().equals("false")) {
         throw RegistryException.unsupported("the config %.100s".formatted(field.getKey()));
       }
@@ -246,7 +232,7 @@ final class Decision {
           "Invalid compatibility level. The request has no \"compatibility\".");
     }
     requireWritable();
-    requireSpace(Subjects.VERSION_BYTES);
+    requireSpace(Subjects.VERSION_BYTES + Metadata.weightIn(config));
     if (!config.equals(old)) {
       write(new Key(Key.CONFIG, subject, 0), config);
     }

@@ -13,7 +13,7 @@ public final class RegistryException extends RuntimeException {
   static final int VERSION_NOT_DELETED = 40407;
   static final int NO_CONFIG = 40408;
   static final int NO_MODE = 40409;
-  static final int INCOMPATIBLE = 409;
+  static final int INCOMPATIBLE = 40901;
   public static final int INVALID_SCHEMA = 42201;
   static final int INVALID_VERSION = 42202;
   static final int INVALID_LEVEL = 42203;
@@ -36,6 +36,14 @@ public final class RegistryException extends RuntimeException {
 
   static RegistryException noSubject(String subject) {
     return new RegistryException(NO_SUBJECT, "Subject '" + subject + "' not found.");
+  }
+
+  public static RegistryException noVersion(int number) {
+    return new RegistryException(NO_VERSION, "Version " + number + " not found.");
+  }
+
+  static RegistryException namedContext() {
+    return new RegistryException(INVALID_SUBJECT, "This registry does not support named contexts.");
   }
 
   static RegistryException invalidSchema(String why) {

@@ -22,6 +22,8 @@ public interface SchemaLog {
   /** The same for all that take turns through {@link #elsewhere}. */
   String name();
 
+  String clusterId() throws IOException;
+
   /**
    * @param offset above all records whose write was acknowledged
    */

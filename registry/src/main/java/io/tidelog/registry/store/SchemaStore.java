@@ -24,6 +24,8 @@ import org.slf4j.LoggerFactory;
  *   <li>A write is decided on all records that the log has, and appended in the same leader epoch.
  *   <li>No id is given twice: see {@link Subjects}, and {@link #lastIdOf} for a log that has lost
  *       its end.
+ *   <li>The id, text and GUID of a stored version never change. {@link VersionSearch} finds it
+ *       again.
  *   <li>Nothing is written while another registry may be writing, or after a loss that nobody has
  *       accepted.
  * </ol>
@@ -66,6 +68,10 @@ public final class SchemaStore {
     this.nanoTime = nanoTime;
   }
 
+  public String clusterId() {
+    return retrying(log::clusterId);
+  }
+
   /** What has been read so far; empty before the first read. */
   public Optional<View> known(Predicate<String> mayRead) {
     return Optional.ofNullable(loaded).map(last -> new View(last.subjects, defaultLevel, mayRead));
@@ -88,6 +94,7 @@ public final class SchemaStore {
     if (before != null
         && isSameLog(before.end, end)
         && (end == null || end.offset() == readBefore)) {
+      heap.use(before.subjects.weight()); // Lookups add hashes.
       return before;
     }
     synchronized (this) {

@@ -1,6 +1,7 @@
 package io.tidelog.registry.store;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.tidelog.schemas.format.Schema;
 import io.tidelog.schemas.source.Registered.Reference;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
@@ -9,11 +10,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,6 +36,7 @@ public final class Subjects {
   static final int UNKNOWN_IDS = 10_000;
 
   static final int VERSION_BYTES = 600;
+  private static final int HASH_BYTES = 170;
   private static final int MAX_REPORTED = 10;
   private static final Pattern ID = Pattern.compile("\"id\"\\s*:\\s*\"?(\\d{1,9})");
   private static final NavigableMap<Integer, Version> NONE = Collections.emptyNavigableMap();
@@ -54,8 +59,16 @@ public final class Subjects {
 
   private final Map<String, Integer> unreadableVersions = new ConcurrentHashMap<>();
 
-  /** The hashes of canonical texts, which {@link Candidate} computes. */
-  final Map<List<Object>, String> hashes = new ConcurrentHashMap<>();
+  /** The records of named contexts, which count their ids apart. A config or mode has id 0. */
+  private final Map<Key, Integer> idsInContexts = new ConcurrentHashMap<>();
+
+  record Hashed(Content content, Schema.Key key) {}
+
+  /** What {@link VersionSearch} has computed; empty for a schema without such a key. */
+  final Map<Hashed, Optional<String>> hashes = new ConcurrentHashMap<>();
+
+  /** How many schemas have been parsed against this state. */
+  final LongAdder parses = new LongAdder();
 
   private volatile long next;
   private volatile long maxId;
@@ -84,7 +97,7 @@ public final class Subjects {
         markWriter = entry.writer();
         acceptedTo = isOwn ? value.path("since").asLong() : acceptedTo;
       }
-    } else if (key.type().isEmpty() || !apply(key, value)) {
+    } else if (key.type().isEmpty() || !apply(key, value, entry.writer() != null)) {
       skip(entry, key, spelling);
     } else if (!isOwn && !spelling.equals(key.text()) && value != null) {
       spellings.computeIfAbsent(key, first -> ConcurrentHashMap.newKeySet()).add(spelling);
@@ -118,9 +131,16 @@ public final class Subjects {
     }
   }
 
-  /** Returns false if the value is invalid. Other key types and named contexts are left alone. */
-  private boolean apply(Key key, JsonNode value) {
+  /** Returns false if the value is invalid. Other key types are left alone. */
+  private boolean apply(Key key, JsonNode value, boolean isByTidelog) {
     if (key.subject().startsWith(":.")) {
+      if (!key.type().equals(Key.DELETE_SUBJECT)) {
+        Integer old =
+            value == null
+                ? idsInContexts.remove(key)
+                : idsInContexts.put(key, value.path("id").asInt());
+        weigh(key, old != null, value != null);
+      }
       return true;
     }
     switch (key.type()) {
@@ -132,7 +152,7 @@ public final class Subjects {
                 && !key.subject().isEmpty())) {
           return false;
         }
-        replace(key, value == null ? null : versionOf(key, value));
+        replace(key, value == null ? null : versionOf(key, value, isByTidelog));
       }
       case Key.DELETE_SUBJECT -> {
         if (value != null && !value.path("version").isInt()) {
@@ -150,16 +170,20 @@ public final class Subjects {
           return false;
         }
         JsonNode old = value == null ? settings.remove(key) : settings.put(key, value);
-        weight +=
-            (VERSION_BYTES + 2L * key.subject().length())
-                * ((value == null ? 0 : 1) - (old == null ? 0 : 1));
+        weight += Metadata.weightIn(value) - Metadata.weightIn(old);
+        weigh(key, old != null, value != null);
       }
       default -> {}
     }
     return true;
   }
 
-  private Version versionOf(Key key, JsonNode value) {
+  private void weigh(Key key, boolean wasStored, boolean isStored) {
+    weight +=
+        (VERSION_BYTES + 2L * key.subject().length()) * ((isStored ? 1 : 0) - (wasStored ? 1 : 0));
+  }
+
+  private Version versionOf(Key key, JsonNode value, boolean isByTidelog) {
     int id = value.get("id").intValue();
     maxId = Math.max(maxId, id);
     Content read = Content.of(value);
@@ -177,6 +201,9 @@ public final class Subjects {
         value.path("guid").isTextual() ? value.get("guid").textValue() : content.guid(),
         content,
         value.path("deleted").asBoolean(),
+        isByTidelog
+            && value.has("guid")
+            && value.get("guid").asText().equals(content.guidOfRelease04()),
         Version.othersIn(value));
   }
 
@@ -188,7 +215,7 @@ public final class Subjects {
       link(byId, added.id(), added);
       added.content().references().forEach(one -> link(referrers, keyOf(one), added));
       idsOfContents.putIfAbsent(added.content(), added.id());
-      idsOfGuids.putIfAbsent(added.guid(), added.id());
+      guidsOf(added).forEach(guid -> idsOfGuids.putIfAbsent(guid, added.id()));
       subjects
           .computeIfAbsent(key.subject(), first -> new ConcurrentSkipListMap<>())
           .put(key.version(), added);
@@ -202,10 +229,18 @@ public final class Subjects {
       weight -= weightOf(old);
       if (withId(old.id()).stream().noneMatch(other -> other.content().equals(old.content()))) {
         idsOfContents.remove(old.content(), old.id());
-        idsOfGuids.remove(old.guid(), old.id());
+        guidsOf(old).forEach(guid -> idsOfGuids.remove(guid, old.id()));
         hashes.clear();
       }
     }
+  }
+
+  /** Records may carry the GUID that either registry has served for a schema with metadata. */
+  private static Stream<String> guidsOf(Version version) {
+    JsonNode metadata = version.content().metadata();
+    return metadata == null || metadata.isEmpty()
+        ? Stream.of(version.guid())
+        : Stream.concat(Stream.of(version.guid()), version.content().guids().stream());
   }
 
   /** The versions of an id share their content. */
@@ -253,8 +288,30 @@ public final class Subjects {
     return idsOfGuids.getOrDefault(guid, 0);
   }
 
-  int idOf(Content content) {
-    return idsOfContents.getOrDefault(content, 0);
+  Stream<Version> withContent(Content content) {
+    return withId(idsOfContents.getOrDefault(content, 0)).stream()
+        .filter(version -> version.content().equals(content));
+  }
+
+  Stream<Version> versions() {
+    return subjects.values().stream().flatMap(versions -> versions.values().stream());
+  }
+
+  Map<Key, JsonNode> settings() {
+    return settings;
+  }
+
+  /** The named contexts, such as ":.team:". */
+  Stream<String> contexts() {
+    return idsInContexts.keySet().stream()
+        .map(key -> key.subject().substring(0, key.subject().indexOf(':', 1) + 1))
+        .distinct();
+  }
+
+  boolean hasInContext(String subject, int id) {
+    return idsInContexts.entrySet().stream()
+        .anyMatch(
+            stored -> stored.getValue() == id && stored.getKey().subject().endsWith(":" + subject));
   }
 
   Collection<Version> referrersOf(Version version) {
@@ -300,7 +357,7 @@ public final class Subjects {
 
   /** About the bytes of heap that it takes. */
   public long weight() {
-    return weight;
+    return weight + (long) HASH_BYTES * hashes.size();
   }
 
   /**

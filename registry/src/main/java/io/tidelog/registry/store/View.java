@@ -31,8 +31,7 @@ public record View(Subjects all, Level defaultLevel, Predicate<String> mayRead) 
   public static String subjectOf(String text) {
     String subject = text.startsWith(":.:") ? text.substring(":.:".length()) : text;
     if (subject.startsWith(":.") || subject.startsWith(":*:")) {
-      throw new RegistryException(
-          RegistryException.INVALID_SUBJECT, "This registry does not support named contexts.");
+      throw RegistryException.namedContext();
     } else if (subject.isEmpty()
         || subject.length() > MAX_SUBJECT_CHARS
         || subject.equals("__GLOBAL")
@@ -121,10 +120,7 @@ public record View(Subjects all, Level defaultLevel, Predicate<String> mayRead) 
         : versions.stream()
             .filter(one -> one.number() == number)
             .findFirst()
-            .orElseThrow(
-                () ->
-                    new RegistryException(
-                        RegistryException.NO_VERSION, "Version " + number + " not found."));
+            .orElseThrow(() -> RegistryException.noVersion(number));
   }
 
   /** The visible versions that have an id; never empty. */
@@ -132,9 +128,34 @@ public record View(Subjects all, Level defaultLevel, Predicate<String> mayRead) 
     return nonEmpty(all.withId(id).stream().filter(this::isVisible).toList(), id);
   }
 
-  /** One of them. */
-  public Version anyWithId(int id) {
-    return nonEmpty(all.withId(id).stream().filter(this::isVisible).limit(1).toList(), id).get(0);
+  /** A visible version with an id, if possible of this subject. */
+  public Version anyWithId(int id, String subject) {
+    Stream<Version> ofSubject =
+        all.versionsOf(subject).values().stream().filter(version -> version.id() == id);
+    return nonEmpty(
+            Stream.concat(ofSubject, all.withId(id).stream())
+                .filter(this::isVisible)
+                .limit(1)
+                .toList(),
+            id)
+        .get(0);
+  }
+
+  /** Each context has its own ids, so the default context's schema would be the wrong one. */
+  public void requireDefaultContext(int id, String subject) {
+    boolean namesContext = subject.startsWith(":.") && !subject.startsWith(":.:");
+    if (namesContext
+        || (all.hasInContext(subject, id)
+            && all.withId(id).stream().noneMatch(version -> version.subject().equals(subject)))) {
+      throw RegistryException.namedContext();
+    }
+  }
+
+  /** An alias stands for another subject, so its own versions would be the wrong ones. */
+  public void requireNoAlias(String subject) {
+    if (!all.setting(Key.CONFIG, subject).path("alias").asText("").isEmpty()) {
+      throw Unsupported.storedConfig("alias", subject);
+    }
   }
 
   private static List<Version> nonEmpty(List<Version> versions, int id) {
@@ -168,7 +189,7 @@ public record View(Subjects all, Level defaultLevel, Predicate<String> mayRead) 
     ObjectNode config =
         subject.isEmpty()
             ? Nodes.object().put("compatibilityLevel", defaultLevel.name())
-            : inherits ? config("", true) : Nodes.object();
+            : inherits ? config("", true) : config("", true).retain("compatibilityLevel");
     own.propertyStream()
         .filter(field -> !field.getKey().equals("subject") && !field.getValue().isNull())
         .forEach(field -> config.set(field.getKey(), field.getValue()));

@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import javax.net.ssl.HttpsURLConnection;
@@ -165,6 +166,11 @@ public final class Registry implements SchemaSource {
   @Override
   public Optional<Registered> byId(int id) throws IOException {
     return get("/schemas/ids/" + id, id);
+  }
+
+  @Override
+  public Optional<Registered> byGuid(UUID guid) throws IOException {
+    return get("/schemas/guids/" + guid, 0);
   }
 
   @Override

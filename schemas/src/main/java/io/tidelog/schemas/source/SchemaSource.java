@@ -2,6 +2,7 @@ package io.tidelog.schemas.source;
 
 import java.io.IOException;
 import java.util.Optional;
+import java.util.UUID;
 
 /**
  * A place that has schemas. A look-up is empty if the source lacks the schema, and throws if the
@@ -15,6 +16,9 @@ public interface SchemaSource extends AutoCloseable {
   String name();
 
   Optional<Registered> byId(int id) throws IOException;
+
+  /** The result has the id 0 if the source does not name one. */
+  Optional<Registered> byGuid(UUID guid) throws IOException;
 
   Optional<Registered> bySubject(String subject, int version) throws IOException;
 

@@ -7,8 +7,10 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.Consumer;
 
 /**
@@ -21,6 +23,8 @@ public final class SchemasTopic {
 
   /** Ids and versions, each with one more for every 64 characters of a new subject. */
   private static final long MAX_ENTRIES = Runtime.getRuntime().maxMemory() / 2048;
+
+  private static final int GUID_CHARS = 36;
 
   /** The topic's first partition. */
   public interface Log {
@@ -39,6 +43,7 @@ public final class SchemasTopic {
 
   private final Map<Integer, Long> ids = new HashMap<>();
   private final Map<String, NavigableMap<Integer, Version>> subjects = new HashMap<>();
+  private final Map<String, Long> guids = new HashMap<>();
   private long entries;
   private long next;
 
@@ -60,6 +65,13 @@ public final class SchemasTopic {
       }
 
       @Override
+      public Optional<Registered> byGuid(UUID guid) throws IOException {
+        String text = guid.toString();
+        return find(
+            log, false, () -> guids.get(text), value -> guidsOf(value).anyMatch(text::equals));
+      }
+
+      @Override
       public Optional<Registered> bySubject(String subject, int version) throws IOException {
         return find(
             log,
@@ -75,6 +87,13 @@ public final class SchemasTopic {
         log.close();
       }
     };
+  }
+
+  private static Stream<String> guidsOf(JsonNode value) {
+    return value.path("schema").isTextual()
+        ? Stream.of(Guids.of(value), value.path("guid").asText())
+            .filter(guid -> guid.length() == GUID_CHARS)
+        : Stream.empty();
   }
 
   private Long offsetOf(String subject, int wanted) {
@@ -115,6 +134,7 @@ public final class SchemasTopic {
         return Registered.of(value, 0);
       }
       ids.clear();
+      guids.clear();
       subjects.clear();
       entries = 0;
       next = 0;
@@ -137,6 +157,9 @@ public final class SchemasTopic {
       Version version = new Version(offset, value.path("deleted").asBoolean());
       var versions = subjects.computeIfAbsent(subject, unused -> new TreeMap<>());
       entries += versions.put(key.path("version").asInt(), version) == null ? 1 : 0;
+      guidsOf(value)
+          .filter(guid -> guids.size() < MAX_ENTRIES)
+          .forEach(guid -> guids.put(guid, offset));
       // A subject such as ":.staging:orders" is in another context, which has its own ids.
       if (!subject.startsWith(":.")) {
         entries += ids.put(value.path("id").asInt(), offset) == null ? 1 : 0;

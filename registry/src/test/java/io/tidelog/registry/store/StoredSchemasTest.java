@@ -1,0 +1,260 @@
+package io.tidelog.registry.store;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tidelog.schemas.source.Guids;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.URI;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The API on what another registry, release 0.4 or this build has stored. */
+class StoredSchemasTest {
+  private static final String ONEOF = "  oneof how {\n    string card = 2;\n  }\n";
+  private static final String FIELD = "  int64 total = 1;\n";
+
+  /** As release 0.4 prints it. */
+  private static final String MESSAGE = "syntax = 'proto3';\n\nmessage M {\n%s}\n";
+
+  private TestRegistry registry;
+
+  @BeforeEach
+  void start() throws IOException {
+    registry = new TestRegistry();
+  }
+
+  @AfterEach
+  void stop() {
+    registry.close();
+  }
+
+  private static ObjectNode json(String text) {
+    return (ObjectNode) Nodes.parse(text.replace('\'', '"'));
+  }
+
+  private static ObjectNode schema(String type, String text) {
+    return Nodes.object().put("schemaType", type).put("schema", text.replace('\'', '"'));
+  }
+
+  private static ObjectNode avro(String field) {
+    return schema(
+        "AVRO",
+        "{'type':'record','name':'A','fields':[{'name':'"
+            + field
+            + "','type':'int','default':0}]}");
+  }
+
+  private static ObjectNode owned(ObjectNode schema, String owner) {
+    return schema.set("metadata", json("{'properties':{'owner':'" + owner + "'}}"));
+  }
+
+  private void inherit(String subject, int version, int id, ObjectNode schema) {
+    registry.log.add(
+        new Key(Key.SCHEMA, subject, version).text(),
+        schema.deepCopy().put("id", id).toString(),
+        null);
+  }
+
+  private void inheritConfig(String subject, String config) {
+    registry.log.add(new Key(Key.CONFIG, subject, 0).text(), json(config).toString(), null);
+  }
+
+  private void storeAsRelease04(int id, ObjectNode schema) {
+    registry.log.add(
+        new Key(Key.SCHEMA, "s", id).text(),
+        schema.deepCopy().put("id", id).put("guid", Guids.ofRelease04(schema)).toString(),
+        "topic/nodes");
+  }
+
+  private JsonNode get(String path) throws IOException {
+    return registry.send("GET", path, null).body();
+  }
+
+  /** The id, or else the error code. */
+  private int post(String path, JsonNode request) throws IOException {
+    JsonNode response = registry.send("POST", "/subjects/" + path, request).body();
+    return response.path("id").asInt(response.path("error_code").asInt());
+  }
+
+  private void assertFinds(String subject, JsonNode request, int id) throws IOException {
+    assertThat(List.of(post(subject, request), post(subject + "/versions", request)))
+        .containsOnly(id);
+  }
+
+  @Test
+  void rules_for_new_schemas_reject_none_that_is_stored() throws IOException {
+    ObjectNode broken = schema("PROTOBUF", "message {");
+    ObjectNode ruled = avro("r").set("ruleSet", json("{'domainRules':[{'name':'x'}]}"));
+    inherit("grouped", 1, 1, avro("a"));
+    inheritConfig("grouped", "{'compatibilityGroup':'major'}");
+    inherit("lax", 1, 2, avro("first-name"));
+    inherit("broken", 1, 3, broken);
+    inherit("ruled", 1, 4, ruled);
+
+    assertFinds("grouped", avro("a"), 1);
+    assertFinds("lax", schema("AVRO", " " + avro("first-name").get("schema").asText()), 2);
+    assertFinds("ruled", ruled, 4);
+    assertThat(post("broken?normalize=true", broken)).isEqualTo(3);
+    assertThat(post("other/versions", avro("first-name"))).isEqualTo(2);
+    assertThat(post("other/versions", avro("last-name"))).isEqualTo(42201);
+    assertThat(post("grouped/versions", avro("b"))).isEqualTo(42205);
+  }
+
+  @Test
+  void what_is_not_supported_is_listed_and_never_gets_another_schema() throws IOException {
+    inherit("plain", 1, 1, avro("a"));
+    inherit(":.team:events", 1, 1, avro("b"));
+    inherit("twice", 1, 1, avro("c"));
+    inherit("old", 1, 2, avro("d"));
+    inheritConfig("old", "{'alias':'plain'}");
+    inheritConfig("plain", "{'compatibilityPolicy':'STRICT','validateFields':false,'alias':null}");
+    inheritConfig("", "{'compatibilityPolicy':'LENIENT'}");
+
+    for (String path :
+        List.of("?subject=:.team:events", "/versions?subject=:.team:", "?subject=events")) {
+      assertThat(get("/schemas/ids/1" + path).path("error_code").asInt()).as(path).isEqualTo(42208);
+    }
+    assertThat(get("/schemas/ids/1?subject=plain").get("schema"))
+        .isEqualTo(avro("a").get("schema"));
+    assertThat(get("/schemas/ids/1?subject=twice").get("schema"))
+        .isEqualTo(avro("c").get("schema"));
+    assertThat(get("/subjects/old/versions/latest").path("error_code").asInt()).isEqualTo(42205);
+    assertThat(Unsupported.in(registry.store.catchUp()))
+        .map(found -> found.subject() + " " + found.feature())
+        .containsExactly(
+            "(global) compatibilityPolicy",
+            ":.team: a named context",
+            "old alias",
+            "twice a second schema with id 1");
+  }
+
+  @Test
+  void inherited_metadata_resolves_by_the_guid_of_confluent_and_that_of_release_04()
+      throws IOException {
+    ObjectNode schema =
+        owned(
+            schema("AVRO", "{'type':'record','name':'A','fields':[{'name':'a','type':'int'}]}"),
+            "x");
+    inherit("s", 1, 4, schema);
+    String confluents = "2a23ba0c-c2c6-04c1-aca2-9bf60c96b3b1";
+    for (String guid : List.of(confluents, Guids.ofRelease04(schema))) {
+      assertThat(get("/schemas/guids/" + guid).path("guid").asText()).isEqualTo(confluents);
+    }
+  }
+
+  @Test
+  void two_texts_that_release_04_kept_apart_keep_their_ids_also_in_new_subjects()
+      throws IOException {
+    List<String> texts =
+        List.of(MESSAGE.formatted(ONEOF + FIELD), MESSAGE.formatted(FIELD + ONEOF));
+    storeAsRelease04(1, schema("PROTOBUF", texts.get(0)));
+    storeAsRelease04(2, schema("PROTOBUF", texts.get(1)));
+    for (int id = 1; id <= 2; id++) {
+      ObjectNode request = schema("PROTOBUF", "// A comment\n" + texts.get(id - 1));
+      assertFinds("s", request, id);
+      assertThat(post("new" + id + "/versions", request)).isEqualTo(id);
+    }
+  }
+
+  @Test
+  void a_registration_without_metadata_matches_outdated_metadata_only_from_release_04()
+      throws IOException {
+    storeAsRelease04(1, owned(avro("a"), "ann"));
+    assertThat(post("s/versions", avro("b"))).isEqualTo(2);
+    assertThat(post("s/versions", owned(avro("c"), "bob"))).isEqualTo(3);
+    assertThat(post("plain/versions", avro("a"))).isEqualTo(4);
+
+    assertFinds("s", avro("a"), 1);
+    assertThat(post("s/versions", avro("b"))).isEqualTo(5);
+    assertThat(registry.store.catchUp().versions().filter(Version::isFromRelease04))
+        .map(Version::id)
+        .containsExactly(1);
+  }
+
+  @Test
+  void an_import_keeps_a_text_that_comes_with_its_guid_and_can_restore_a_deleted_version()
+      throws IOException {
+    ObjectNode copy = owned(schema("PROTOBUF", MESSAGE.formatted(ONEOF + FIELD)), "x");
+    copy.put("guid", Guids.ofRelease04(copy)).put("id", 70).put("version", 3).put("subject", "s");
+    registry.send("PUT", "/mode/s", json("{'mode':'IMPORT'}"));
+    for (int round = 0; round < 2; round++) {
+      assertThat(post("s/versions", copy)).isEqualTo(70);
+      assertThat(get("/subjects/s/versions/3")).isEqualTo(copy);
+      registry.send("DELETE", "/subjects/s/versions/3", null);
+    }
+  }
+
+  @Test
+  void a_deleted_schema_gets_its_id_again_and_metadata_alone_makes_a_version() throws IOException {
+    post("s/versions", avro("a"));
+    registry.send("DELETE", "/subjects/s", null);
+    assertThat(post("s/versions", avro("a"))).isEqualTo(1);
+    assertThat(post("s/versions", owned(Nodes.object(), "x"))).isEqualTo(2);
+    assertFinds("s", owned(avro("a"), "x"), 2);
+    assertThat(post("empty/versions", owned(Nodes.object(), "x"))).isEqualTo(42201);
+  }
+
+  @Test
+  void a_reordered_text_is_found_but_registers_as_new_unless_it_is_normalized() throws IOException {
+    ObjectNode reordered = schema("PROTOBUF", MESSAGE.formatted("bool b = 2;" + FIELD));
+    post("s/versions", schema("PROTOBUF", MESSAGE.formatted(FIELD + "bool b = 2;")));
+    assertThat(post("s", reordered)).isEqualTo(1);
+    assertThat(post("s/versions?normalize=true", reordered)).isEqualTo(1);
+    assertThat(post("s/versions", reordered)).isEqualTo(2);
+  }
+
+  @Test
+  void configs_lists_errors_and_the_cluster_id_have_confluents_form() throws IOException {
+    post("s/versions", avro("a"));
+    registry.send("PUT", "/config/s", json("{'normalize':true}"));
+    assertThat(get("/config/s"))
+        .isEqualTo(json("{'compatibilityLevel':'BACKWARD','normalize':true}"));
+    assertThat(get("/subjects?limit=0")).hasSize(1);
+    assertThat(post("s/versions", schema("AVRO", "'int'"))).isEqualTo(40901);
+    assertThat(get("/v1/metadata/id").at("/scope/clusters/kafka-cluster").asText())
+        .isEqualTo("cluster");
+    String check = "/compatibility/subjects/s/versions/latest";
+    assertThat(registry.send("POST", check, schema("AVRO", "{")).status()).isEqualTo(422);
+    assertThat(
+            registry.send("POST", check + "?verbose=true", schema("AVRO", "{")).body().toString())
+        .contains("\"is_compatible\":false", "Invalid schema");
+  }
+
+  @Test
+  void loading_parses_nothing_and_a_lookup_does_not_parse_1000_versions_again() throws IOException {
+    for (int version = 1; version <= 1000; version++) {
+      inherit("s", version, version, avro("f" + version));
+    }
+    Subjects all = registry.store.catchUp();
+    long loadedBytes = all.weight();
+    assertThat(Unsupported.in(all)).isEmpty();
+    assertThat(all.parses.sum()).isZero();
+
+    assertThat(post("s", avro("absent"))).isEqualTo(40403);
+    assertThat(all.parses.sumThenReset()).isGreaterThan(1000);
+    assertThat(all.weight()).isGreaterThan(loadedBytes);
+    assertThat(post("s", avro("other"))).isEqualTo(40403);
+    assertThat(all.parses.sum()).as("the request, and its printed form").isEqualTo(2);
+  }
+
+  @Test
+  void a_container_may_name_its_host_and_a_public_name_is_rejected() throws IOException {
+    assertThat(statusFor("host.docker.internal:8081")).isEqualTo("HTTP/1.1 200");
+    assertThat(statusFor("host.docker.internal.example")).isEqualTo("HTTP/1.1 403");
+  }
+
+  private String statusFor(String host) throws IOException {
+    try (Socket socket = new Socket("127.0.0.1", URI.create(registry.server.url()).getPort())) {
+      socket
+          .getOutputStream()
+          .write(("GET / HTTP/1.1\r\nHost: " + host + "\r\n\r\n").getBytes(UTF_8));
+      return new String(socket.getInputStream().readNBytes(12), UTF_8);
+    }
+  }
+}
