@@ -977,6 +977,11 @@ public final class BrokerConfigDef {
     define(
         "group.streams.assignors", LIST, "sticky", "The task assignors. The first is the default.");
     define(
+        "group.streams.topology.description.plugin.class",
+        STRING,
+        null,
+        "The class that stores the topology descriptions of streams groups. If it is not on the class path, the node logs a warning and stores none.");
+    define(
         "group.streams.initial.rebalance.delay.ms",
         INT,
         "3000",

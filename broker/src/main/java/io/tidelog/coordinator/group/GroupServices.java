@@ -35,6 +35,7 @@ import org.apache.kafka.server.util.timer.Timer;
 record GroupServices(
     int nodeId,
     GroupSettings settings,
+    Map<String, String> pluginSettings,
     Time time,
     Timer timer,
     GroupSide shares,
@@ -85,7 +86,7 @@ record GroupServices(
               shares,
               timer,
               shares,
-              Optional.ofNullable(config.streamsGroupTopologyDescriptionPlugin(Map.of())),
+              Optional.ofNullable(config.streamsGroupTopologyDescriptionPlugin(pluginSettings)),
               time);
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException("Cannot create Kafka's group coordinator: " + e, e);

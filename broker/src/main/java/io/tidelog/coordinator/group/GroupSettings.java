@@ -13,13 +13,16 @@ import java.util.TreeSet;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef.ConfigKey;
 import org.apache.kafka.common.config.ConfigException;
+import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.coordinator.group.GroupCoordinatorConfig;
+import org.apache.kafka.coordinator.group.api.streams.StreamsGroupTopologyDescriptionPlugin;
 import org.apache.kafka.coordinator.group.modern.share.ShareGroupConfig;
 import org.slf4j.LoggerFactory;
 
 /** The group section of {@link BrokerConfigDef}, as Kafka's group coordinator takes it. */
 public final class GroupSettings {
   private static final String PROTOCOLS = "group.coordinator.rebalance.protocols";
+  private static final String TOPOLOGY_PLUGIN = "group.streams.topology.description.plugin.class";
 
   private final Map<String, String> given;
   private final Set<String> protocols;
@@ -57,6 +60,9 @@ public final class GroupSettings {
   public static GroupSettings of(Map<String, String> serverSettings) {
     Map<String, String> ours = new HashMap<>(serverSettings);
     ours.keySet().retainAll(names());
+    if (ours.containsKey(TOPOLOGY_PLUGIN) && !isTopologyPlugin(ours.get(TOPOLOGY_PLUGIN))) {
+      ours.remove(TOPOLOGY_PLUGIN);
+    }
     try {
       return new GroupSettings(ours);
     } catch (ConfigException | IllegalArgumentException e) {
@@ -70,6 +76,18 @@ public final class GroupSettings {
               "Share groups use their default settings, because one is invalid: {}",
               e.getMessage());
       return rest;
+    }
+  }
+
+  /** Releases without this plugin started with any value of its setting. */
+  private static boolean isTopologyPlugin(String className) {
+    try {
+      Utils.loadClass(className, StreamsGroupTopologyDescriptionPlugin.class);
+      return true;
+    } catch (ClassNotFoundException | ClassCastException | LinkageError e) {
+      LoggerFactory.getLogger(GroupSettings.class)
+          .warn("Ignoring {}: {}", TOPOLOGY_PLUGIN, e.toString());
+      return false;
     }
   }
 

@@ -84,6 +84,7 @@ public final class Groups implements TopicsListener, Closeable {
 
   private final MetadataCache topics;
   private final LazyCoordinator<RunningGroups> host;
+  private final GroupSettings settings;
   private final ShareCoordination shares;
 
   private Groups(
@@ -92,6 +93,7 @@ public final class Groups implements TopicsListener, Closeable {
       TransactionAdmission admission,
       Surroundings around) {
     this.topics = node.cache();
+    this.settings = settings;
     this.shares = ShareCoordination.over(node, settings::shares, around);
     this.host =
         new LazyCoordinator<>(
@@ -208,6 +210,12 @@ public final class Groups implements TopicsListener, Closeable {
 
   public CompletableFuture<StreamsGroupTopologyDescriptionUpdateResponseData> describeTopology(
       AuthorizableRequestContext from, StreamsGroupTopologyDescriptionUpdateRequestData request) {
+    if (!settings.config().isStreamsGroupTopologyDescriptionPluginConfigured()) {
+      // Also where the coordinator has not started.
+      return CompletableFuture.failedFuture(
+          Errors.UNSUPPORTED_VERSION.exception(
+              "The broker has no streams group topology description plugin configured."));
+    }
     return call(groups -> groups.streamsGroupTopologyDescriptionUpdate(from, request));
   }
 

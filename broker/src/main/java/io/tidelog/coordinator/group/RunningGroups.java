@@ -78,6 +78,7 @@ final class RunningGroups implements LazyCoordinator.Hosted {
         new GroupServices(
                 topics.node().nodeId(),
                 settings,
+                topics.settings().explicit(),
                 time,
                 timer,
                 shares,

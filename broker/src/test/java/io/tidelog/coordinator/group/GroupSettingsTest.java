@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.Map;
+import org.apache.kafka.server.streams.InMemoryTopologyDescriptionPlugin;
 import org.junit.jupiter.api.Test;
 
 class GroupSettingsTest {
@@ -68,5 +69,15 @@ class GroupSettingsTest {
             "offset.metadata.max.bytes")
         .noneMatch(name -> name.contains("plugin"))
         .doesNotContain("offsets.topic.replication.factor");
+  }
+
+  @Test
+  void a_topology_plugin_is_loaded_and_a_missing_one_is_ignored() {
+    String setting = "group.streams.topology.description.plugin.class";
+    GroupSettings present =
+        GroupSettings.of(Map.of(setting, InMemoryTopologyDescriptionPlugin.class.getName()));
+    GroupSettings missing = GroupSettings.of(Map.of(setting, "com.example.Missing"));
+    assertThat(present.config().isStreamsGroupTopologyDescriptionPluginConfigured()).isTrue();
+    assertThat(missing.config().isStreamsGroupTopologyDescriptionPluginConfigured()).isFalse();
   }
 }
