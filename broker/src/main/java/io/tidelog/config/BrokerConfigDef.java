@@ -178,6 +178,13 @@ public final class BrokerConfigDef {
     define(
         "log.dirs", LIST, null, "The data directories, separated by commas. Overrides `log.dir`.");
     define("log.dir", LIST, "data", "The data directory, if `log.dirs` is not set.");
+    add(
+        CordonedDirectories.SETTING,
+        LIST,
+        "",
+        null,
+        Effect.DYNAMIC,
+        "The data directories that [get no new partitions](../operate/disks.md#cordon-a-directory), or `*` for all.");
     number(
         "node.id",
         INT,
@@ -419,12 +426,12 @@ public final class BrokerConfigDef {
         "The class that [authorizes](../secure/authorization.md) requests. Without one, every client may do everything.");
     define(
         "create.topic.policy.class.name",
-        STRING,
+        ConfigDef.Type.CLASS,
         null,
         "A [policy](../secure/authorization.md#policies) that may reject a new topic.");
     define(
         "alter.config.policy.class.name",
-        STRING,
+        ConfigDef.Type.CLASS,
         null,
         "A [policy](../secure/authorization.md#policies) that may reject a change of configs.");
     define(
@@ -978,7 +985,7 @@ public final class BrokerConfigDef {
         "group.streams.assignors", LIST, "sticky", "The task assignors. The first is the default.");
     define(
         "group.streams.topology.description.plugin.class",
-        STRING,
+        ConfigDef.Type.CLASS,
         null,
         "The class that stores the topology descriptions of streams groups. If it is not on the class path, the node logs a warning and stores none.");
     define(

@@ -27,8 +27,7 @@ public final class ServerConfigs {
           "listener.security.protocol.map",
           "principal.builder.class",
           "metric.reporters",
-          "config.providers",
-          "cordoned.log.dirs");
+          "config.providers");
 
   /** The key of each topic config, by the name of the dynamic broker config that is its default. */
   private static final Map<String, ConfigKey> TOPIC_DEFAULTS = topicDefaults();

@@ -1,7 +1,9 @@
 package io.tidelog.controller;
 
 import io.tidelog.config.ConfigEdit;
+import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.ConfigRules;
+import io.tidelog.config.CordonedDirectories;
 import io.tidelog.metadata.MetadataRecords;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -22,10 +24,12 @@ public final class ConfigAlteration {
   private static final int MAX_VALUE_LENGTH = Short.MAX_VALUE;
 
   private final ConfigRules rules;
+  private final CordonedDirectories cordoned;
   private volatile Consumer<Map<String, String>> brokerCheck;
 
-  public ConfigAlteration(ConfigRules rules) {
-    this.rules = rules;
+  public ConfigAlteration(ConfigLookup configs) {
+    this.rules = new ConfigRules(configs);
+    this.cordoned = new CordonedDirectories(configs);
   }
 
   public void checkBrokerConfigsWith(Consumer<Map<String, String>> check) {
@@ -72,6 +76,9 @@ public final class ConfigAlteration {
           || !Objects.equals(current.get(name), wanted.get(name))) {
         changes.put(name, wanted.get(name));
       }
+    }
+    if (changes.get(CordonedDirectories.SETTING) != null) {
+      cordoned.check(image, changes.get(CordonedDirectories.SETTING));
     }
     policies.checkConfigs(resource, changes);
     TreeSet<String> names = new TreeSet<>(current.keySet());

@@ -4,7 +4,7 @@ import io.tidelog.checkpoint.DirectoryNames;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ConfigEdit;
 import io.tidelog.config.ConfigLookup;
-import io.tidelog.config.ConfigRules;
+import io.tidelog.config.CordonedDirectories;
 import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.disk.Disk;
@@ -100,12 +100,12 @@ public final class Controller implements ControlPlane {
     this.defaultPartitions = settings.partitions();
     this.queue = new ControllerEventQueue(log, image, publisher, limits, platform);
     ConfigLookup configs = new ConfigLookup(settings.explicit(), nodeId);
-    Placement placement = new Placement(node, defaultPartitions);
+    Placement placement = new Placement(node, new CordonedDirectories(configs), defaultPartitions);
     this.topicCreation =
         new TopicCreation(
             placement, configs, random, new DirectoryNames(disk, node.directoryIds().keySet()));
     this.createPartitions = new CreatePartitions(placement);
-    this.configAlteration = new ConfigAlteration(new ConfigRules(configs));
+    this.configAlteration = new ConfigAlteration(configs);
     this.producerIds = ProducerIds.reservedIn(queue, nodeId);
     this.random = random;
   }

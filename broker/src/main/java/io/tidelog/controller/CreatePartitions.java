@@ -60,6 +60,7 @@ final class CreatePartitions {
     }
     int now = topic.partitions().size();
     check(request, now);
+    placement.requireDirectory(image, request.assignments().isPresent());
     return request.partitions() - now;
   }
 

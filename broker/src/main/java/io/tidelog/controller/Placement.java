@@ -1,24 +1,30 @@
 package io.tidelog.controller;
 
+import io.tidelog.config.CordonedDirectories;
 import io.tidelog.metadata.MetadataRecords;
 import io.tidelog.metadata.NodeIdentity;
+import java.nio.file.Path;
 import java.util.Collection;
 import java.util.HashSet;
+import java.util.Set;
 import java.util.TreeSet;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.InvalidPartitionsException;
 import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
 import org.apache.kafka.common.errors.InvalidReplicationFactorException;
 import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 /** Validates replica assignments. The cluster has one node, which holds every partition. */
 public final class Placement {
   private final NodeIdentity node;
+  private final CordonedDirectories cordoned;
   private final int defaultPartitions;
 
-  Placement(NodeIdentity node, int defaultPartitions) {
+  Placement(NodeIdentity node, CordonedDirectories cordoned, int defaultPartitions) {
+    this.cordoned = cordoned;
     this.node = node;
     this.defaultPartitions = defaultPartitions;
   }
@@ -30,6 +36,15 @@ public final class Placement {
    */
   int partitionsOf(NewTopic request) {
     return request.assignments().isEmpty() ? counted(request) : assigned(request);
+  }
+
+  /** Throws the error of a cluster if all directories are cordoned. */
+  void requireDirectory(MetadataImage image, boolean isAssigned) {
+    Set<Path> all = node.directoryIds().keySet();
+    if (!all.isEmpty() && cordoned.among(all, image).size() == all.size()) {
+      throw (isAssigned ? Errors.INVALID_REPLICA_ASSIGNMENT : Errors.INVALID_REPLICATION_FACTOR)
+          .exception("All data directories of the only broker are in cordoned.log.dirs.");
+    }
   }
 
   private int counted(NewTopic request) {

@@ -60,6 +60,7 @@ final class TopicCreation {
           Outcome.from(
               () -> {
                 CreatedTopic topic = check(image, request, taken);
+                placement.requireDirectory(image, !request.assignments().isEmpty());
                 policies.checkTopic(request, topic.partitions());
                 quota.accept(request.name(), topic.partitions());
                 return topic;

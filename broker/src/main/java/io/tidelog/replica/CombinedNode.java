@@ -76,6 +76,7 @@ public final class CombinedNode implements Closeable {
       ClusterControl control,
       MetadataImage image)
       throws IOException {
+    LogDirAssignments logDirs = new LogDirAssignments(store, control, cache);
     ReplicaManager replicas = new ReplicaManager(cache, store, around, control);
     try {
       replicas.start(image);
@@ -86,7 +87,6 @@ public final class CombinedNode implements Closeable {
       replicas.close();
       throw e;
     }
-    LogDirAssignments logDirs = new LogDirAssignments(store, control, cache.node());
     return new CombinedNode(store, cache, control, logDirs, access, replicas, around);
   }
 
@@ -132,7 +132,7 @@ public final class CombinedNode implements Closeable {
             limits,
             around.platform(),
             around.disk());
-    LogDirAssignments logDirs = new LogDirAssignments(store, controller, node);
+    LogDirAssignments logDirs = new LogDirAssignments(store, controller, cache);
     boolean cleanShutdown = store.wasStoppedCleanly();
     try {
       if (access.isEnforced()) {

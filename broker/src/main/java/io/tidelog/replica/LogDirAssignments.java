@@ -1,8 +1,8 @@
 package io.tidelog.replica;
 
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.config.CordonedDirectories;
 import io.tidelog.controller.ControlPlane;
-import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.MovingLog;
 import java.nio.file.Path;
@@ -22,17 +22,24 @@ public final class LogDirAssignments {
 
   private final LogStore store;
   private final ControlPlane controller;
-  private final NodeIdentity node;
+  private final MetadataCache cache;
 
-  LogDirAssignments(LogStore store, ControlPlane controller, NodeIdentity node) {
+  LogDirAssignments(LogStore store, ControlPlane controller, MetadataCache cache) {
     this.store = store;
     this.controller = controller;
-    this.node = node;
+    this.cache = cache;
+    store.cordon(this::isCordoned);
   }
 
   /** All data directories, also those that are offline. */
   public List<Path> all() {
     return store.health().directories();
+  }
+
+  public boolean isCordoned(Path directory) {
+    return !new CordonedDirectories(cache.configs())
+        .among(List.of(directory), cache.image())
+        .isEmpty();
   }
 
   public boolean isOffline(Path directory) {
@@ -80,6 +87,8 @@ public final class LogDirAssignments {
   }
 
   Optional<Uuid> directoryIdOf(TopicPartition partition) {
-    return store.find(partition).map(log -> node.directoryIds().get(log.directory().getParent()));
+    return store
+        .find(partition)
+        .map(log -> cache.node().directoryIds().get(log.directory().getParent()));
   }
 }

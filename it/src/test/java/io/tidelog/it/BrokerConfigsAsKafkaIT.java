@@ -163,7 +163,6 @@ class BrokerConfigsAsKafkaIT {
     assertThat(onlyHereReadOnly)
         .containsExactly(
             "config.providers",
-            "cordoned.log.dirs",
             "listener.security.protocol.map",
             "listeners",
             "metric.reporters",

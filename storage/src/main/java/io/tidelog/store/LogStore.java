@@ -32,6 +32,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * The logs of many partitions in one or more data directories, which are locked while the store is
@@ -465,6 +466,12 @@ public final class LogStore implements Closeable {
    */
   public void place(TopicPartition partition, Path directory) {
     placing.wish(partition, placing.at(directory));
+  }
+
+  /** Keeps new partitions out of the directories that pass this test, while another is online. */
+  @Internal
+  public void cordon(Predicate<Path> isCordoned) {
+    placing.cordon(isCordoned);
   }
 
   /**

@@ -9,10 +9,12 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 
 /**
  * Finds the data directory of a partition. A new one goes to the requested directory, or to the one
- * with the fewest partitions. Offline directories get none, and full ones only if all are full.
+ * with the fewest partitions. Offline directories get none, and cordoned or full ones only if there
+ * is no other.
  */
 final class Placing {
   private static final int MOST_WISHES = 10_000;
@@ -28,8 +30,14 @@ final class Placing {
         }
       };
 
+  private volatile Predicate<Path> isCordoned = directory -> false;
+
   Placing(List<DataDirectory> directories) {
     this.directories = directories;
+  }
+
+  void cordon(Predicate<Path> isCordoned) {
+    this.isCordoned = isCordoned;
   }
 
   /** The data directory that holds a log. */
@@ -71,12 +79,18 @@ final class Placing {
     if (online.isEmpty()) {
       throw new IOException("All data directories are offline");
     }
-    List<DataDirectory> free = online.stream().filter(each -> !space.isFull(each.path())).toList();
+    List<DataDirectory> allowed = avoiding(isCordoned, online);
     Map<DataDirectory, Integer> counts = new HashMap<>();
     // Counting takes time linear in the partitions, and one directory leaves no choice.
-    online.forEach(
-        directory -> counts.put(directory, online.size() == 1 ? 0 : directory.logs().size()));
-    return new Round(free.isEmpty() ? online : free, counts);
+    allowed.forEach(
+        directory -> counts.put(directory, allowed.size() == 1 ? 0 : directory.logs().size()));
+    return new Round(avoiding(space::isFull, allowed), counts);
+  }
+
+  private static List<DataDirectory> avoiding(Predicate<Path> isAvoided, List<DataDirectory> all) {
+    List<DataDirectory> others =
+        all.stream().filter(directory -> !isAvoided.test(directory.path())).toList();
+    return others.isEmpty() ? all : others;
   }
 
   /** Counts the partitions of each directory, including those placed in this round. */

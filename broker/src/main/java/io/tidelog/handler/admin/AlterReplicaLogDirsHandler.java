@@ -83,6 +83,9 @@ final class AlterReplicaLogDirsHandler implements RequestHandler {
     if (logDirs.isOffline(target.get())) {
       return Errors.KAFKA_STORAGE_ERROR;
     }
+    if (logDirs.isCordoned(target.get())) {
+      return Errors.INVALID_REPLICA_ASSIGNMENT;
+    }
     PartitionLookup found = PartitionLookup.byName(cache, topic, index).orFollower();
     if (found.isUsable()) {
       logDirs.move(found.partition().topicPartition(), target.get());

@@ -104,7 +104,7 @@ final class DescribeLogDirsHandler implements RequestHandler {
     if (logDirs.isOffline(path)) {
       return result.setErrorCode(Errors.KAFKA_STORAGE_ERROR.code());
     }
-    result.setTopics(List.copyOf(held.values()));
+    result.setTopics(List.copyOf(held.values())).setIsCordoned(logDirs.isCordoned(path));
     try {
       return result.setTotalBytes(disk.totalBytes(path)).setUsableBytes(disk.usableBytes(path));
     } catch (IOException e) {

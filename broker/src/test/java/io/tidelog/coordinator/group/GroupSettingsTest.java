@@ -66,8 +66,8 @@ class GroupSettingsTest {
             "group.consumer.session.timeout.ms",
             "group.streams.session.timeout.ms",
             "offsets.retention.check.interval.ms",
-            "offset.metadata.max.bytes")
-        .noneMatch(name -> name.contains("plugin"))
+            "offset.metadata.max.bytes",
+            "group.streams.topology.description.plugin.class")
         .doesNotContain("offsets.topic.replication.factor");
   }
 

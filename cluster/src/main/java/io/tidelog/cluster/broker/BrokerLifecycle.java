@@ -2,8 +2,12 @@ package io.tidelog.cluster.broker;
 
 import io.tidelog.cluster.net.ControllerChannel;
 import io.tidelog.cluster.net.NodeContext;
+import io.tidelog.config.ConfigLookup;
+import io.tidelog.config.CordonedDirectories;
 import io.tidelog.pace.LogInterval;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -21,7 +25,6 @@ import org.apache.kafka.common.requests.BrokerHeartbeatResponse;
 import org.apache.kafka.common.requests.BrokerRegistrationRequest;
 import org.apache.kafka.common.requests.BrokerRegistrationResponse;
 import org.apache.kafka.image.MetadataImage;
-import org.apache.kafka.server.common.MetadataVersion;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,6 +42,7 @@ final class BrokerLifecycle {
   private final NodeContext context;
   private final ControllerChannel channel;
   private final MetadataFeed feed;
+  private final CordonedDirectories cordoned;
   private final Uuid incarnationId = Uuid.randomUuid();
   private final long intervalMs;
   private final long sessionMs;
@@ -52,6 +56,9 @@ final class BrokerLifecycle {
   private volatile boolean wantsShutdown;
   private volatile long lastResponseMs;
 
+  /** Completes when the cordoned directories differ from those of the last heartbeat. */
+  private volatile CompletableFuture<?> cordonChange = new CompletableFuture<>();
+
   /** Guarded by this, like the following fields. Null while a heartbeat is in flight. */
   private Future<?> next;
 
@@ -63,6 +70,8 @@ final class BrokerLifecycle {
     this.context = context;
     this.channel = channel;
     this.feed = feed;
+    this.cordoned =
+        new CordonedDirectories(new ConfigLookup(context.settings().explicit(), context.nodeId()));
     this.intervalMs = context.settings().number("broker.heartbeat.interval.ms");
     this.sessionMs = context.settings().number("broker.session.timeout.ms");
   }
@@ -205,13 +214,13 @@ final class BrokerLifecycle {
             .setOfflineLogDirs(List.copyOf(offlineDirectories))
             .setWantFence(!wantsUnfence)
             .setWantShutDown(wantsShutdown);
-    if (image
-        .features()
-        .metadataVersion()
-        .filter(MetadataVersion::isCordonedLogDirsSupported)
-        .isPresent()) {
-      request.setCordonedLogDirs(List.of());
+    List<Uuid> cordonedIds = cordonedIn(image);
+    if (CordonedDirectories.areSupported(image)) {
+      request.setCordonedLogDirs(cordonedIds);
     }
+    cordonChange.cancel(false);
+    cordonChange = feed.when(later -> !cordonedIn(later).equals(cordonedIds));
+    CompletableFuture<?> unused = cordonChange.thenRun(this::hurry);
     channel
         .send(new BrokerHeartbeatRequest.Builder(request), Math.max(ATTEMPT_MS, sessionMs / 2))
         .whenComplete(
@@ -222,6 +231,11 @@ final class BrokerLifecycle {
                 failed(failure.getMessage());
               }
             });
+  }
+
+  private List<Uuid> cordonedIn(MetadataImage image) {
+    Map<Path, Uuid> ids = context.identity().directoryIds();
+    return cordoned.among(ids.keySet(), image).stream().map(ids::get).toList();
   }
 
   private synchronized void responded(BrokerHeartbeatResponseData response) {
@@ -253,6 +267,8 @@ final class BrokerLifecycle {
     }
     if (response.shouldShutDown()) {
       mayShutDown.complete(null);
+    } else if (cordonChange.isDone()) {
+      schedule(0);
     } else {
       schedule(wantsShutdown || (wantsUnfence && isFenced) ? HURRIED_MS : intervalMs);
     }

@@ -8,7 +8,6 @@ import io.tidelog.cluster.net.Sender;
 import io.tidelog.cluster.raft.MetadataSource;
 import io.tidelog.config.ConfigEdit;
 import io.tidelog.config.ConfigLookup;
-import io.tidelog.config.ConfigRules;
 import io.tidelog.controller.ClusterControl;
 import io.tidelog.controller.ConfigAlteration;
 import io.tidelog.controller.Controller;
@@ -102,8 +101,7 @@ public final class KraftControl implements ClusterControl {
     proposals = new IsrProposals(context, changes, lifecycle::epoch);
     topics = new TopicCreator(context, forwarder);
     configs =
-        new ConfigAlteration(
-            new ConfigRules(new ConfigLookup(context.settings().explicit(), context.nodeId())));
+        new ConfigAlteration(new ConfigLookup(context.settings().explicit(), context.nodeId()));
     raft.publishTo(feed);
   }
 
