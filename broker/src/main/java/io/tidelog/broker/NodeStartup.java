@@ -73,6 +73,7 @@ abstract class NodeStartup {
         parts.add(
             LogStore.open(settings.dataDirectories(), storeSettings.withFileLimits(files), around));
     store.syncDecisions(settings.server().syncsDecisions());
+    store.expireProducersEvery(settings.server().producerExpiryIntervalMs());
     store.scrub(settings.server().number("tidelog.scrub.bytes.per.second"));
     return store;
   }

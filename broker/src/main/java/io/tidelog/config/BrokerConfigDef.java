@@ -231,6 +231,11 @@ public final class BrokerConfigDef {
         -1,
         MAX_LONG,
         "Free space that producers must leave on the file system of each data directory. -1 means 64 MiB, or 1% of the disk if that is less.");
+    define(
+        "producer.id.expiration.check.interval.ms",
+        INT,
+        "600000",
+        "How often partitions look for idle producer ids. They do so at least every ten minutes.");
     number(
         "tidelog.scrub.bytes.per.second",
         LONG,
@@ -1443,6 +1448,11 @@ public final class BrokerConfigDef {
         "300",
         1,
         "The time between the checks for partitions that their preferred replica does not lead.");
+    inCluster(
+        "unclean.leader.election.interval.ms",
+        LONG,
+        "300000",
+        "The time between the checks for partitions without a leader whose topic now allows an unclean election.");
     inCluster(
         "replica.lag.time.max.ms",
         LONG,

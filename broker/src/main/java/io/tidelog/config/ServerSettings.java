@@ -108,9 +108,17 @@ public record ServerSettings(Map<String, String> explicit) {
         "segment.bytes", text("transaction.state.log.segment.bytes"));
   }
 
-  /** Releases without share groups started with any value, so an invalid one means the default. */
+  /** Earlier releases started with any value, so an invalid one means the default. */
   private String positive(String name) {
-    return text(name).matches("0*[1-9][0-9]*") ? text(name) : BrokerConfigDef.defaultOf(name);
+    return text(name).matches("0*[1-9][0-9]{0,11}") ? text(name) : BrokerConfigDef.defaultOf(name);
+  }
+
+  public long producerExpiryIntervalMs() {
+    return Long.parseLong(positive("producer.id.expiration.check.interval.ms"));
+  }
+
+  public long uncleanElectionIntervalMs() {
+    return Long.parseLong(positive("unclean.leader.election.interval.ms"));
   }
 
   public int shareStateTopicPartitions() {

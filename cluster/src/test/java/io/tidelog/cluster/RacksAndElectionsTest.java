@@ -11,11 +11,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.replica.RackAwareReplicaSelector;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -35,9 +38,14 @@ class RacksAndElectionsTest {
             root,
             1,
             Map.of(
-                "replica.selector.class", RackAwareReplicaSelector.class.getName(),
-                "replica.fetch.backoff.ms", "20",
-                "replica.fetch.wait.max.ms", "50"));
+                "replica.selector.class",
+                RackAwareReplicaSelector.class.getName(),
+                "replica.fetch.backoff.ms",
+                "20",
+                "unclean.leader.election.interval.ms",
+                "50",
+                "replica.fetch.wait.max.ms",
+                "50"));
     start(1);
     start(2);
     start(3);
@@ -61,6 +69,7 @@ class RacksAndElectionsTest {
   @Test
   void a_replica_outside_the_isr_is_elected_only_if_the_topic_allows_it() throws Exception {
     create("clean", Map.of());
+    create("later", Map.of());
     create("unclean", Map.of("unclean.leader.election.enable", "true"));
     produce("on both", "clean", "unclean");
     cluster.stop(3);
@@ -71,6 +80,18 @@ class RacksAndElectionsTest {
     produce("after the election", "unclean");
     assertThat(partition(3, "unclean").isLeader()).isTrue();
     assertThat(partition(3, "clean").state().leader).isEqualTo(-1);
+
+    assertThat(partition(3, "later").state().leader).isEqualTo(-1);
+    AlterConfigOp allow =
+        new AlterConfigOp(
+            new ConfigEntry("unclean.leader.election.enable", "true"), AlterConfigOp.OpType.SET);
+    cluster
+        .admin()
+        .incrementalAlterConfigs(
+            Map.of(new ConfigResource(ConfigResource.Type.TOPIC, "later"), List.of(allow)))
+        .all()
+        .get();
+    eventually().until(() -> partition(3, "later").isLeader());
 
     start(2);
     assertThat(values("clean")).containsExactly("on both", "only on 2");

@@ -12,7 +12,7 @@ import java.util.function.Supplier;
  * retried with backoff.
  */
 final class BackgroundTasks {
-  private static final long PRODUCER_EXPIRY_INTERVAL_MS = 600_000;
+  static final long PRODUCER_EXPIRY_INTERVAL_MS = 600_000;
 
   /** Less than this is not worth an fsync of its own. */
   private static final int MAX_UNCONFIRMED_BYTES = 1 << 20;
@@ -48,9 +48,14 @@ final class BackgroundTasks {
     scheduler.every(
         settings.flushCheckIntervalMs(), () -> onEachLog(Task.FLUSH, PartitionLog::flushIfDue));
     scheduler.every(settings.checkpointIntervalMs(), this::checkpoint);
-    scheduler.every(
-        PRODUCER_EXPIRY_INTERVAL_MS,
-        () -> onEachLog(Task.PRODUCER_EXPIRATION, PartitionLog::expireProducers));
+    expireProducersEvery(PRODUCER_EXPIRY_INTERVAL_MS);
+  }
+
+  void expireProducersEvery(long intervalMs) {
+    around
+        .scheduler()
+        .every(
+            intervalMs, () -> onEachLog(Task.PRODUCER_EXPIRATION, PartitionLog::expireProducers));
   }
 
   /** Runs retention on all logs, even on those that wait for a retry. */

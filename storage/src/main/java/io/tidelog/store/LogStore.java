@@ -432,6 +432,14 @@ public final class LogStore implements Closeable {
     new Scrub(around, failures, this::partitions, bytesPerSecond).start();
   }
 
+  /** Looks for idle producers more often than the default, which is every ten minutes. */
+  @Internal
+  public void expireProducersEvery(long intervalMs) {
+    if (intervalMs < BackgroundTasks.PRODUCER_EXPIRY_INTERVAL_MS) {
+      backgroundTasks.expireProducersEvery(intervalMs);
+    }
+  }
+
   /**
    * Starts moving a partition to another data directory while it is in use. The move ends early if
    * the partition is deleted, the store is closed, or the copy fails (reported as an event). A move

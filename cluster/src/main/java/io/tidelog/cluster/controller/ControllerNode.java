@@ -104,6 +104,7 @@ public final class ControllerNode {
                 period(
                     settings.flag("auto.leader.rebalance.enable"),
                     TimeUnit.SECONDS.toNanos(balanceS)))
+            .setUncleanLeaderElectionCheckIntervalMs(settings.uncleanElectionIntervalMs())
             .setDelegationTokenCache(tokens.contents())
             .setDelegationTokenSecretKey(tokens.secretKey())
             .setDelegationTokenMaxLifeMs(settings.number("delegation.token.max.lifetime.ms"))
