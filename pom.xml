@@ -298,6 +298,13 @@
         <module>bench</module>
       </modules>
     </profile>
+    <!-- Apache Kafka's own tests, for `./dev conformance`. -->
+    <profile>
+      <id>conformance</id>
+      <modules>
+        <module>conformance</module>
+      </modules>
+    </profile>
     <!-- Sources and Javadoc for the library jars, for `./dev dist`. -->
     <profile>
       <id>dist</id>

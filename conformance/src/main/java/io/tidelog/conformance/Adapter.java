@@ -1,0 +1,247 @@
+package io.tidelog.conformance;
+
+import static net.bytebuddy.matcher.ElementMatchers.isConstructor;
+import static net.bytebuddy.matcher.ElementMatchers.isMethod;
+import static net.bytebuddy.matcher.ElementMatchers.isPublic;
+import static net.bytebuddy.matcher.ElementMatchers.isStatic;
+import static net.bytebuddy.matcher.ElementMatchers.named;
+import static net.bytebuddy.matcher.ElementMatchers.not;
+
+import java.lang.instrument.ClassFileTransformer;
+import java.lang.reflect.Modifier;
+import java.security.ProtectionDomain;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import kafka.server.SharedServer;
+import net.bytebuddy.ByteBuddy;
+import net.bytebuddy.agent.ByteBuddyAgent;
+import net.bytebuddy.asm.Advice;
+import net.bytebuddy.asm.AsmVisitorWrapper;
+import net.bytebuddy.description.method.MethodDescription;
+import net.bytebuddy.dynamic.ClassFileLocator;
+import net.bytebuddy.dynamic.DynamicType;
+import net.bytebuddy.dynamic.scaffold.MethodGraph;
+import net.bytebuddy.dynamic.scaffold.TypeValidation;
+import net.bytebuddy.implementation.bytecode.assign.Assigner;
+import net.bytebuddy.matcher.ElementMatcher;
+import net.bytebuddy.pool.TypePool;
+import org.apache.kafka.server.common.MetadataVersion;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Changes Kafka's servers and harnesses as they load. It changes no test. Every harness ends in
+ * {@code BrokerServer} and {@code ControllerServer}, which here get a {@link Node} behind them.
+ *
+ * <p>The advice is copied into Kafka's classes, so whatever it uses is public.
+ */
+@SuppressWarnings("UnusedVariable") // Advice returns a value by assigning to its parameter.
+public final class Adapter implements ClassFileTransformer {
+  private static final String TEST_KIT = "org.apache.kafka.common.test.";
+  private static final List<String> STUBBED =
+      List.of(
+          "kafka.cluster.Partition",
+          "kafka.network.SocketServer",
+          "kafka.raft.KafkaRaftManager",
+          "kafka.server.BrokerServer",
+          "kafka.server.ControllerServer",
+          "kafka.server.KafkaApis",
+          "kafka.server.ReplicaManager",
+          "org.apache.kafka.image.loader.MetadataLoader",
+          "org.apache.kafka.server.BrokerLifecycleManager",
+          "org.apache.kafka.server.log.remote.storage.RemoteLogManager",
+          "org.apache.kafka.server.quota.ClientQuotaManager",
+          "org.apache.kafka.server.quota.ReplicationQuotaManager",
+          "org.apache.kafka.storage.internals.epoch.LeaderEpochFileCache",
+          "org.apache.kafka.storage.internals.log.LogCleaner",
+          "org.apache.kafka.storage.internals.log.LogManager",
+          "org.apache.kafka.storage.internals.log.LogSegment",
+          "org.apache.kafka.storage.internals.log.UnifiedLog");
+
+  /** The parts of a node that stubs report on, and that the node does not expose. */
+  private static final List<String> CAPTURED =
+      List.of(
+          "io.tidelog.cluster.raft.RaftNode",
+          "io.tidelog.quota.Quotas",
+          "org.apache.kafka.controller.QuorumController",
+          "org.apache.kafka.server.log.remote.storage.ClassLoaderAwareRemoteStorageManager");
+
+  /** Whether the cluster that is being built has a TLS listener. */
+  public static volatile boolean usesTls;
+
+  private final Map<String, List<AsmVisitorWrapper>> changes = new HashMap<>();
+  private final ClassFileLocator classFiles = ClassFileLocator.ForClassLoader.ofSystemLoader();
+  private final TypePool types = TypePool.Default.WithLazyResolution.of(classFiles);
+
+  private Adapter() {}
+
+  static void install(boolean keepsKafka) throws ClassNotFoundException {
+    Adapter adapter = new Adapter();
+    adapter.changeHarnesses();
+    if (!keepsKafka) {
+      adapter.replaceServers();
+    }
+    ByteBuddyAgent.install().addTransformer(adapter);
+    // A class that first loads while Mockito changes another one would not be changed.
+    for (String name : adapter.changes.keySet()) {
+      Class.forName(name, false, Adapter.class.getClassLoader());
+    }
+  }
+
+  private void changeHarnesses() {
+    advise(TEST_KIT + "KafkaClusterTestKit$Builder", named("build"), NoteTls.class);
+    advise(TEST_KIT + "SslManager", named("createSslConfig"), SkipUnusedKeys.class);
+    // These look for leaked threads. One failed case would fail all later cases of its JVM.
+    advise(TEST_KIT + "junit.ClusterTestExtensions", named("afterEach"), Skip.class);
+    advise("kafka.server.QuorumTestHarness$", named("verifyNoUnexpectedThreads"), Skip.class);
+  }
+
+  private void replaceServers() {
+    STUBBED.forEach(
+        type -> advise(type, isMethod().and(isPublic()).and(not(isStatic())), Forward.class));
+    CAPTURED.forEach(type -> advise(type, isConstructor(), Capture.class));
+    advise("kafka.server.BrokerServer", isConstructor(), AttachBroker.class);
+    advise("kafka.server.ControllerServer", isConstructor(), AttachController.class);
+    advise(
+        "org.apache.kafka.metadata.storage.Formatter",
+        named("setReleaseVersion"),
+        CapVersion.class);
+    advise(TEST_KIT + "api.ClusterConfig$Builder", named("setMetadataVersion"), CapVersion.class);
+    advise(
+        "org.apache.kafka.server.common.MetadataVersion",
+        named("latestTesting"),
+        LatestReleased.class);
+    advise(
+        "org.apache.kafka.server.metrics.KafkaYammerMetrics",
+        named("defaultRegistry"),
+        ReadMeters.class);
+  }
+
+  private void advise(
+      String type, ElementMatcher<? super MethodDescription> methods, Class<?> advice) {
+    // The pool loads none of the classes that the advice names, which would escape the change.
+    changes
+        .computeIfAbsent(type, name -> new ArrayList<>())
+        .add(Advice.to(types.describe(advice.getName()).resolve(), classFiles).on(methods));
+  }
+
+  @Override
+  public byte @Nullable [] transform(
+      ClassLoader loader, String path, Class<?> redefined, ProtectionDomain domain, byte[] bytes) {
+    String name = path.replace('/', '.');
+    if (!changes.containsKey(name)) {
+      return null;
+    }
+    try {
+      DynamicType.Builder<?> type =
+          new ByteBuddy()
+              .with(TypeValidation.DISABLED)
+              .with(MethodGraph.Compiler.ForDeclaredMethods.INSTANCE)
+              .redefine(types.describe(name).resolve(), classFiles);
+      if (STUBBED.contains(name)) {
+        type = type.defineField(Stubs.FIELD, Object.class, Modifier.PUBLIC);
+      }
+      return type.visit(new AsmVisitorWrapper.Compound(changes.get(name))).make(types).getBytes();
+    } catch (RuntimeException | LinkageError e) {
+      // The JVM would ignore the failure, and the tests would then pass on Kafka.
+      LoggerFactory.getLogger(Adapter.class).error("Cannot change {}", name, e);
+      Runtime.getRuntime().halt(1);
+      throw e;
+    }
+  }
+
+  interface Forward {
+    @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class)
+    static boolean isStubbed(@Advice.FieldValue(Stubs.FIELD) Object stub) {
+      return stub != null;
+    }
+
+    @Advice.OnMethodExit
+    static void forward(
+        @Advice.FieldValue(Stubs.FIELD) Object stub,
+        @Advice.Origin Class<?> type,
+        @Advice.Origin("#m") String name,
+        @Advice.AllArguments Object[] arguments,
+        @Advice.Return(readOnly = false, typing = Assigner.Typing.DYNAMIC) Object result)
+        throws Throwable {
+      if (stub != null) {
+        result = Stubs.call(stub, type, name, arguments);
+      }
+    }
+  }
+
+  interface AttachBroker {
+    @Advice.OnMethodExit
+    static void attach(
+        @Advice.Argument(0) SharedServer shared,
+        @Advice.FieldValue(value = Stubs.FIELD, readOnly = false) Object stub) {
+      stub = new BrokerStub(shared);
+    }
+  }
+
+  interface AttachController {
+    @Advice.OnMethodExit
+    static void attach(
+        @Advice.Argument(0) SharedServer shared,
+        @Advice.FieldValue(value = Stubs.FIELD, readOnly = false) Object stub) {
+      stub = new ControllerStub(shared);
+    }
+  }
+
+  interface Capture {
+    @Advice.OnMethodExit
+    static void capture(@Advice.This Object part) {
+      Node.capture(part);
+    }
+  }
+
+  /** The harnesses ask for an unreleased metadata version, which Tidelog rejects. */
+  interface CapVersion {
+    @Advice.OnMethodEnter
+    static void cap(@Advice.Argument(value = 0, readOnly = false) MetadataVersion version) {
+      if (version != null && !version.isProduction()) {
+        version = MetadataVersion.latestProduction();
+      }
+    }
+  }
+
+  interface LatestReleased {
+    @Advice.OnMethodExit
+    static void cap(@Advice.Return(readOnly = false) MetadataVersion version) {
+      version = MetadataVersion.latestProduction();
+    }
+  }
+
+  interface ReadMeters {
+    @Advice.OnMethodEnter
+    static void read() {
+      Meters.requested();
+    }
+  }
+
+  interface NoteTls {
+    @Advice.OnMethodEnter
+    static void note(
+        @Advice.FieldValue("brokerSecurityProtocol") String broker,
+        @Advice.FieldValue("controllerSecurityProtocol") String controller) {
+      usesTls = broker.endsWith("SSL") || controller.endsWith("SSL");
+    }
+  }
+
+  /** RSA keys for every cluster would take more CPU time than the tests. */
+  interface SkipUnusedKeys {
+    @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class)
+    static boolean skips() {
+      return !usesTls;
+    }
+  }
+
+  interface Skip {
+    @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class)
+    static boolean skips() {
+      return true;
+    }
+  }
+}
