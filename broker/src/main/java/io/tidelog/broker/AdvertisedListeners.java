@@ -50,7 +50,7 @@ final class AdvertisedListeners {
     return Map.copyOf(byName);
   }
 
-  private static boolean isHostName(String host) {
+  static boolean isHostName(String host) {
     for (int i = 0; i < host.length(); i++) {
       if (Character.isLetter(host.charAt(i))) {
         return host.indexOf(':') < 0;

@@ -34,6 +34,7 @@ import java.util.Properties;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * The settings of a broker, under the names of Kafka's {@code server.properties}. Immutable, and
@@ -294,6 +295,10 @@ public final class BrokerSettings {
   /** The advertised address of each controller listener that has a host there, by name. */
   Map<String, InetSocketAddress> advertisedControllers() {
     Map<String, InetSocketAddress> addresses = new HashMap<>();
+    // A TLS client compares the advertised host with the certificate, so a name must stay a name.
+    Stream.concat(controllerListeners.stream(), optionalControllerListeners().stream())
+        .filter(listener -> AdvertisedListeners.isHostName(listener.address().getHostString()))
+        .forEach(listener -> addresses.put(listener.name(), listener.address()));
     if (!explicit().getOrDefault(ADVERTISED, "").isEmpty()) {
       listenersIn(ADVERTISED, /* ofControllers= */ true).stream()
           .filter(listener -> !listener.address().getHostString().matches("[0.:]*"))

@@ -1,6 +1,5 @@
 package io.tidelog.broker;
 
-import io.tidelog.controller.ClusterControl;
 import io.tidelog.protocol.BrokerFacts;
 import io.tidelog.protocol.BrokerFacts.FeatureRange;
 import io.tidelog.protocol.BrokerFacts.FinalizedFeatures;
@@ -9,36 +8,29 @@ import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Optional;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.server.common.KRaftVersion;
 import org.apache.kafka.server.common.MetadataVersion;
 
 /** The broker's identity and feature levels, for ApiVersions responses. */
 final class ClusterFacts implements BrokerFacts {
+  /** A single node also serves a directory with a dynamic quorum or eligible leader replicas. */
+  static final Map<String, FeatureRange> SUPPORTED = supported();
+
+  private final CombinedNode node;
   private final MetadataCache cache;
-  private final Optional<ClusterControl> cluster;
-  private final Map<String, FeatureRange> supported;
 
   ClusterFacts(CombinedNode node) {
+    this.node = node;
     this.cache = node.cache();
-    this.cluster = node.cluster();
-    this.supported = supported(cluster.isPresent());
   }
 
-  /** Dynamic quorums and eligible leader replicas ask nothing more of a broker. */
-  static Map<String, FeatureRange> supportedInCluster() {
-    return supported(true);
-  }
-
-  private static Map<String, FeatureRange> supported(boolean isInCluster) {
+  private static Map<String, FeatureRange> supported() {
     Map<String, FeatureRange> features = new HashMap<>();
     for (Feature feature : Feature.values()) {
-      if (isInCluster || !feature.needsCluster()) {
-        short lowest =
-            feature == Feature.METADATA ? MetadataVersion.MINIMUM_VERSION.featureLevel() : 0;
-        features.put(feature.featureName, new FeatureRange(lowest, feature.highest));
-      }
+      short lowest =
+          feature == Feature.METADATA ? MetadataVersion.MINIMUM_VERSION.featureLevel() : 0;
+      features.put(feature.featureName, new FeatureRange(lowest, feature.highest));
     }
     return Map.copyOf(features);
   }
@@ -55,7 +47,7 @@ final class ClusterFacts implements BrokerFacts {
 
   @Override
   public Map<String, FeatureRange> supportedFeatures() {
-    return supported;
+    return SUPPORTED;
   }
 
   @Override
@@ -66,8 +58,12 @@ final class ClusterFacts implements BrokerFacts {
         .features()
         .metadataVersion()
         .ifPresent(version -> levels.put(MetadataVersion.FEATURE_NAME, version.featureLevel()));
-    if (cluster.isPresent() && cluster.get().kraftVersion() > 0) {
-      levels.put(KRaftVersion.FEATURE_NAME, cluster.get().kraftVersion());
+    short kraftVersion =
+        node.cluster().isPresent()
+            ? node.cluster().get().kraftVersion()
+            : node.controller().kraftVersion();
+    if (kraftVersion > 0) {
+      levels.put(KRaftVersion.FEATURE_NAME, kraftVersion);
     }
     return new FinalizedFeatures(levels, image.highestOffsetAndEpoch().offset());
   }

@@ -111,7 +111,7 @@ public final class ClusterHost {
 
   /** The feature levels that a broker of a cluster supports. */
   public Map<String, BrokerFacts.FeatureRange> supportedFeatures() {
-    return ClusterFacts.supportedInCluster();
+    return ClusterFacts.SUPPORTED;
   }
 
   /**

@@ -67,6 +67,7 @@ public final class Controller implements ControlPlane {
   }
 
   private final MetadataLog log;
+  private final short kraftVersion;
   private final int nodeId;
   private final int defaultPartitions;
   private final ControllerEventQueue queue;
@@ -96,6 +97,7 @@ public final class Controller implements ControlPlane {
       Disk disk) {
     this.partitionLimit = limits.partitions();
     this.log = log;
+    this.kraftVersion = log.replay().quorum().kraftVersion();
     this.nodeId = node.nodeId();
     this.defaultPartitions = settings.partitions();
     this.queue = new ControllerEventQueue(log, image, publisher, limits, platform);
@@ -332,6 +334,11 @@ public final class Controller implements ControlPlane {
   /** Changes all feature levels or none; fails with InvalidUpdateVersionException. */
   public CompletableFuture<Void> updateFeatures(FeatureUpdate update, Mode mode) {
     return submit(mode, 0, image -> update.decide(image.features(), log.replay().quorum()));
+  }
+
+  /** The level of kraft.version, which a single node never changes. */
+  public short kraftVersion() {
+    return kraftVersion;
   }
 
   /** Changes client quotas. The caller has run {@link QuotaEdit#check} on each edit. */

@@ -10,6 +10,7 @@ import org.apache.kafka.clients.admin.FeatureUpdate.UpgradeType;
 import org.apache.kafka.common.errors.InvalidUpdateVersionException;
 import org.apache.kafka.image.FeaturesImage;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
+import org.apache.kafka.server.common.EligibleLeaderReplicasVersion;
 import org.apache.kafka.server.common.Feature;
 import org.apache.kafka.server.common.KRaftVersion;
 import org.apache.kafka.server.common.MetadataVersion;
@@ -83,21 +84,17 @@ public record FeatureUpdate(Map<String, Step> steps, Map<String, Range> supporte
     }
     if (!name.equals(MetadataVersion.FEATURE_NAME)
         && !Feature.PRODUCTION_FEATURE_NAMES.contains(name)) {
-      throw invalid(name, step.level, "There is no such feature.");
+      throw invalid(name, step.level, "Tidelog does not support this feature.");
     }
   }
 
   private void checkChange(String name, Step step, short before) {
     Range range = supported.getOrDefault(name, OFF);
-    if (!range.contains(step.level) || name.equals(KRaftVersion.FEATURE_NAME)) {
+    if (!range.contains(step.level)) {
       throw invalid(
           name,
           step.level,
-          range.equals(OFF)
-              ? "This broker does not support this change and leaves the feature at "
-                  + before
-                  + ". Update the other features by name and omit this one."
-              : "This broker only supports versions " + range.lowest + "-" + range.highest + ".");
+          "This broker only supports versions " + range.lowest + "-" + range.highest + ".");
     }
     boolean isUpgrade = step.type == UpgradeType.UPGRADE;
     if (step.level < before && isUpgrade) {
@@ -108,6 +105,14 @@ public record FeatureUpdate(Map<String, Step> steps, Map<String, Range> supporte
     }
     if (step.level > before && !isUpgrade) {
       throw invalid(name, step.level, "Can't downgrade to a newer version.");
+    }
+    if (name.equals(KRaftVersion.FEATURE_NAME)
+        || (name.equals(EligibleLeaderReplicasVersion.FEATURE_NAME) && isUpgrade)) {
+      throw invalid(
+          name,
+          step.level,
+          "A single node does not support this change and leaves the feature at %d. Update the other features by name and omit this one."
+              .formatted(before));
     }
   }
 

@@ -53,7 +53,8 @@ class FeatureUpdatesTest extends WithBroker {
     assertRefused(request(GROUPS, 0, UpgradeType.UPGRADE), "without setting the upgrade type");
     assertRefused(request(GROUPS, 2, UpgradeType.UPGRADE), "only supports versions 0-1");
     assertRefused(request(GROUPS, -1, UpgradeType.SAFE_DOWNGRADE), "cannot be less than 0");
-    assertRefused(request("no.such.feature", 1, UpgradeType.UPGRADE), "no such feature");
+    assertRefused(
+        request("no.such.feature", 1, UpgradeType.UPGRADE), "does not support this feature");
     assertRefused(request("share.version", 3, UpgradeType.UPGRADE), "only supports versions 0-2");
     assertRefused(
         request("eligible.leader.replicas.version", 1, UpgradeType.UPGRADE),
@@ -77,7 +78,8 @@ class FeatureUpdatesTest extends WithBroker {
       }
     }
     assertThat(broker.topics().image().offset()).isEqualTo(end);
-    assertRefused(request("no.such.feature", 0, UpgradeType.UPGRADE), "no such feature");
+    assertRefused(
+        request("no.such.feature", 0, UpgradeType.UPGRADE), "does not support this feature");
   }
 
   @Test

@@ -315,7 +315,7 @@ public final class Limit {
     long count = rejections.incrementAndGet();
     long now = reporting.nanoTime().getAsLong();
     lastRejection = new Rejection(now, ceiling, max() - used());
-    if (logLines.tryLog(now / 1_000_000)) {
+    if (logLines.tryLog(Math.floorDiv(now, 1_000_000))) {
       long suppressed = count - loggedRejections - 1;
       loggedRejections = count;
       // Only the log names the largest holder: a client must not learn of other principals.

@@ -26,9 +26,9 @@ class LimitTest {
   void every_rejection_is_counted_and_one_in_ten_seconds_is_logged() {
     String first = limit.reject("a");
     limit.reject("b");
-    nanos += 9_999_999_999L;
+    nanos += 9_999_000_000L;
     limit.reject("c");
-    nanos++;
+    nanos += 1_000_000;
     limit.reject("d");
 
     assertThat(limit.rejections()).isEqualTo(4);
