@@ -36,9 +36,8 @@ record ControllerPort(BrokerSettings settings, Listeners clients) {
         }
       }
       LOG.info(
-          "Controller listener {} stays closed, because it could admit clients that the other listeners do not. To open it as configured, set {}=always.",
-          controller.name(),
-          BrokerSettings.OPEN_CONTROLLER);
+          "Controller listener {} stays closed, because it could admit clients that the other listeners do not. Only --bootstrap-controller needs it. Read docs/operate/controllers.md before you open it.",
+          controller.name());
     } catch (IOException e) {
       LOG.warn("Controller listener {} stays closed: {}", controller.name(), e.getMessage());
     }

@@ -35,7 +35,10 @@ record PolicyLoader(BrokerSettings settings, Parts parts) {
       policy.configure(new HashMap<>(settings.explicit()));
       return Optional.of(policy);
     } catch (ClassNotFoundException e) {
-      throw InvalidSettingException.of(setting, className, "the class is not on the class path");
+      throw InvalidSettingException.of(
+          setting,
+          className,
+          "the class is not on the class path; put its jar in libs/ or in CLASSPATH");
     } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
       throw InvalidSettingException.of(
           setting,

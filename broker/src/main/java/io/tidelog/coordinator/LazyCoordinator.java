@@ -124,8 +124,7 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
             new NotCoordinatorException(topicName + " does not exist yet."));
       }
       started =
-          node.autoCreator()
-              .findOrCreate(topicName)
+          topic()
               .thenApplyAsync(this::start, executor)
               .thenCompose(hosted -> hosted.settled().thenApply(done -> hosted))
               .exceptionally(this::notAvailable);

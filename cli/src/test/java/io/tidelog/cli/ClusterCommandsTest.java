@@ -17,6 +17,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -105,6 +108,27 @@ class ClusterCommandsTest {
               });
       assertThat(CommandRun.of("cluster", "drain", "3", "--execute", "--bootstrap", address).err())
           .contains("Add a broker first");
+
+      // The new topic leaves broker 3 with the fewest replicas, but a cordoned broker gets none.
+      try (Admin admin = Admin.create(Map.of("bootstrap.servers", address))) {
+        admin
+            .createTopics(
+                List.of(
+                    new NewTopic("uneven", Map.of(0, List.of(1), 1, List.of(1), 2, List.of(2)))))
+            .all()
+            .get();
+      }
+      String[] rebalance = {"cluster", "rebalance", "--bootstrap", address};
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> CommandRun.of(rebalance).out().contains("topic=uneven"));
+      ok(
+          CommandRun.of(
+              "configs", "set", "--broker=3", "cordoned.log.dirs=*", "--bootstrap", address));
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> CommandRun.of(rebalance).err().contains("[3] are cordoned"));
+      assertThat(ok(CommandRun.of(rebalance))).doesNotContain("topic=uneven");
       assertThat(logOf(() -> stop(up))).doesNotContain("timed out");
     }
     assertThat(CommandRun.of("cluster", "up", "--data", data, "--nodes", "5").exitCode())

@@ -210,11 +210,13 @@ public final class Groups implements TopicsListener, Closeable {
 
   public CompletableFuture<StreamsGroupTopologyDescriptionUpdateResponseData> describeTopology(
       AuthorizableRequestContext from, StreamsGroupTopologyDescriptionUpdateRequestData request) {
-    if (!settings.config().isStreamsGroupTopologyDescriptionPluginConfigured()) {
-      // Also where the coordinator has not started.
+    if (host.isInCluster()
+        && !host.hasTopic()
+        && !settings.config().isStreamsGroupTopologyDescriptionPluginConfigured()) {
+      // The coordinator would return this error, but cannot start without its topic.
       return CompletableFuture.failedFuture(
           Errors.UNSUPPORTED_VERSION.exception(
-              "The broker has no streams group topology description plugin configured."));
+              "group.streams.topology.description.plugin.class is not set."));
     }
     return call(groups -> groups.streamsGroupTopologyDescriptionUpdate(from, request));
   }

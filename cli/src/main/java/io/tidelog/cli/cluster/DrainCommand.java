@@ -90,6 +90,11 @@ final class DrainCommand implements Callable<Integer>, Reassignment.Planner {
   }
 
   @Override
+  public Set<Integer> leaving() {
+    return drained;
+  }
+
+  @Override
   public ReplicaPlan plan(
       List<Node> brokers,
       Map<TopicPartition, List<Integer>> replicas,

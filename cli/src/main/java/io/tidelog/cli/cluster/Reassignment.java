@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
+import org.apache.kafka.clients.admin.LogDirDescription;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.Node;
@@ -75,6 +76,11 @@ final class Reassignment {
   interface Planner {
     /** Runs before anything is planned or moved. */
     default void checkBefore(BrokerAdmin admin, Output output) {}
+
+    /** The brokers that lose their replicas. */
+    default Set<Integer> leaving() {
+      return Set.of();
+    }
 
     /** Plans from the running brokers, and the replicas and sizes of all partitions. */
     ReplicaPlan plan(
@@ -225,12 +231,24 @@ final class Reassignment {
     Map<TopicPartition, List<Integer>> replicas = replicas(admin);
     // A broker's metadata may not show yet that the resumed moves have ended.
     resumed.forEach((partition, move) -> replicas.replace(partition, move.to()));
-    List<Node> brokers = brokers(admin);
+    List<Node> brokers = new ArrayList<>(brokers(admin));
     Set<Integer> silent = new TreeSet<>(brokers.stream().map(Node::id).toList());
     var directories = DiskUse.directories(admin, silent);
     silent.removeAll(directories.keySet());
     if (!silent.isEmpty()) {
       output.note("The brokers " + silent + " did not report their sizes and free space.");
+    }
+    Set<Integer> cordoned = new TreeSet<>(directories.keySet());
+    cordoned.removeIf(id -> planner.leaving().contains(id) || !isCordoned(directories.get(id)));
+    if (!cordoned.isEmpty()) {
+      output.note(
+          "The brokers "
+              + cordoned
+              + " are cordoned. They get no replica, and their partitions are not balanced.");
+      brokers.removeIf(node -> cordoned.contains(node.id()));
+      if (planner.leaving().isEmpty()) {
+        replicas.values().removeIf(ids -> ids.stream().anyMatch(cordoned::contains));
+      }
     }
     DiskUse disks = DiskUse.of(directories);
     Map<TopicPartition, Move> changes = planner.plan(brokers, replicas, disks.sizes()).changes();
@@ -241,6 +259,11 @@ final class Reassignment {
             .toList());
     warnOfRejectedWrites(admin, changes, output);
     return changes;
+  }
+
+  private static boolean isCordoned(Map<String, LogDirDescription> directories) {
+    return !directories.isEmpty()
+        && directories.values().stream().allMatch(LogDirDescription::isCordoned);
   }
 
   /** min.insync.replicas is capped at the number of replicas, and a move adds one at its start. */

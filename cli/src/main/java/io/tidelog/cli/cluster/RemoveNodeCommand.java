@@ -143,6 +143,11 @@ final class RemoveNodeCommand implements Callable<Integer>, Reassignment.Planner
   }
 
   @Override
+  public Set<Integer> leaving() {
+    return Set.of(node);
+  }
+
+  @Override
   public ReplicaPlan plan(
       List<Node> brokers,
       Map<TopicPartition, List<Integer>> replicas,

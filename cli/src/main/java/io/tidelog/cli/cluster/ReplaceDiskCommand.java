@@ -128,6 +128,11 @@ final class ReplaceDiskCommand implements Callable<Integer>, Reassignment.Planne
   }
 
   @Override
+  public Set<Integer> leaving() {
+    return Set.of(node);
+  }
+
+  @Override
   public ReplicaPlan plan(
       List<Node> brokers,
       Map<TopicPartition, List<Integer>> replicas,
