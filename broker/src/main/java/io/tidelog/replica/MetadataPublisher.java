@@ -26,13 +26,13 @@ final class MetadataPublisher implements ChangePublisher {
   private final MetadataCache cache;
   private final LocalLogs logs;
   private final LogStore store;
-  private final DynamicCleanerConfig cleaner;
+  private final DynamicStoreConfig storeConfig;
 
   MetadataPublisher(MetadataCache cache, LogStore store, Disk disk) {
     this.cache = cache;
     this.logs = new LocalLogs(store, disk, cache.limits());
     this.store = store;
-    this.cleaner = new DynamicCleanerConfig(store.compactor(), cache.configs());
+    this.storeConfig = new DynamicStoreConfig(store, cache.configs());
   }
 
   /**
@@ -55,7 +55,7 @@ final class MetadataPublisher implements ChangePublisher {
       }
     }
     logs.reportStrays(image);
-    cleaner.follow(image.configs());
+    storeConfig.follow(image.configs());
     cache.setImage(image);
   }
 
@@ -108,7 +108,7 @@ final class MetadataPublisher implements ChangePublisher {
         changed.contains(cache.configs().thisBroker())
             || changed.contains(ConfigLookup.ALL_BROKERS);
     if (isBrokerWide) {
-      cleaner.follow(next.configs());
+      storeConfig.follow(next.configs());
     }
     for (Topic topic : isBrokerWide ? cache.all() : topicsAmong(changed)) {
       // A deleted topic keeps its configs, because file.delete.delay.ms still applies to it.

@@ -49,7 +49,7 @@ public final class ReplicaManager implements Closeable {
   private final Scheduler scheduler;
   private final LogStore store;
   private final LocalLogs logs;
-  private final DynamicCleanerConfig cleaner;
+  private final DynamicStoreConfig storeConfig;
   private final Roles roles;
   private final Healer healer;
   private final ReplicationThrottle leaderThrottle;
@@ -86,7 +86,7 @@ public final class ReplicaManager implements Closeable {
     this.scheduler = around.scheduler();
     this.store = store;
     this.logs = new LocalLogs(store, around.disk(), cache.limits());
-    this.cleaner = new DynamicCleanerConfig(store.compactor(), cache.configs());
+    this.storeConfig = new DynamicStoreConfig(store, cache.configs());
     this.roles = new Roles(cache, around, control);
     this.healer = new Healer(cache, control, scheduler, roles::nowMs, this::giveRolesSoon);
     this.leaderThrottle = new ReplicationThrottle("leader", nodeId, roles::nowMs);
@@ -99,7 +99,7 @@ public final class ReplicaManager implements Closeable {
     cache.settleRetention(store, image);
     withheld = new WithheldReplicas(cache.node(), store, image);
     cache.setImage(image);
-    cleaner.follow(image.configs());
+    storeConfig.follow(image.configs());
     followThrottles(image);
     apply(image.topics().topicsById().keySet(), image);
     isStarted = true;
@@ -151,7 +151,7 @@ public final class ReplicaManager implements Closeable {
     followThrottles(image);
     if (changed.contains(cache.configs().thisBroker())
         || changed.contains(ConfigLookup.ALL_BROKERS)) {
-      cleaner.follow(image.configs());
+      storeConfig.follow(image.configs());
       return image.topics().topicsById().keySet();
     }
     return changed.stream()

@@ -34,11 +34,14 @@ public final class ReplicationThrottle {
   /** The entries "partition:broker" or "*" by topic. Empty while there is no rate. */
   private volatile Map<String, Set<String>> throttled = Map.of();
 
-  /** Guarded by this, like the next two. */
+  /** Guarded by this, like the next three. */
   private long bytesPerSecond = Long.MAX_VALUE;
 
   private double creditBytes;
   private long refilledMs;
+
+  /** A rate earns no credit before its first bytes, or a reassignment would begin with a burst. */
+  private boolean isInUse;
 
   /**
    * @param side "leader" or "follower"
@@ -67,11 +70,12 @@ public final class ReplicationThrottle {
   public synchronized void record(long bytes) {
     refill();
     creditBytes -= bytes;
+    isInUse |= bytes > 0;
   }
 
   private void refill() {
     long now = nowMs.getAsLong();
-    double earned = bytesPerSecond * (Math.max(0, now - refilledMs) / 1000.0);
+    double earned = isInUse ? bytesPerSecond * (Math.max(0, now - refilledMs) / 1000.0) : 0;
     creditBytes = Math.min(creditBytes + earned, bytesPerSecond * BURST_SECONDS);
     refilledMs = now;
   }
@@ -82,10 +86,18 @@ public final class ReplicationThrottle {
       if (rate != bytesPerSecond) {
         bytesPerSecond = rate;
         creditBytes = 0;
+        isInUse = false;
         refilledMs = nowMs.getAsLong();
       }
     }
     throttled = rate == Long.MAX_VALUE ? Map.of() : entriesByTopic(configs);
+  }
+
+  /** The rate of moves between this broker's data directories. */
+  static long moveRate(ConfigLookup lookup, ConfigurationsImage configs) {
+    return Math.max(
+        1,
+        rate(lookup.ofServer(configs, List.of("replica.alter.log.dirs.io.max.bytes.per.second"))));
   }
 
   /** A controller stores broker configs unchecked, so an invalid rate is no limit. */

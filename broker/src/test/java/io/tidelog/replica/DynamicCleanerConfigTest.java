@@ -21,7 +21,7 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.Test;
 
 /** The compactor goes by the configs of the broker, as they are altered and after a restart. */
-class DynamicCleanerConfigTest {
+class DynamicStoreConfigTest {
   private static final String BACKOFF_MS = "log.cleaner.backoff.ms";
   private static final ConfigResource THIS = new ConfigResource(ConfigResource.Type.BROKER, "1");
 

@@ -43,6 +43,25 @@ class TieredReplicationTest {
   private TestCluster cluster;
 
   @Test
+  void the_metadata_topic_is_created_when_its_configured_number_of_brokers_runs() throws Exception {
+    Map<String, String> settings =
+        Map.of(
+            "tidelog.remote.location",
+            Files.createDirectory(root.resolve("bucket")).toUri().toString(),
+            "rlmm.config.remote.log.metadata.topic.num.partitions",
+            "1",
+            "rlmm.config.remote.log.metadata.topic.replication.factor",
+            "2");
+    try (TestCluster nodes = new TestCluster(root, 1, settings)) {
+      nodes.start(1);
+      nodes.start(2);
+      until(
+          () ->
+              nodes.broker(2).internals().node().cache().find("__remote_log_metadata").isPresent());
+    }
+  }
+
+  @Test
   void a_new_replica_copies_only_the_local_part_and_a_lost_sole_replica_continues()
       throws Exception {
     Path bucket = Files.createDirectory(root.resolve("bucket"));

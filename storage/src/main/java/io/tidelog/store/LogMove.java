@@ -25,10 +25,16 @@ import java.util.function.Consumer;
  * </ol>
  */
 final class LogMove {
+  /** A paused move notices a new limit or its cancellation after this time. */
+  private static final long MAX_PAUSE_MS = 200;
+
+  private static final long LAST_STEP_BYTES = 1 << 20;
+
   private final Surroundings around;
   private final LogSurroundings logSurroundings;
   private final Placing placing;
   private final CleanOffsets cleanOffsets;
+  private final MoveThrottle throttle;
   private final PartitionLog log;
   private final DataDirectory target;
   private final Runnable moved;
@@ -48,6 +54,7 @@ final class LogMove {
       LogSurroundings logSurroundings,
       Placing placing,
       CleanOffsets cleanOffsets,
+      MoveThrottle throttle,
       PartitionLog log,
       DataDirectory target,
       Runnable moved,
@@ -56,6 +63,7 @@ final class LogMove {
     this.logSurroundings = logSurroundings;
     this.placing = placing;
     this.cleanOffsets = cleanOffsets;
+    this.throttle = throttle;
     this.log = log;
     this.target = target;
     this.moved = moved;
@@ -108,6 +116,11 @@ final class LogMove {
   }
 
   private void step() {
+    long delayMs = throttle.delayMs();
+    if (delayMs > 0 && !isCancelled && !log.isClosed()) {
+      around.scheduler().after(Math.min(delayMs, MAX_PAUSE_MS), this::step);
+      return;
+    }
     boolean isOnItsWay = false;
     boolean hasArrived = false;
     try {
@@ -134,9 +147,14 @@ final class LogMove {
   private boolean copySome() throws IOException {
     if (relocation == null) {
       relocation = Relocation.begin(log, logSurroundings, copy);
+      // The last step blocks appends and cannot pause, so its bytes count in advance.
+      throttle.record(Math.min(log.sizeBytes(), LAST_STEP_BYTES));
       return true;
     }
-    return !relocation.copyPiece();
+    long before = relocation.progress().copiedBytes();
+    boolean isNearlyDone = relocation.copyPiece();
+    throttle.record(Math.max(0, relocation.progress().copiedBytes() - before));
+    return !isNearlyDone;
   }
 
   private synchronized boolean arrive() throws IOException {

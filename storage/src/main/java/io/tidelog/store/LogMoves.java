@@ -11,6 +11,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** The moves of a store's partitions between its data directories, at most one per partition. */
 final class LogMoves implements Closeable {
+  final MoveThrottle throttle;
   private final Surroundings around;
   private final LogSurroundings logs;
   private final Placing placing;
@@ -23,6 +24,7 @@ final class LogMoves implements Closeable {
    */
   LogMoves(Surroundings around, LogSurroundings logs, Placing placing, CleanOffsets offsets) {
     this.around = around;
+    this.throttle = new MoveThrottle(around.clock()::millis);
     this.logs = logs;
     this.placing = placing;
     this.offsets = offsets;
@@ -43,7 +45,8 @@ final class LogMoves implements Closeable {
     other.ifPresent(LogMove::cancel);
     if (!target.holds(log)) {
       LogMove move =
-          new LogMove(around, logs, placing, offsets, log, target, moved, running::remove);
+          new LogMove(
+              around, logs, placing, offsets, throttle, log, target, moved, running::remove);
       running.add(move);
       move.start();
     }

@@ -466,6 +466,12 @@ public final class LogStore implements Closeable {
     return moves.running();
   }
 
+  /** Limits all moves together to a positive rate. */
+  @Internal
+  public void throttleMoves(long bytesPerSecond) {
+    moves.throttle.limitTo(bytesPerSecond);
+  }
+
   /**
    * Chooses the directory for a partition that does not exist yet. The store keeps the latest
    * 10,000 such requests in memory.

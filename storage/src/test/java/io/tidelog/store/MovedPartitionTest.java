@@ -96,6 +96,22 @@ class MovedPartitionTest {
   }
 
   @Test
+  void a_throttled_move_waits_until_the_limit_is_raised() throws IOException {
+    append(20);
+    two.store.throttleMoves(1);
+    two.moveTo(TwoDirectories.SECOND);
+    two.clock.advanceMs(1000);
+    two.scheduler.runDue();
+    assertThat(two.store.moving()).hasSize(1);
+
+    two.store.throttleMoves(Long.MAX_VALUE);
+    two.clock.advanceMs(1000);
+    two.scheduler.runDue();
+
+    requireAllIn(TwoDirectories.SECOND, 0, 20);
+  }
+
+  @Test
   void it_goes_there_and_its_old_folder_goes_later() throws IOException {
     append(20);
     List<Path> arrived = new ArrayList<>();

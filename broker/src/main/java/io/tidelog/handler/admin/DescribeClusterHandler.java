@@ -19,6 +19,7 @@ import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClust
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.DescribeClusterRequest;
 import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.server.common.MetadataVersion;
 
 /**
  * DescribeCluster: returns the brokers that have the listener of the request, or a single node as
@@ -66,8 +67,23 @@ public final class DescribeClusterHandler implements RequestHandler {
                     .formatted(own, wanted)));
   }
 
+  /** Rejects a request for the controllers below metadata version 3.7-IV0. */
+  public static void requireControllerRegistration(MetadataImage image) {
+    if (!image
+        .features()
+        .metadataVersion()
+        .map(MetadataVersion::isControllerRegistrationSupported)
+        .orElse(true)) {
+      throw Errors.UNSUPPORTED_VERSION.exception(
+          "Controllers do not register at the cluster's metadata.version.");
+    }
+  }
+
   private DescribeClusterResponseData describe(
       Request request, DescribeClusterRequestData requested) {
+    if (type == EndpointType.CONTROLLER) {
+      requireControllerRegistration(cache.image());
+    }
     NodeIdentity node = cache.node();
     List<Node> alive;
     List<Node> listed;

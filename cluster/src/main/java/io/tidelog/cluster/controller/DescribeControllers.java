@@ -15,7 +15,6 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.DescribeClusterRequest;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.metadata.ControllerRegistration;
-import org.apache.kafka.server.common.MetadataVersion;
 
 /**
  * DescribeCluster: lists the registered controllers, for clients with bootstrap.controllers.
@@ -56,14 +55,7 @@ record DescribeControllers(
     MetadataImage current = image.current();
     DescribeClusterResponseData body = new DescribeClusterResponseData();
 
-    if (!current
-        .features()
-        .metadataVersion()
-        .map(MetadataVersion::isControllerRegistrationSupported)
-        .orElse(true)) {
-      throw Errors.UNSUPPORTED_VERSION.exception(
-          "Controllers do not register at the cluster's metadata.version.");
-    }
+    DescribeClusterHandler.requireControllerRegistration(current);
     for (ControllerRegistration each : current.cluster().controllers().values()) {
       each.node(request.listenerName())
           .ifPresent(

@@ -111,6 +111,7 @@ public final class Tier implements RemoteTier, RemoteProbe, StoredCopy, NodeFeat
         followQuotas();
         deletedTopics.configsChanged();
       }
+      services.metadata.createTopicIfPossible();
       tickSoon();
     }
 

@@ -103,7 +103,10 @@ final class TierPlanner {
     }
   }
 
-  /** A segment whose timestamps lie in the future has the age of its file, so that it can leave. */
+  /**
+   * A sealed segment whose timestamps lie in the future has the age of its file, so that it can
+   * leave.
+   */
   private record Aging(TimedSegment segment, long nowMs) implements TimedSegment {
     @Override
     public long baseOffset() {
@@ -189,7 +192,9 @@ final class TierPlanner {
         new AbstractList<>() {
           @Override
           public TimedSegment get(int index) {
-            return new Aging(segments.get(index), facts.nowMs);
+            return index == size() - 1
+                ? segments.get(index)
+                : new Aging(segments.get(index), facts.nowMs);
           }
 
           @Override

@@ -49,6 +49,12 @@ public interface RemoteMetadata extends Closeable {
    */
   List<String> problems(boolean withGaps);
 
+  /**
+   * Creates the topic before the first upload, if its replication factor is set and that many
+   * brokers run.
+   */
+  void createTopicIfPossible();
+
   @Override
   void close();
 }

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicIdPartition;
@@ -27,6 +28,7 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.image.ConfigurationsImage;
+import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.server.log.remote.storage.RemoteLogMetadata;
 import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentMetadataUpdate;
 import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentState;
@@ -43,6 +45,9 @@ final class TopicMetadata implements RemoteMetadata {
   private final Attempts attempts;
   private final List<MetadataPartition> partitions = new ArrayList<>();
 
+  /** There is one early attempt. If it fails, the first upload creates the topic. */
+  private final AtomicBoolean createsEarly;
+
   /** Writers share it. Only for the metadata thread. */
   private CompletableFuture<Void> creation = CompletableFuture.completedFuture(null);
 
@@ -50,6 +55,10 @@ final class TopicMetadata implements RemoteMetadata {
     this.node = node;
     this.settings = node.cache().settings();
     this.clock = around.clock();
+    this.createsEarly =
+        new AtomicBoolean(
+            settings.isCluster()
+                && settings.explicit().containsKey(TierSettings.METADATA_REPLICAS));
     this.attempts = new Attempts(around.platform());
     for (int i = 0; i < TierSettings.metadataPartitions(settings); i++) {
       int index = i;
@@ -136,6 +145,21 @@ final class TopicMetadata implements RemoteMetadata {
           return append(index, value);
         },
         attempts);
+  }
+
+  @Override
+  public void createTopicIfPossible() {
+    if (!createsEarly.get()) {
+      return;
+    }
+    MetadataImage image = node.cache().image();
+    long running =
+        image.cluster().brokers().values().stream().filter(broker -> !broker.fenced()).count();
+    if (running >= settings.integer(TierSettings.METADATA_REPLICAS)
+        && createsEarly.getAndSet(false)
+        && image.topics().getTopic(TOPIC) == null) {
+      attempts.execute(() -> creation = createTopic());
+    }
   }
 
   private CompletableFuture<Void> createTopic() {

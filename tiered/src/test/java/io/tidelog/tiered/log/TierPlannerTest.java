@@ -103,12 +103,12 @@ class TierPlannerTest {
   }
 
   @Test
-  void a_timestamp_in_the_future_keeps_no_segment_on_the_disk() throws IOException {
+  void a_timestamp_in_the_future_keeps_only_the_active_segment_on_the_disk() throws IOException {
     listed(0, 30, true);
     timestampMs = NOW_MS - 10;
     assertThat(plan().offload()).isEmpty();
     timestampMs = NOW_MS + 3_000_000;
-    assertThat(plan().offload()).contains(new Offload(35, 30));
+    assertThat(plan().offload()).contains(new Offload(30, 30));
   }
 
   @Test

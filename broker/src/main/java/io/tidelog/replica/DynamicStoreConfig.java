@@ -3,38 +3,39 @@ package io.tidelog.replica;
 import io.tidelog.config.CleanerConfigs;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.store.CleanerSettings;
-import io.tidelog.store.Compactor;
+import io.tidelog.store.LogStore;
 import java.util.Map;
 import org.apache.kafka.image.ConfigurationsImage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Applies dynamic broker configs to the log cleaner. */
-final class DynamicCleanerConfig {
-  private static final Logger LOG = LoggerFactory.getLogger(DynamicCleanerConfig.class);
+/** Applies dynamic broker configs to the log cleaner, and to moves between directories. */
+final class DynamicStoreConfig {
+  private static final Logger LOG = LoggerFactory.getLogger(DynamicStoreConfig.class);
 
-  private final Compactor compactor;
+  private final LogStore store;
   private final ConfigLookup configs;
   private Map<String, String> values;
   private CleanerSettings current;
 
   /**
-   * @param compactor configured with the static settings
+   * @param store configured with the static settings
    */
-  DynamicCleanerConfig(Compactor compactor, ConfigLookup configs) {
-    this.compactor = compactor;
+  DynamicStoreConfig(LogStore store, ConfigLookup configs) {
+    this.store = store;
     this.configs = configs;
     this.values = configs.serverValues(configs.altered(ConfigurationsImage.EMPTY));
     this.current = CleanerConfigs.settings(values);
   }
 
-  /** Reconfigures the cleaner if its configs have changed. */
+  /** Reconfigures the store if its configs have changed. */
   void follow(ConfigurationsImage image) {
     Map<String, String> before = values;
     values = configs.serverValues(configs.altered(image));
     if (values.equals(before)) {
       return;
     }
+    store.throttleMoves(ReplicationThrottle.moveRate(configs, image));
     CleanerSettings wanted;
     try {
       wanted = CleanerConfigs.settings(values);
@@ -45,7 +46,7 @@ final class DynamicCleanerConfig {
       return;
     }
     if (!wanted.equals(current)) {
-      compactor.goBy(wanted);
+      store.compactor().goBy(wanted);
       current = wanted;
     }
   }
