@@ -15,6 +15,9 @@ import org.apache.kafka.server.common.MetadataVersion;
  * started or formatted keeps its levels.
  */
 public final class Features {
+  /** Brokers register it since release 0.5, which prints schemas anew. It is never finalized. */
+  public static final String REGISTRY = "tidelog.registry.version";
+
   private Features() {}
 
   /**

@@ -4,6 +4,7 @@ import io.tidelog.cluster.net.ControllerChannel;
 import io.tidelog.cluster.net.NodeContext;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.CordonedDirectories;
+import io.tidelog.metadata.Features;
 import io.tidelog.pace.LogInterval;
 import java.nio.file.Path;
 import java.util.List;
@@ -112,6 +113,12 @@ final class BrokerLifecycle {
                             .setName(name)
                             .setMinSupportedVersion(range.lowest())
                             .setMaxSupportedVersion(range.highest())));
+    request
+        .features()
+        .add(
+            new BrokerRegistrationRequestData.Feature()
+                .setName(Features.REGISTRY)
+                .setMaxSupportedVersion((short) 1));
     return channel
         .send(new BrokerRegistrationRequest.Builder(request), Math.max(ATTEMPT_MS, sessionMs))
         .thenApply(response -> registered(((BrokerRegistrationResponse) response).data()));

@@ -20,7 +20,6 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -312,6 +311,8 @@ class RegistryClusterIT {
             .formatted(number / 4, Math.max(1, number % 4), number / 4 % 2 == 1);
     JsonNode added = ok(url, "POST", path, changedSince04(number));
     assertThat(added).as(path).isEqualTo(firstResponses.computeIfAbsent(number, first -> added));
+    assertThat(ok(url, "POST", path.replace("/versions", ""), changedSince04(number)))
+        .isEqualTo(added);
     String text = added.get("schema").asText();
     assertThat(schemasOfIds.computeIfAbsent(added.get("id").asInt(), id -> text)).isEqualTo(text);
   }
@@ -338,31 +339,37 @@ class RegistryClusterIT {
     for (int id = 1; id <= 3; id++) {
       urls.put(id, "127.0.0.1:" + Ports.free());
     }
-    try (ProcessCluster cluster = new ProcessCluster(root, 3, Map.of())) {
+    try (ProcessCluster cluster =
+        new ProcessCluster(root, 3, Map.of("auto.leader.rebalance.enable", "false"))) {
       start(Program.CFA99913, cluster, 1, 2, 3);
       soon().ignoreExceptions().until(() -> partition(cluster).isr().size() == 3);
-      // In this order, an old leader serves a new node, and then a new leader serves an old node.
-      Iterator<Node> old = partition(cluster).replicas().iterator();
+      List<Integer> replicas = partition(cluster).replicas().stream().map(Node::id).toList();
       ExecutorService threads = Executors.newFixedThreadPool(CLIENTS);
       List<Future<Void>> clients =
           IntStream.range(0, CLIENTS)
               .mapToObj(client -> threads.submit(() -> registerNewAndOld(client)))
               .toList();
       try {
-        for (int upgraded = 0; upgraded <= 3; upgraded++) {
-          int before = firstResponses.size();
-          soon()
-              .until(
-                  () ->
-                      firstResponses.size() > before + 60
-                          || clients.stream().anyMatch(Future::isDone));
-          if (old.hasNext()) {
-            int id = old.next().id();
-            assertThat(cluster.stop(id)).isZero();
-            start(cluster, id);
-            soon().ignoreExceptions().until(() -> partition(cluster).isr().size() == 3);
-          }
+        awaitRegistrations(clients);
+        restart(Program.TIDELOG, cluster, replicas.get(1));
+        awaitRegistrations(clients);
+        // The upgraded node leads, also while the last old node is down.
+        restart(Program.CFA99913, cluster, replicas.get(0));
+        assertThat(partition(cluster).leader().id()).isEqualTo(replicas.get(1));
+        awaitRegistrations(clients);
+        restart(Program.TIDELOG, cluster, replicas.get(2));
+        assertThat(cluster.stop(replicas.get(0))).isZero();
+        awaitRegistrations(clients);
+        start(Program.CFA99913, cluster, replicas.get(0));
+        soon().ignoreExceptions().until(() -> partition(cluster).isr().size() == 3);
+        // The old node leads again.
+        restart(Program.TIDELOG, cluster, replicas.get(1));
+        assertThat(partition(cluster).leader().id()).isEqualTo(replicas.get(0));
+        for (int number : List.copyOf(firstResponses.keySet())) {
+          registerAsBefore(urls.get(replicas.get(0)), number);
         }
+        restart(Program.TIDELOG, cluster, replicas.get(0));
+        awaitRegistrations(clients);
       } finally {
         isDone = true;
         threads.shutdown();
@@ -373,8 +380,26 @@ class RegistryClusterIT {
       for (int number : firstResponses.keySet()) {
         registerAsBefore(urls.get(1 + number % 3), number);
       }
+      assertThat(cluster.stop(3)).isZero();
+      JsonNode unseen = changedSince04(4 * numbers.incrementAndGet());
+      assertThat(ok(urls.get(1), "POST", "/subjects/last/versions", unseen).get("schema").asText())
+          .as("the new form, although an upgraded node is down")
+          .containsSubsequence("total", "oneof");
     }
     System.out.println("REGISTRY " + firstResponses.size() + " requests kept their responses");
+  }
+
+  private void restart(Program program, ProcessCluster cluster, int id) throws Exception {
+    assertThat(cluster.stop(id)).isZero();
+    start(program, cluster, id);
+    soon().ignoreExceptions().until(() -> partition(cluster).isr().size() == 3);
+  }
+
+  private void awaitRegistrations(List<Future<Void>> clients) {
+    int before = firstResponses.size();
+    soon()
+        .until(
+            () -> firstResponses.size() > before + 60 || clients.stream().anyMatch(Future::isDone));
   }
 
   private static TopicPartitionInfo partition(ProcessCluster cluster) throws Exception {

@@ -7,6 +7,7 @@ import io.tidelog.controller.NewTopic;
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.feature.LineCall;
 import io.tidelog.feature.RegistrySpec;
+import io.tidelog.metadata.Features;
 import io.tidelog.registry.store.Change;
 import io.tidelog.registry.store.Nodes;
 import io.tidelog.registry.store.RegistryException;
@@ -161,6 +162,13 @@ final class NodeLog implements SchemaLog {
     return Optional.of(
         new End(
             topic.id().toString(), epoch, await(TIMEOUT_MS, () -> leaderOf(topic).committedEnd())));
+  }
+
+  @Override
+  public boolean hasOldBroker() {
+    return node.cluster().isPresent()
+        && node.cache().image().cluster().brokers().values().stream()
+            .anyMatch(broker -> !broker.supportedFeatures().containsKey(Features.REGISTRY));
   }
 
   private List<Integer> otherBrokers() {

@@ -133,7 +133,7 @@ public final class NodeRegistry implements NodeFeature, SchemaIds {
                   RegistrySpec.REGISTRY_UNAVAILABLE,
                   "",
                   "the schema registry cannot read _schemas: " + e.getMessage(),
-                  "It serves only the ids that it has read. Give that partition a leader."));
+                  "It serves only the ids that it has read. If _schemas exists, give its partition a leader. Otherwise remove what prevents its creation."));
     }
   }
 

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
@@ -144,6 +145,12 @@ public final class RegistryApi {
     return store.current(readableBy(call.user()));
   }
 
+  private View viewOf(Call call, String subject) {
+    View view = view(call);
+    view.requireNoAlias(subject);
+    return view;
+  }
+
   private static String subject(Call call, Permission needed) {
     String subject = View.subjectOf(call.path("subject"));
     call.user().require(needed, View.topicOf(subject));
@@ -195,10 +202,8 @@ public final class RegistryApi {
                           : view.all().versionsOf(name).values().stream().filter(isWanted))
               .map(Version::toJson);
         });
-    get("/schemas/ids/{id}", call -> byId(call, view -> id(call, view)));
-    get(
-        "/schemas/ids/{id}/schema",
-        call -> byId(call, view -> id(call, view)).get("schema").asText());
+    get("/schemas/ids/{id}", this::byId);
+    get("/schemas/ids/{id}/schema", call -> byId(call).get("schema").asText());
     get("/schemas/ids/{id}/subjects", call -> usersOfId(call).map(Version::subject).distinct());
     get(
         "/schemas/ids/{id}/versions",
@@ -207,38 +212,27 @@ public final class RegistryApi {
                 .map(
                     one ->
                         Nodes.object().put("subject", one.subject()).put("version", one.number())));
-    get(
-        "/schemas/guids/{guid}",
-        call -> byId(call, view -> view.all().idOfGuid(call.path("guid"))));
+    get("/schemas/guids/{guid}", this::byGuid);
     get(
         "/schemas/guids/{guid}/ids",
-        call -> {
-          View view = view(call);
-          return List.of(
-              Map.of(
-                  "context",
-                  ".",
-                  "id",
-                  anyWithId(call, view, view.all().idOfGuid(call.path("guid"))).id()));
-        });
+        call -> List.of(Map.of("context", ".", "id", byGuid(call).get("id"))));
   }
 
   private Stream<Version> usersOfId(Call call) {
     View view = view(call);
-    return view.withId(anyWithId(call, view, id(call, view)).id()).stream().filter(wanted(call));
+    int id = id(call, view);
+    auditIfHidden(call, view, id);
+    return view.withId(id).stream().filter(wanted(call));
   }
 
   /** The response does not reveal that a forbidden id exists, but the audit log does. */
-  private static Version anyWithId(Call call, View view, int id) {
-    try {
-      return view.anyWithId(id, call.text("subject", ""));
-    } catch (RegistryException notFound) {
+  private static void auditIfHidden(Call call, View view, int id) {
+    if (view.all().withId(id).stream().noneMatch(view::isVisible)) {
       view.all().withId(id).stream()
           .findFirst()
           .ifPresent(
               hidden ->
                   call.user().audit(Permission.DESCRIBE_TOPIC, View.topicOf(hidden.subject())));
-      throw notFound;
     }
   }
 
@@ -261,8 +255,20 @@ public final class RegistryApi {
     return call.text("subjectPrefix", "").replaceFirst("^:[.*]:", "");
   }
 
+  private JsonNode byId(Call call) {
+    return schema(
+        call,
+        view -> id(call, view),
+        view -> view.anyWithId(id(call, view), call.text("subject", "")));
+  }
+
+  private JsonNode byGuid(Call call) {
+    String guid = call.path("guid");
+    return schema(call, view -> view.all().idOfGuid(guid), view -> view.anyWithGuid(guid));
+  }
+
   /** An id never changes its meaning, so consumers get it even while the topic has no leader. */
-  private JsonNode byId(Call call, ToIntFunction<View> id) {
+  private JsonNode schema(Call call, ToIntFunction<View> id, Function<View, Version> version) {
     try {
       store.catchUp();
     } catch (IOException noLeader) {
@@ -274,7 +280,8 @@ public final class RegistryApi {
       }
     }
     View view = store.known(readableBy(call.user())).orElseThrow();
-    return view.toJson(anyWithId(call, view, id.applyAsInt(view)), call.text("format", ""))
+    auditIfHidden(call, view, id.applyAsInt(view));
+    return view.toJson(version.apply(view), call.text("format", ""))
         .remove(List.of("subject", "version", "deleted"));
   }
 
@@ -303,7 +310,7 @@ public final class RegistryApi {
         SUBJECT + "/versions",
         call -> {
           String subject = subject(call);
-          return view(call)
+          return viewOf(call, subject)
               .versions(subject, flag(call, "deleted") || flag(call, "deletedOnly"))
               .stream()
               .filter(wanted(call))
@@ -388,7 +395,7 @@ public final class RegistryApi {
     String subject = subject(call);
     List<String> keys = call.texts("key");
     List<String> values = call.texts("value");
-    return view(call).versions(subject, flag(call, "deleted")).stream()
+    return viewOf(call, subject).versions(subject, flag(call, "deleted")).stream()
         .map(Version::toJson)
         .filter(
             json ->

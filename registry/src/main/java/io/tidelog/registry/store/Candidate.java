@@ -2,6 +2,7 @@ package io.tidelog.registry.store;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tidelog.registry.store.VersionSearch.Normalizing;
 import io.tidelog.schemas.format.Compatibility;
 import io.tidelog.schemas.format.Schema;
 import io.tidelog.schemas.format.SchemaException;
@@ -22,11 +23,15 @@ import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The schema in a request, which is compared with the versions of a subject. Not thread-safe. */
 public final class Candidate {
   /** The size limit of one schema. Other registries and their clients can read such records. */
   public static final int MAX_CHARS = Math.min(1_000_000, Schema.MAX_CHARS);
+
+  private static final Logger LOG = LoggerFactory.getLogger(Candidate.class);
 
   /** How closely a version's metadata matches the request's, the closest first. */
   private enum Match {
@@ -45,11 +50,19 @@ public final class Candidate {
   private final Optional<Content> latest;
   private final Content given;
   private final VersionSearch search;
+  private final boolean hasOldBroker;
+
+  /** In the request's order, which release 0.4 compares. May be null. */
+  private final JsonNode sentMetadata;
 
   /** That of a new version, after inheritance and the subject's config. May be null. */
   private final JsonNode metadata;
 
   public Candidate(View view, String subject, JsonNode request, boolean normalizes) {
+    this(view, subject, request, normalizes, false);
+  }
+
+  Candidate(View view, String subject, JsonNode request, boolean normalizes, boolean hasOldBroker) {
     view.requireNoAlias(subject);
     for (String name : List.of("schemaTagsToAdd", "schemaTagsToRemove")) {
       if (Nodes.isSet(request.path(name))) {
@@ -57,6 +70,7 @@ public final class Candidate {
       }
     }
     this.view = view;
+    this.hasOldBroker = hasOldBroker;
     this.subject = subject;
     this.request = request;
     this.config = view.config(subject, true);
@@ -73,9 +87,12 @@ public final class Candidate {
     this.given =
         sent.with(sent.text(), sent.references().stream().map(this::pinned).toList())
             .with(Metadata.merged(sent.metadata()));
+    this.sentMetadata = sent.metadata();
+    Normalizing configured =
+        config.path("normalize").asBoolean() ? Normalizing.BY_CONFIG : Normalizing.NONE;
     this.search =
         new VersionSearch(
-            view.all(), given, normalizes || config.path("normalize").asBoolean(), work);
+            view.all(), given, normalizes ? Normalizing.BY_REQUEST : configured, work);
     this.metadata =
         Metadata.merged(
             config.get(Metadata.DEFAULT),
@@ -149,7 +166,7 @@ public final class Candidate {
       Map<String, String> texts,
       long charsBefore) {
     long chars = charsBefore + content.text().length();
-    for (Reference reference : content.references()) {
+    for (Reference reference : content.plainReferences()) {
       if (seen.add(reference.name())) {
         Version found =
             Optional.ofNullable(all.versionsOf(reference.subject()).get(reference.version()))
@@ -169,17 +186,36 @@ public final class Candidate {
 
   /** The version that a lookup finds. Without metadata in the request, any metadata matches. */
   public Optional<Version> find(Predicate<Version> isWanted) {
-    return search.among(ranked(isWanted));
+    return search.among(ranked(isWanted)).map(this::served);
   }
 
   /** The version that makes a registration unnecessary. Release 0.4 took any metadata here too. */
   Optional<Version> registered(Predicate<Version> isWanted) {
-    return search.sameAmong(
+    List<Version> versions =
         ranked(
             isWanted.and(
                 version ->
                     !version.isDeleted()
-                        && (version.isFromRelease04() || matchOf(version) != Match.UNSPECIFIED))));
+                        && (version.isFromRelease04() || matchOf(version) != Match.UNSPECIFIED)));
+    if (!hasOldBroker) {
+      return search.sameAmong(versions);
+    }
+    // An old leader would give a second id to a text that only the new rules find.
+    List<Version> others = versions.stream().filter(version -> !version.isFromRelease04()).toList();
+    return search.byRulesOfRelease04(versions).or(() -> search.sameAmong(others));
+  }
+
+  /** Returns the version, and warns once if the client's records may name another message in it. */
+  Version served(Version version) {
+    Optional<String> message = search.doubtfulMessage();
+    if (message.isPresent() && view.all().isFirstWarning(version)) {
+      LOG.warn(
+          "Consumers may read the Protobuf message {} of subject {}, version {}, as another message. It follows a map, and with normalize=true clients disagree on its index. Turn off normalize.schemas in the producer, or declare the message before the map.",
+          message.get(),
+          subject,
+          version.number());
+    }
+    return version;
   }
 
   /** Live versions first, then by their metadata, then the newest first. */
@@ -215,9 +251,13 @@ public final class Candidate {
 
   /** The next version, with the id of an equal schema if there is one. */
   Version next(int number, IntSupplier newId) {
-    if (latest.map(Content::ruleSet).isPresent()) {
-      throw RegistryException.unsupported(
-          "data rules, and a new version would silently drop those of the last one");
+    Optional<Content> old = contentForOldBrokers(metadata);
+    if (old.isPresent()) {
+      return view.all()
+          .withContent(old.get())
+          .findFirst()
+          .map(twin -> twin.copyAs(subject, number))
+          .orElseGet(() -> Version.ofRelease04(subject, number, newId.getAsInt(), old.get()));
     }
     boolean isNumbered =
         request.path("version").asInt() != 0
@@ -255,7 +295,23 @@ public final class Candidate {
     String guid = request.path("guid").asText();
     return !guid.isEmpty() && Content.of(request).guids().contains(guid)
         ? new Version(subject, number, id, guid, storable(given))
-        : new Version(subject, number, id, printed.guid(), printed);
+        : contentForOldBrokers(given.metadata())
+            .map(old -> Version.ofRelease04(subject, number, id, old))
+            .orElseGet(() -> new Version(subject, number, id, printed.guid(), printed));
+  }
+
+  /** What release 0.4 would store, as long as one of its brokers has to find it. */
+  private Optional<Content> contentForOldBrokers(JsonNode merged) {
+    if (!hasOldBroker) {
+      return Optional.empty();
+    }
+    JsonNode kept = Metadata.agree(sentMetadata, merged) ? sentMetadata : merged;
+    Optional<Content> old =
+        search
+            .contentOfRelease04()
+            .map(content -> storable(content.with(kept == null || kept.isEmpty() ? null : kept)));
+    old.ifPresent(content -> parse(view.all(), content, work)); // Clients will get this text.
+    return old;
   }
 
   private Content storable(Content content) {
@@ -285,8 +341,33 @@ public final class Candidate {
     } catch (SchemaException e) {
       if (search.twinOf(content).isEmpty()
           && search.among(List.copyOf(view.all().versionsOf(subject).values())).isEmpty()) {
-        throw RegistryException.invalidSchema(e.getMessage());
+        requireNoNewViolation(e);
       }
+    }
+  }
+
+  private void requireNoNewViolation(SchemaException first) {
+    if (latest.isEmpty() || search.printed().type() != Schema.Type.AVRO) {
+      throw RegistryException.invalidSchema(first.getMessage());
+    }
+    try {
+      search.printed().requireComplete(parse(view.all(), latest.get(), work));
+    } catch (SchemaException added) {
+      throw RegistryException.invalidSchema(added.getMessage());
+    } catch (RegistryException latestIsUnparsable) {
+      throw RegistryException.invalidSchema(first.getMessage());
+    }
+  }
+
+  private Schema parseStored(Version version) {
+    try {
+      return parse(view.all(), version.content(), work);
+    } catch (RegistryException e) {
+      countParsing(work, 0); // Throws at the limit, which says nothing about the version.
+      throw new RegistryException(
+          e.code(),
+          "The stored version %d of '%s' cannot be parsed. To register without comparing, set the subject's compatibility level to NONE. %s"
+              .formatted(version.number(), subject, e.getMessage()));
     }
   }
 
@@ -301,7 +382,13 @@ public final class Candidate {
 
   /** Those with the newest of these versions that has any. */
   public List<String> problemsWith(List<Version> earlier) {
-    Unsupported.requireNoBlockingConfig(subject, config);
+    Unsupported.requireNoBlockingConfig(view, subject);
+    boolean dropsRules =
+        latest.map(Content::ruleSet).isPresent() && !request.path("ruleSet").isObject();
+    if (dropsRules && registered(version -> true).isEmpty()) {
+      throw RegistryException.unsupported(
+          "data rules, and a new version would silently drop those of the last one. To drop them, register it with \"ruleSet\": {}");
+    }
     requireValidOrStored();
     Schema schema = search.printed();
     Level level = view.level(subject);
@@ -309,7 +396,7 @@ public final class Candidate {
     try {
       for (int i = earlier.size() - 1; i >= 0 && problems.isEmpty() && level != Level.NONE; i--) {
         String name = "version " + earlier.get(i).number();
-        Schema old = parse(view.all(), earlier.get(i).content(), work);
+        Schema old = parseStored(earlier.get(i));
         if (level.readsOld()) {
           problems.addAll(work.whyNot(schema, "the new schema", old, name));
         }

@@ -47,6 +47,15 @@ public record Content(
     return new Content(type, newText, newReferences, metadata, ruleSet);
   }
 
+  /** Another registry may have stored their subjects with the prefix of the default context. */
+  List<Reference> plainReferences() {
+    return references.stream()
+        .map(
+            stored ->
+                new Reference(stored.name(), View.unqualified(stored.subject()), stored.version()))
+        .toList();
+  }
+
   Content with(JsonNode newMetadata) {
     return new Content(type, text, references, newMetadata, ruleSet);
   }

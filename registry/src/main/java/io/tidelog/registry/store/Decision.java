@@ -30,7 +30,7 @@ final class Decision {
   /**
    * @throws RegistryException if the change is rejected
    */
-  Decision(View view, Change change, long lastId, SchemaHeap heap) {
+  Decision(View view, Change change, long lastId, SchemaHeap heap, boolean hasOldBroker) {
     this.heap = heap;
     this.view = view;
     this.change = change;
@@ -38,7 +38,7 @@ final class Decision {
     this.lastId = lastId;
     this.response =
         switch (change.kind()) {
-          case REGISTER -> register();
+          case REGISTER -> register(hasOldBroker);
           case DELETE -> change.version() == 0 ? deleteSubject() : deleteVersion();
           case CONFIG -> change.body() == null ? reset(Key.CONFIG) : setConfig();
           case MODE -> change.body() == null ? reset(Key.MODE) : setMode();
@@ -70,15 +70,15 @@ final class Decision {
     }
   }
 
-  private JsonNode register() {
-    Candidate candidate = new Candidate(view, subject, change.body(), change.flag());
+  private JsonNode register(boolean hasOldBroker) {
+    Candidate candidate = new Candidate(view, subject, change.body(), change.flag(), hasOldBroker);
     int id = change.body().path("id").asInt();
     int number = change.body().path("version").asInt();
     Optional<Version> same =
         candidate.registered(
             one -> (id <= 0 || id == one.id()) && (number <= 0 || number == one.number()));
     if (same.isPresent()) {
-      return same.get().toJson();
+      return candidate.served(same.get()).toJson();
     }
     requireWritable();
     boolean imports = view.mode(subject, true).equals("IMPORT");
@@ -109,7 +109,7 @@ final class Decision {
     requireSpace(version.content().weight());
     lastId = Math.max(lastId, version.id());
     write(Key.of(version), version.toValue());
-    return version.toJson();
+    return candidate.served(version).toJson();
   }
 
   private int newId() {

@@ -24,6 +24,11 @@ public interface SchemaLog {
 
   String clusterId() throws IOException;
 
+  /** Whether a registered broker, running or not, may use the topic by the rules of release 0.4. */
+  default boolean hasOldBroker() {
+    return false;
+  }
+
   /**
    * @param offset above all records whose write was acknowledged
    */

@@ -199,7 +199,12 @@ public final class SchemaStore {
             // Most requests name a schema that exists, or are invalid. They need not wait for the
             // leader.
             Decision trial =
-                new Decision(new View(catchUp(), defaultLevel, mayRead), change, 0, heap);
+                new Decision(
+                    new View(catchUp(), defaultLevel, mayRead),
+                    change,
+                    0,
+                    heap,
+                    log.hasOldBroker());
             if (trial.records.isEmpty()) {
               return trial.response;
             }
@@ -246,7 +251,8 @@ public final class SchemaStore {
               new View(now.subjects, defaultLevel, subject -> true),
               change,
               Math.max(lastIdOf(now), change.takesOver() ? change.version() : 0),
-              heap);
+              heap,
+              log.hasOldBroker());
       if (!decision.records.isEmpty()) {
         append(now, decision.records, decision.lastId, appender);
         LOG.info(

@@ -38,6 +38,7 @@ public final class Subjects {
   static final int VERSION_BYTES = 600;
   private static final int HASH_BYTES = 170;
   private static final int MAX_REPORTED = 10;
+  private static final int MAX_WARNED = 1000;
   private static final Pattern ID = Pattern.compile("\"id\"\\s*:\\s*\"?(\\d{1,9})");
   private static final NavigableMap<Integer, Version> NONE = Collections.emptyNavigableMap();
 
@@ -61,6 +62,11 @@ public final class Subjects {
 
   /** The records of named contexts, which count their ids apart. A config or mode has id 0. */
   private final Map<Key, Integer> idsInContexts = new ConcurrentHashMap<>();
+
+  /** How many of those records have a subject, without its context, and an id. */
+  private final Map<Map.Entry<String, Integer>, Integer> usesInContexts = new ConcurrentHashMap<>();
+
+  private final Set<Key> warned = ConcurrentHashMap.newKeySet();
 
   record Hashed(Content content, Schema.Key key) {}
 
@@ -139,6 +145,8 @@ public final class Subjects {
             value == null
                 ? idsInContexts.remove(key)
                 : idsInContexts.put(key, value.path("id").asInt());
+        countInContext(key, idsInContexts.get(key), 1);
+        countInContext(key, old, -1);
         weigh(key, old != null, value != null);
       }
       return true;
@@ -214,7 +222,10 @@ public final class Subjects {
       weight += weightOf(added);
       link(byId, added.id(), added);
       added.content().references().forEach(one -> link(referrers, keyOf(one), added));
-      idsOfContents.putIfAbsent(added.content(), added.id());
+      idsOfContents.merge(
+          added.content(),
+          added.id(),
+          (first, id) -> !first.equals(id) && differ(withId(first)) ? id : first);
       guidsOf(added).forEach(guid -> idsOfGuids.putIfAbsent(guid, added.id()));
       subjects
           .computeIfAbsent(key.subject(), first -> new ConcurrentSkipListMap<>())
@@ -236,7 +247,7 @@ public final class Subjects {
   }
 
   /** Records may carry the GUID that either registry has served for a schema with metadata. */
-  private static Stream<String> guidsOf(Version version) {
+  static Stream<String> guidsOf(Version version) {
     JsonNode metadata = version.content().metadata();
     return metadata == null || metadata.isEmpty()
         ? Stream.of(version.guid())
@@ -251,7 +262,7 @@ public final class Subjects {
   }
 
   private static Key keyOf(Reference reference) {
-    return new Key(Key.SCHEMA, reference.subject(), reference.version());
+    return new Key(Key.SCHEMA, View.unqualified(reference.subject()), reference.version());
   }
 
   private static <K> void link(Map<K, Map<Version, Version>> index, K key, Version version) {
@@ -288,9 +299,17 @@ public final class Subjects {
     return idsOfGuids.getOrDefault(guid, 0);
   }
 
+  /** Another registry may have given one id to several schemas. */
+  static boolean differ(Collection<Version> versions) {
+    return versions.stream().map(version -> version.content().text()).distinct().count() > 1;
+  }
+
+  /** None if their id has another schema too, because such an id must not spread. */
   Stream<Version> withContent(Content content) {
-    return withId(idsOfContents.getOrDefault(content, 0)).stream()
-        .filter(version -> version.content().equals(content));
+    Collection<Version> versions = withId(idsOfContents.getOrDefault(content, 0));
+    return differ(versions)
+        ? Stream.empty()
+        : versions.stream().filter(version -> version.content().equals(content));
   }
 
   Stream<Version> versions() {
@@ -309,9 +328,22 @@ public final class Subjects {
   }
 
   boolean hasInContext(String subject, int id) {
-    return idsInContexts.entrySet().stream()
-        .anyMatch(
-            stored -> stored.getValue() == id && stored.getKey().subject().endsWith(":" + subject));
+    return usesInContexts.containsKey(Map.entry(subject, id));
+  }
+
+  private void countInContext(Key key, Integer id, int change) {
+    if (id != null) {
+      String subject = key.subject().substring(key.subject().indexOf(':', 1) + 1);
+      usesInContexts.merge(
+          Map.entry(subject, id), change, (old, more) -> old + more == 0 ? null : old + more);
+    }
+  }
+
+  boolean isFirstWarning(Version version) {
+    if (warned.size() > MAX_WARNED) {
+      warned.clear();
+    }
+    return warned.add(Key.of(version));
   }
 
   Collection<Version> referrersOf(Version version) {

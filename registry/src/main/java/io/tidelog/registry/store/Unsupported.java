@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -36,20 +37,31 @@ public record Unsupported(String subject, String feature, String effect) {
   }
 
   private static boolean isDefault(String name, JsonNode value) {
-    return value.isValueNode()
-        && value.asText().matches(name.equals("compatibilityPolicy") ? "STRICT" : "|false");
+    String defaults =
+        switch (name) {
+          case "compatibilityPolicy" -> "STRICT";
+          case "validateNewSchemas" -> "true";
+          default -> "|false";
+        };
+    return value.isValueNode() && value.asText().matches(defaults);
   }
 
-  static void requireNoBlockingConfig(String subject, JsonNode config) {
-    List<String> names = configsIn(config).filter(BLOCKING_CONFIGS::contains).toList();
-    if (!names.isEmpty()) {
-      throw storedConfig(String.join(", ", names), subject);
+  static void requireNoBlockingConfig(View view, String subject) {
+    Optional<String> name =
+        configsIn(view.config(subject, true)).filter(BLOCKING_CONFIGS::contains).findFirst();
+    if (name.isPresent()) {
+      boolean isOwn = view.all().setting(Key.CONFIG, subject).hasNonNull(name.get());
+      throw storedConfig(name.get(), isOwn ? subject : "");
     }
   }
 
   static RegistryException storedConfig(String name, String subject) {
     return RegistryException.unsupported(
-        name + ", which another registry has stored in the config of '" + subject + "'");
+        "%s, which another registry has stored in %s. Send DELETE %s, and set the compatibility level again"
+            .formatted(
+                name,
+                subject.isEmpty() ? "the global config" : "the config of '" + subject + "'",
+                subject.isEmpty() ? "/config" : "/config/" + subject));
   }
 
   /** Sorted by subject. It parses no schema. */

@@ -9,7 +9,7 @@ import java.util.Set;
  * One version of a subject.
  *
  * @param isDeleted softly: its id still works
- * @param isFromRelease04 whether that release printed its text; see {@link #toValue}
+ * @param isFromRelease04 whether its text is in the form of that release; see {@link #toValue}
  * @param others the stored fields that this registry does not know; null if there are none
  */
 public record Version(
@@ -39,6 +39,10 @@ public record Version(
 
   Version(String subject, int number, int id, String guid, Content content) {
     this(subject, number, id, guid, content, false, false, null);
+  }
+
+  static Version ofRelease04(String subject, int number, int id, Content content) {
+    return new Version(subject, number, id, content.guidOfRelease04(), content, false, true, null);
   }
 
   static JsonNode othersIn(JsonNode value) {

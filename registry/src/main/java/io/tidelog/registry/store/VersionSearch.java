@@ -27,17 +27,26 @@ import org.jspecify.annotations.Nullable;
  * </ol>
  */
 final class VersionSearch {
+  /** Who asks for normalizing. Only a client that asks can expect message indexes to shift. */
+  enum Normalizing {
+    NONE,
+    BY_CONFIG,
+    BY_REQUEST
+  }
+
   private final Subjects all;
   private final Content given;
+  private final Normalizing normalizing;
   private final boolean isNormalized;
   private final Compatibility work;
   private @Nullable Schema sent;
   private @Nullable Schema printed;
 
-  VersionSearch(Subjects all, Content given, boolean isNormalized, Compatibility work) {
+  VersionSearch(Subjects all, Content given, Normalizing normalizing, Compatibility work) {
     this.all = all;
     this.given = given;
-    this.isNormalized = isNormalized;
+    this.normalizing = normalizing;
+    this.isNormalized = normalizing != Normalizing.NONE;
     this.work = work;
   }
 
@@ -53,9 +62,11 @@ final class VersionSearch {
   Schema printed() {
     if (printed == null) {
       try {
-        printed =
-            Candidate.parse(
-                all, given.with(sent().canonical(isNormalized), given.references()), work);
+        String text =
+            normalizing == Normalizing.BY_CONFIG
+                ? sent().normalizedInPlace()
+                : sent().canonical(isNormalized);
+        printed = Candidate.parse(all, given.with(text, given.references()), work);
       } catch (SchemaException e) {
         throw RegistryException.invalidSchema(e.getMessage());
       }
@@ -67,15 +78,22 @@ final class VersionSearch {
     return given.with(printed().text(), ordered(given, Reference::subject));
   }
 
-  private Optional<Content> contentOfRelease04() {
+  /** After a search, a message whose index depends on whether the client counts map entries. */
+  Optional<String> doubtfulMessage() {
+    return normalizing == Normalizing.BY_REQUEST && sent != null
+        ? sent.shiftedMessage()
+        : Optional.empty();
+  }
+
+  Optional<Content> contentOfRelease04() {
     return keyOf(sent(), isNormalized ? Schema.Key.NORMALIZED_0_4 : Schema.Key.PRINTED_0_4)
         .map(text -> given.with(text, ordered(given, Reference::name)));
   }
 
   private List<Reference> ordered(Content content, Function<Reference, String> order) {
     return isNormalized
-        ? content.references().stream().sorted(Comparator.comparing(order)).toList()
-        : content.references();
+        ? content.plainReferences().stream().sorted(Comparator.comparing(order)).toList()
+        : content.plainReferences();
   }
 
   /** The closest match. Of equally close versions, the first in the list. */
@@ -91,9 +109,9 @@ final class VersionSearch {
   }
 
   private Optional<Version> among(List<Version> versions, Predicate<Schema.Key> keys) {
-    List<Version> ofType = those(versions, stored -> stored.type().equals(given.type()));
+    List<Version> ofType = ofType(versions);
     try {
-      return byRulesOfRelease04(ofType.stream().filter(Version::isFromRelease04).toList())
+      return byRulesOfRelease04(ofType)
           .or(() -> isNormalized ? Optional.empty() : exactly(ofType, given))
           .or(() -> exactly(ofType, printedContent()))
           .or(() -> equivalent(ofType, keys));
@@ -116,7 +134,9 @@ final class VersionSearch {
         .or(() -> all.withContent(content).findFirst());
   }
 
-  private Optional<Version> byRulesOfRelease04(List<Version> versions) {
+  /** Searches only the versions in the form of release 0.4. */
+  Optional<Version> byRulesOfRelease04(List<Version> candidates) {
+    List<Version> versions = ofType(candidates).stream().filter(Version::isFromRelease04).toList();
     if (versions.isEmpty()) {
       return Optional.empty();
     }
@@ -139,7 +159,7 @@ final class VersionSearch {
             versions,
             stored ->
                 stored.text().equals(wanted.text())
-                    && stored.references().equals(wanted.references()))
+                    && stored.plainReferences().equals(wanted.references()))
         .stream()
         .findFirst();
   }
@@ -153,8 +173,12 @@ final class VersionSearch {
         .findFirst();
   }
 
+  private List<Version> ofType(List<Version> versions) {
+    return those(versions, stored -> stored.type().equals(given.type()));
+  }
+
   private boolean hasReferences(Content stored) {
-    return Set.copyOf(stored.references()).equals(Set.copyOf(given.references()));
+    return Set.copyOf(stored.plainReferences()).equals(Set.copyOf(given.references()));
   }
 
   private static List<Version> those(List<Version> versions, Predicate<Content> isWanted) {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tidelog.schemas.format.Compatibility;
 import java.util.ArrayDeque;
+import java.util.Collection;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
@@ -28,8 +29,13 @@ public record View(Subjects all, Level defaultLevel, Predicate<String> mayRead) 
   private static final Pattern TOPIC_SUFFIX = Pattern.compile("key|value|([\\w.]*\\.)?[A-Z]\\w*");
 
   /** Without the prefix of the default context. */
+  static String unqualified(String text) {
+    return text.startsWith(":.:") ? text.substring(":.:".length()) : text;
+  }
+
+  /** The valid, unqualified subject that a request names. */
   public static String subjectOf(String text) {
-    String subject = text.startsWith(":.:") ? text.substring(":.:".length()) : text;
+    String subject = unqualified(text);
     if (subject.startsWith(":.") || subject.startsWith(":*:")) {
       throw RegistryException.namedContext();
     } else if (subject.isEmpty()
@@ -128,17 +134,31 @@ public record View(Subjects all, Level defaultLevel, Predicate<String> mayRead) 
     return nonEmpty(all.withId(id).stream().filter(this::isVisible).toList(), id);
   }
 
-  /** A visible version with an id, if possible of this subject. */
+  /** A visible version with an id. If the id has several schemas, the subject must select one. */
   public Version anyWithId(int id, String subject) {
-    Stream<Version> ofSubject =
-        all.versionsOf(subject).values().stream().filter(version -> version.id() == id);
-    return nonEmpty(
-            Stream.concat(ofSubject, all.withId(id).stream())
-                .filter(this::isVisible)
-                .limit(1)
-                .toList(),
-            id)
-        .get(0);
+    List<Version> ofSubject =
+        all.versionsOf(unqualified(subject)).values().stream()
+            .filter(version -> version.id() == id && isVisible(version))
+            .toList();
+    Collection<Version> versions = ofSubject.isEmpty() ? all.withId(id) : ofSubject;
+    Version found = firstVisible(versions.stream(), id);
+    if (Subjects.differ(versions)) {
+      throw RegistryException.unsupported(
+          "several schemas with id %d, which another registry has stored. Select one with ?subject=, or by its GUID"
+              .formatted(id));
+    }
+    return found;
+  }
+
+  public Version anyWithGuid(String guid) {
+    int id = all.idOfGuid(guid);
+    return firstVisible(
+        all.withId(id).stream().filter(version -> Subjects.guidsOf(version).anyMatch(guid::equals)),
+        id);
+  }
+
+  private Version firstVisible(Stream<Version> versions, int id) {
+    return nonEmpty(versions.filter(this::isVisible).limit(1).toList(), id).get(0);
   }
 
   /** Each context has its own ids, so the default context's schema would be the wrong one. */

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tidelog.schemas.source.Guids;
+import io.tidelog.testkit.CapturedLog;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
@@ -21,6 +22,10 @@ class StoredSchemasTest {
 
   /** As release 0.4 prints it. */
   private static final String MESSAGE = "syntax = 'proto3';\n\nmessage M {\n%s}\n";
+
+  private static final String AFTER_MAP =
+      MESSAGE.formatted(
+          "repeated TEntry t = 1; message TEntry { option map_entry = true; string key = 1; string value = 2; } message Credit {} message Debit {}");
 
   private TestRegistry registry;
 
@@ -114,7 +119,7 @@ class StoredSchemasTest {
     inherit("old", 1, 2, avro("d"));
     inheritConfig("old", "{'alias':'plain'}");
     inheritConfig("plain", "{'compatibilityPolicy':'STRICT','validateFields':false,'alias':null}");
-    inheritConfig("", "{'compatibilityPolicy':'LENIENT'}");
+    inheritConfig("", "{'compatibilityPolicy':'LENIENT','validateNewSchemas':false}");
 
     for (String path :
         List.of("?subject=:.team:events", "/versions?subject=:.team:", "?subject=events")) {
@@ -124,14 +129,152 @@ class StoredSchemasTest {
         .isEqualTo(avro("a").get("schema"));
     assertThat(get("/schemas/ids/1?subject=twice").get("schema"))
         .isEqualTo(avro("c").get("schema"));
-    assertThat(get("/subjects/old/versions/latest").path("error_code").asInt()).isEqualTo(42205);
+    String guid = get("/subjects/twice/versions/1").get("guid").asText();
+    for (String path : List.of("/schemas/guids/" + guid, "/schemas/ids/1?subject=:.:twice")) {
+      assertThat(get(path).get("schema")).as(path).isEqualTo(avro("c").get("schema"));
+    }
+    for (String path :
+        List.of(
+            "/schemas/ids/1",
+            "/schemas/ids/1/schema?subject=other",
+            "/subjects/old/versions",
+            "/subjects/old/versions/latest")) {
+      assertThat(get(path).path("error_code").asInt()).as(path).isEqualTo(42205);
+    }
+    assertThat(get("/schemas/ids/1/subjects")).hasSize(2);
     assertThat(Unsupported.in(registry.store.catchUp()))
         .map(found -> found.subject() + " " + found.feature())
         .containsExactly(
             "(global) compatibilityPolicy",
+            "(global) validateNewSchemas",
             ":.team: a named context",
             "old alias",
             "twice a second schema with id 1");
+  }
+
+  @Test
+  void an_id_with_two_schemas_is_not_given_to_another_subject() throws IOException {
+    inherit("first", 1, 7, avro("a"));
+    inherit("second", 1, 7, avro("b"));
+
+    assertFinds("second", avro("b"), 7);
+    assertThat(post("third/versions", avro("b"))).isEqualTo(8);
+    assertThat(post("fourth/versions", avro("b"))).isEqualTo(8);
+  }
+
+  @Test
+  void a_tombstone_removes_a_named_context() throws IOException {
+    inherit("plain", 1, 1, avro("a"));
+    inherit(":.team:events", 1, 1, avro("b"));
+    inherit(":.team:events", 1, 1, avro("b").put("deleted", true));
+    registry.log.add(new Key(Key.SCHEMA, ":.team:events", 1).text(), null, null);
+
+    assertThat(get("/schemas/ids/1?subject=events").path("id").asInt()).isEqualTo(1);
+    assertThat(Unsupported.in(registry.store.catchUp())).isEmpty();
+  }
+
+  @Test
+  void normalizing_by_config_shifts_no_message_index() throws IOException {
+    ObjectNode request = schema("PROTOBUF", AFTER_MAP);
+    registry.send("PUT", "/config", json("{'normalize':true,'compatibility':'NONE'}"));
+
+    assertThat(post("s/versions?normalize=true", request)).isEqualTo(1);
+    assertThat(post("s", request)).isEqualTo(40403);
+    assertThat(post("s/versions", request)).isEqualTo(2);
+    assertFinds("s", request, 2);
+    assertThat(get("/schemas/ids/2").get("schema").asText())
+        .containsSubsequence(".M.TEntry t", "message TEntry", "message Credit");
+  }
+
+  @Test
+  void a_request_to_normalize_a_message_after_a_map_warns_once_for_each_version()
+      throws IOException {
+    ObjectNode request = schema("PROTOBUF", AFTER_MAP);
+    storeAsRelease04(1, request);
+    try (CapturedLog log = CapturedLog.start()) {
+      post("plain/versions", request);
+      post("s?normalize=true", request);
+      post("new/versions?normalize=true", request);
+      assertThat(log.linesWith("WARN").toString())
+          .containsOnlyOnce("M.Credit of subject s,")
+          .containsOnlyOnce("M.Credit of subject new,")
+          .doesNotContain("of subject plain");
+    }
+  }
+
+  @Test
+  void beside_an_old_broker_a_schema_is_stored_and_matched_as_in_release_04() throws IOException {
+    ObjectNode first = schema("PROTOBUF", MESSAGE.formatted(ONEOF + FIELD));
+    first.set("metadata", json("{'sensitive':['z','a']}"));
+    ObjectNode second = schema("PROTOBUF", MESSAGE.formatted(FIELD + ONEOF));
+    registry.log.hasOldBroker = true;
+
+    assertThat(post("s/versions", first)).isEqualTo(1);
+    assertThat(post("s/versions", second)).isEqualTo(2);
+    assertThat(get("/schemas/ids/1"))
+        .isEqualTo(first.deepCopy().put("id", 1).put("guid", Guids.ofRelease04(first)));
+    registry.log.hasOldBroker = false;
+    assertFinds("s", first, 1);
+    assertFinds("s", second, 2);
+  }
+
+  @Test
+  void a_new_version_may_keep_the_violations_of_the_latest_but_add_none() throws IOException {
+    String lax =
+        "{'type':'record','name':'R','namespace':'my-db.public','fields':[{'name':'a','type':'string','default':null}%s]}";
+    String added = lax.formatted(",{'name':'%s','type':'int','default':%s}");
+    storeAsRelease04(1, schema("AVRO", lax.formatted("")));
+
+    assertThat(errorOf("/subjects/s", schema("AVRO", added.formatted("b", "null"))))
+        .contains("R.b");
+    assertThat(errorOf("/subjects/s", schema("AVRO", added.formatted("b-c", "0")))).contains("b-c");
+    assertThat(errorOf("/subjects/new", schema("AVRO", added.formatted("b", "0"))))
+        .contains("my-db");
+    assertThat(post("s/versions", schema("AVRO", added.formatted("b", "0")))).isEqualTo(2);
+  }
+
+  private String errorOf(String subjectPath, JsonNode request) throws IOException {
+    return registry
+        .send("POST", subjectPath + "/versions", request)
+        .body()
+        .path("message")
+        .asText();
+  }
+
+  @Test
+  void an_error_about_inherited_state_names_a_way_out_that_works() throws IOException {
+    inherit("ruled", 1, 1, avro("r").set("ruleSet", json("{'domainRules':[{'name':'x'}]}")));
+    inherit("broken", 1, 2, schema("AVRO", "{"));
+    inheritConfig("", "{'compatibilityGroup':'major'}");
+
+    assertThat(errorOf("/subjects/s", avro("a"))).contains("global", "DELETE /config,");
+    registry.send("DELETE", "/config", null);
+    assertThat(errorOf("/subjects/ruled", avro("a")))
+        .contains("\"ruleSet\": {}")
+        .isEqualTo(errorOf("/compatibility/subjects/ruled", avro("a")));
+    assertThat(post("ruled/versions", avro("a").set("ruleSet", json("{}")))).isEqualTo(3);
+    assertThat(errorOf("/subjects/broken", avro("b"))).contains("stored version 1", "NONE");
+    registry.send("PUT", "/config/broken", json("{'compatibility':'NONE'}"));
+    assertThat(post("broken/versions", avro("b"))).isEqualTo(4);
+  }
+
+  @Test
+  void a_stored_reference_may_name_the_default_context() throws IOException {
+    ObjectNode referrer = schema("AVRO", "['null','A']");
+    referrer.putArray("references").add(json("{'name':'A','subject':':.:a','version':1}"));
+    inherit("a", 1, 1, avro("inner"));
+    inherit("s", 1, 2, referrer);
+
+    assertFinds("s", referrer, 2);
+    assertThat(get("/schemas/ids/2?format=resolved").path("schema").asText()).contains("inner");
+    assertThat(get("/subjects/a/versions/1/referencedby")).hasSize(1);
+  }
+
+  @Test
+  void a_file_with_only_a_syntax_line_is_not_stored_empty() throws IOException {
+    ObjectNode request = schema("PROTOBUF", "syntax = 'proto2';\n");
+    post("s/versions?normalize=true", request);
+    assertThat(get("/schemas/ids/1").get("schema")).isEqualTo(request.get("schema"));
   }
 
   @Test

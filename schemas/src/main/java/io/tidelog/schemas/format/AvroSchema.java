@@ -116,27 +116,44 @@ final class AvroSchema extends Schema {
     }
   }
 
-  /** Java's clients reject other names and defaults. */
   @Override
   void checkForRegistry() throws SchemaException {
     tree(); // Applies the limits on JSON.
-    Parser strict = new Parser().setValidateDefaults(false).addTypes(imported);
+  }
+
+  /** The default parser of Java's Avro rejects these, also in a namespace. */
+  @Override
+  Set<String> violations() throws SchemaException {
+    Set<String> found = new LinkedHashSet<>();
+    NameValidator collecting =
+        new NameValidator() {
+          @Override
+          public Result validate(String part) {
+            Result result = UTF_VALIDATOR.validate(part);
+            if (!result.isOK()) {
+              found.add(result.getErrors());
+            }
+            return OK;
+          }
+        };
+    Parser parser = new Parser(collecting).setValidateDefaults(false).addTypes(imported);
     Set<String> importedNames =
         imported.stream().map(type -> type.getFullName()).collect(Collectors.toSet());
-    strict.parse(text());
+    parser.parse(text());
     Compatibility work = new Compatibility("checking its defaults");
-    for (org.apache.avro.Schema type : strict.getTypes().values()) {
+    for (org.apache.avro.Schema type : parser.getTypes().values()) {
       if (type.getType() == org.apache.avro.Schema.Type.RECORD
           && !importedNames.contains(type.getFullName())) {
         for (org.apache.avro.Schema.Field field : type.getFields()) {
           if (field.hasDefaultValue() && !AvroDefaults.isValid(field, work)) {
-            throw new SchemaException(
-                "the default of the field %s.%s is not a valid %s"
+            found.add(
+                "the default of the field %.200s.%s is not a valid %.200s"
                     .formatted(type.getName(), field.name(), field.schema().getName()));
           }
         }
       }
     }
+    return found;
   }
 
   @Override

@@ -39,7 +39,9 @@ final class ProtoLayout {
     AS_WRITTEN,
     /** Drops the syntax line of proto2, and joins the extensions of each message. */
     AS_COMPILED,
-    /** Sorts, makes type names absolute, and folds entry messages into maps. */
+    /** Sorts, and makes type names absolute. */
+    SORTED,
+    /** Folds entry messages into maps, which shifts the indexes of the messages after them. */
     NORMALIZED,
     /** Drops what compilers disagree on: default JSON names, and digits that a float lacks. */
     COMPARABLE,
@@ -80,16 +82,18 @@ final class ProtoLayout {
       head = "syntax = \"" + file.getSyntax() + "\";\n";
     }
     String scope = file.getPackageName() == null ? "" : "." + file.getPackageName();
-    return sections(
-        Stream.of(
-            scope.isEmpty() ? head : head + "package " + file.getPackageName() + ";\n",
-            imports("import ", file.getImports())
-                + imports("import public ", file.getPublicImports())
-                + imports("import weak ", file.getWeakImports()),
-            declared(file.getOptions()),
-            types(scope, file.getTypes()),
-            extensions(scope, ProtoText.topLevelExtends(file)),
-            each(file.getServices(), service -> service(scope, service))));
+    String printed =
+        sections(
+            Stream.of(
+                scope.isEmpty() ? head : head + "package " + file.getPackageName() + ";\n",
+                imports("import ", file.getImports())
+                    + imports("import public ", file.getPublicImports())
+                    + imports("import weak ", file.getWeakImports()),
+                declared(file.getOptions()),
+                types(scope, file.getTypes()),
+                extensions(scope, ProtoText.topLevelExtends(file)),
+                each(file.getServices(), service -> service(scope, service))));
+    return printed.isEmpty() ? "syntax = \"proto2\";\n" : printed;
   }
 
   private String imports(String start, List<String> paths) {
@@ -236,7 +240,7 @@ final class ProtoLayout {
     if (name.startsWith("map<")) {
       List<String> pair = ProtoText.keyAndValueOf(name);
       return map(scope, pair.get(0), pair.get(1));
-    } else if (is(Style.NORMALIZED) && !name.startsWith(".") && !ProtoText.SCALARS.contains(name)) {
+    } else if (is(Style.SORTED) && !name.startsWith(".") && !ProtoText.SCALARS.contains(name)) {
       for (int end = scope.length(); end >= 0; end = scope.lastIndexOf('.', end - 1)) {
         String absolute = counted(scope.substring(0, end) + "." + name);
         if (typeNames.contains(absolute)) {
@@ -280,7 +284,7 @@ final class ProtoLayout {
 
   private String ranges(String keyword, List<Ranges> written) {
     List<Ranges> statements =
-        is(Style.NORMALIZED) ? written.stream().flatMap(Ranges::split).toList() : written;
+        is(Style.SORTED) ? written.stream().flatMap(Ranges::split).toList() : written;
     StringBuilder text = new StringBuilder();
     for (Ranges ranges : sorted(statements, Ranges.ORDER)) {
       String values = ranges.values.stream().map(this::range).collect(Collectors.joining(", "));
@@ -297,7 +301,7 @@ final class ProtoLayout {
                   ? "max"
                   : range.getLast());
       return range.getFirst()
-          + (is(Style.NORMALIZED) && range.getFirst() == range.getLast() ? "" : end);
+          + (is(Style.SORTED) && range.getFirst() == range.getLast() ? "" : end);
     }
     return value instanceof String name ? ProtoText.quoted(name) : value.toString();
   }
@@ -316,7 +320,7 @@ final class ProtoLayout {
   }
 
   private List<String> options(List<ProtoOption> written) {
-    List<ProtoOption> options = is(Style.NORMALIZED) ? ProtoOption.normalized(written) : written;
+    List<ProtoOption> options = is(Style.SORTED) ? ProtoOption.normalized(written) : written;
     return options.stream()
         .filter(option -> !is(Style.WITHOUT_CUSTOM_OPTIONS) || !option.isCustom())
         .map(option -> option.name() + " = " + value(option.value()))
@@ -354,7 +358,7 @@ final class ProtoLayout {
   }
 
   private <T> List<T> sorted(List<T> parts, Comparator<T> order) {
-    return is(Style.NORMALIZED) ? parts.stream().sorted(order).toList() : parts;
+    return is(Style.SORTED) ? parts.stream().sorted(order).toList() : parts;
   }
 
   private static <T> String each(Collection<T> parts, Function<T, String> printer) {

@@ -17,6 +17,7 @@ import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
@@ -204,6 +205,26 @@ final class ProtobufSchema extends Schema {
   String print(boolean isNormalized) throws SchemaException {
     Style plain = isDescriptor() ? Style.AS_COMPILED : Style.AS_WRITTEN;
     return layOut(isNormalized ? Style.NORMALIZED : plain);
+  }
+
+  @Override
+  String printInPlace() throws SchemaException {
+    return layOut(shiftedMessage().isPresent() ? Style.SORTED : Style.NORMALIZED);
+  }
+
+  @Override
+  public Optional<String> shiftedMessage() {
+    return messages.values().stream()
+        .filter(type -> type.getFile() == file && followsMapEntry(type))
+        .map(Descriptor::getFullName)
+        .findFirst();
+  }
+
+  private static boolean followsMapEntry(Descriptor type) {
+    Descriptor outer = type.getContainingType();
+    return outer != null
+        && type.getIndex() > 0
+        && outer.getNestedTypes().get(type.getIndex() - 1).getOptions().getMapEntry();
   }
 
   private String layOut(Style style) throws SchemaException {

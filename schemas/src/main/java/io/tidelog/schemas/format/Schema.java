@@ -2,8 +2,11 @@ package io.tidelog.schemas.format;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /** A parsed schema. The library of a type is loaded when its first schema is parsed. */
@@ -141,6 +144,20 @@ public abstract class Schema {
 
   abstract String print(boolean isNormalized) throws SchemaException;
 
+  /** The normalized text for a client that does not expect a message index to change. */
+  public final String normalizedInPlace() throws SchemaException {
+    return guarded(type, this::printInPlace);
+  }
+
+  String printInPlace() throws SchemaException {
+    return print(true);
+  }
+
+  /** The first Protobuf message whose index differs in the normalized {@link #canonical} text. */
+  public Optional<String> shiftedMessage() {
+    return Optional.empty();
+  }
+
   /** A text that matching schemas share. It need not be a schema. */
   public final String key(Key key) throws SchemaException {
     return guarded(type, () -> printKey(key));
@@ -160,17 +177,33 @@ public abstract class Schema {
     return isNormalized ? Key.NORMALIZED_0_4 : Key.PRINTED_0_4;
   }
 
-  /** Applies the rules for new schemas. Parsing does not, because stored ones may break them. */
-  public final void requireComplete() throws SchemaException {
+  /**
+   * Applies the rules for new schemas. Parsing does not, because stored ones may break them.
+   *
+   * @param earlier the schemas whose invalid names and defaults it may keep
+   */
+  public final void requireComplete(Schema... earlier) throws SchemaException {
     guarded(
         type,
         () -> {
           checkForRegistry();
+          Set<String> added = new LinkedHashSet<>(violations());
+          for (Schema schema : earlier) {
+            added.removeAll(schema.violations());
+          }
+          if (!added.isEmpty()) {
+            throw new SchemaException(added.iterator().next());
+          }
           return this;
         });
   }
 
   void checkForRegistry() throws SchemaException {}
+
+  /** Describes each invalid name and default. */
+  Set<String> violations() throws SchemaException {
+    return Set.of();
+  }
 
   /** For Protobuf, a descriptor in Base64. For Avro, a text that includes its references. */
   public String serialized() {

@@ -81,10 +81,31 @@ class GeneratedSchemasTest {
     GeneratedProto proto = new GeneratedProto(seed);
     Schema descriptor = parse(PROTOBUF, proto.descriptor());
     assertIndexes(descriptor.canonical(false), proto.indexes(true));
-    assertIndexes(descriptor.canonical(true), proto.indexes(false));
+    assertIndexes(descriptor.normalizedInPlace(), proto.indexes(true));
+    assertIndexes(stored(descriptor, false).normalizedInPlace(), proto.indexes(true));
+    assertIndexes(parse(PROTOBUF, proto.text()).normalizedInPlace(), proto.indexes(false));
     assertIndexes(descriptor.key(Key.PRINTED_0_4), proto.indexes(true));
     assertIndexes(descriptor.key(Key.NORMALIZED_0_4), proto.indexes(true));
     assertIndexes(parse(PROTOBUF, proto.text()).canonical(false), proto.indexes(false));
+  }
+
+  @ParameterizedTest(name = "seed {0}")
+  @MethodSource("seeds")
+  void a_shift_by_folding_is_reported_and_no_key_hides_it(long seed) throws Exception {
+    GeneratedProto proto = new GeneratedProto(seed);
+    Schema descriptor = parse(PROTOBUF, proto.descriptor());
+    Schema folded = stored(descriptor, true);
+    assertIndexes(folded.text(), proto.indexes(false));
+    if (proto.indexes(true).equals(proto.indexes(false))) {
+      assertThat(descriptor.shiftedMessage()).isEmpty();
+      assertThat(descriptor.normalizedInPlace()).isEqualTo(folded.text());
+    } else {
+      String name = descriptor.shiftedMessage().orElseThrow();
+      assertThat(proto.indexes(true).get(name)).isNotEqualTo(proto.indexes(false).get(name));
+      for (Key key : Key.values()) {
+        assertThat(descriptor.key(key)).isNotEqualTo(folded.key(key));
+      }
+    }
   }
 
   private static void assertIndexes(String served, Map<String, List<Integer>> expected)
