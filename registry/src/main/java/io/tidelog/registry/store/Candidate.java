@@ -9,6 +9,7 @@ import io.tidelog.schemas.format.SchemaException;
 import io.tidelog.schemas.source.Registered.Reference;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -202,7 +203,10 @@ public final class Candidate {
     }
     // An old leader would give a second id to a text that only the new rules find.
     List<Version> others = versions.stream().filter(version -> !version.isFromRelease04()).toList();
-    return search.byRulesOfRelease04(versions).or(() -> search.sameAmong(others));
+    return search
+        .byRulesOfRelease04(versions.stream().filter(Version::isFromRelease04).toList())
+        .or(() -> search.sameAmong(others))
+        .or(() -> search.byRulesOfRelease04(others));
   }
 
   /** Returns the version, and warns once if the client's records may name another message in it. */
@@ -251,6 +255,7 @@ public final class Candidate {
 
   /** The next version, with the id of an equal schema if there is one. */
   Version next(int number, IntSupplier newId) {
+    requireKeptRules();
     Optional<Content> old = contentForOldBrokers(metadata);
     if (old.isPresent()) {
       return view.all()
@@ -267,10 +272,39 @@ public final class Candidate {
             search
                 .printedContent()
                 .with(isNumbered ? Metadata.withVersion(metadata, number) : metadata));
-    return search
-        .twinOf(content)
-        .map(twin -> twin.copyAs(subject, number))
-        .orElseGet(() -> new Version(subject, number, newId.getAsInt(), content.guid(), content));
+    Optional<Version> twin = search.twinOf(content).filter(this::mayCopy);
+    if (twin.isPresent()) {
+      return twin.get().copyAs(subject, number);
+    }
+    int id =
+        view.all()
+            .withContent(content)
+            .filter(equal -> equal.guid().equals(content.guid()))
+            .mapToInt(Version::id)
+            .findFirst()
+            .orElseGet(newId);
+    return new Version(subject, number, id, content.guid(), content);
+  }
+
+  /**
+   * A version of 0.4 is searched first, so a new copy would take the requests of other versions.
+   */
+  private boolean mayCopy(Version twin) {
+    Collection<Version> own = view.all().versionsOf(subject).values();
+    return !twin.isFromRelease04()
+        || own.stream().allMatch(Version::isFromRelease04)
+        || own.stream().anyMatch(version -> version.isFromRelease04() && version.id() == twin.id());
+  }
+
+  private boolean dropsRules() {
+    return latest.map(Content::ruleSet).isPresent() && !request.path("ruleSet").isObject();
+  }
+
+  private void requireKeptRules() {
+    if (dropsRules()) {
+      throw RegistryException.unsupported(
+          "data rules, and a new version would silently drop those of the last one. To drop them, register it with \"ruleSet\": {}");
+    }
   }
 
   /**
@@ -383,11 +417,8 @@ public final class Candidate {
   /** Those with the newest of these versions that has any. */
   public List<String> problemsWith(List<Version> earlier) {
     Unsupported.requireNoBlockingConfig(view, subject);
-    boolean dropsRules =
-        latest.map(Content::ruleSet).isPresent() && !request.path("ruleSet").isObject();
-    if (dropsRules && registered(version -> true).isEmpty()) {
-      throw RegistryException.unsupported(
-          "data rules, and a new version would silently drop those of the last one. To drop them, register it with \"ruleSet\": {}");
+    if (dropsRules() && registered(version -> true).isEmpty()) {
+      requireKeptRules();
     }
     requireValidOrStored();
     Schema schema = search.printed();

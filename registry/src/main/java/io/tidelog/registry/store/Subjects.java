@@ -2,6 +2,7 @@ package io.tidelog.registry.store;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tidelog.schemas.format.Schema;
+import io.tidelog.schemas.source.Registered;
 import io.tidelog.schemas.source.Registered.Reference;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
@@ -301,7 +302,16 @@ public final class Subjects {
 
   /** Another registry may have given one id to several schemas. */
   static boolean differ(Collection<Version> versions) {
-    return versions.stream().map(version -> version.content().text()).distinct().count() > 1;
+    List<Content> contents = versions.stream().map(Version::content).distinct().toList();
+    return contents.size() > 1
+        && contents.stream()
+                .map(
+                    content ->
+                        new Registered(0, content.type(), content.text(), content.references())
+                            .essence())
+                .distinct()
+                .count()
+            > 1;
   }
 
   /** None if their id has another schema too, because such an id must not spread. */

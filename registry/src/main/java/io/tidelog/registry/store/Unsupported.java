@@ -94,7 +94,7 @@ public record Unsupported(String subject, String feature, String effect) {
               }
               if (all.withId(version.id()).stream()
                   .limit(1)
-                  .anyMatch(first -> !first.content().text().equals(version.content().text()))) {
+                  .anyMatch(first -> Subjects.differ(List.of(first, version)))) {
                 found.add(
                     new Unsupported(
                         version.subject(),

@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  *   <li>A stored text finds its version, even if it is invalid or cannot be parsed.
  *   <li>The versions that release 0.4 stored are searched first, and by its rules, because it gave
- *       two ids to some texts that now print alike. Its rules apply to no other version.
+ *       two ids to some texts that now print alike. Its rules apply to other versions only beside
+ *       one of its brokers.
  *   <li>A stored schema is parsed at most once for each kind of key, and never at startup.
  * </ol>
  */
@@ -111,7 +112,7 @@ final class VersionSearch {
   private Optional<Version> among(List<Version> versions, Predicate<Schema.Key> keys) {
     List<Version> ofType = ofType(versions);
     try {
-      return byRulesOfRelease04(ofType)
+      return byRulesOfRelease04(ofType.stream().filter(Version::isFromRelease04).toList())
           .or(() -> isNormalized ? Optional.empty() : exactly(ofType, given))
           .or(() -> exactly(ofType, printedContent()))
           .or(() -> equivalent(ofType, keys));
@@ -134,9 +135,9 @@ final class VersionSearch {
         .or(() -> all.withContent(content).findFirst());
   }
 
-  /** Searches only the versions in the form of release 0.4. */
+  /** The version that release 0.4 would find. */
   Optional<Version> byRulesOfRelease04(List<Version> candidates) {
-    List<Version> versions = ofType(candidates).stream().filter(Version::isFromRelease04).toList();
+    List<Version> versions = ofType(candidates);
     if (versions.isEmpty()) {
       return Optional.empty();
     }

@@ -2,15 +2,21 @@ package io.tidelog.registry.store;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tidelog.schemas.source.Guids;
+import io.tidelog.schemas.source.Registry;
+import io.tidelog.schemas.source.SchemaSource;
+import io.tidelog.schemas.source.SchemasTopic;
 import io.tidelog.testkit.CapturedLog;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -163,6 +169,72 @@ class StoredSchemasTest {
   }
 
   @Test
+  void references_distinguish_two_schemas_with_one_id_and_white_space_does_not()
+      throws IOException {
+    inherit("x", 1, 1, avro("x"));
+    inherit("spaced", 1, 1, schema("AVRO", avro("x").get("schema").asText().replace(",", ", ")));
+    inherit("y", 1, 2, avro("y"));
+    for (String target : List.of("x", "y")) {
+      ObjectNode referrer = schema("AVRO", "['null','A']");
+      referrer
+          .putArray("references")
+          .add(json("{'name':'A','subject':'" + target + "','version':1}"));
+      inherit("to-" + target, 1, 3, referrer);
+    }
+
+    Registry client = Registry.of(Map.of(Registry.URL, registry.server.url())).orElseThrow();
+    assertThat(client.byId(1)).isPresent();
+    assertThatThrownBy(() -> client.byId(3)).hasMessageContaining("several schemas with id 3");
+    assertThat(Unsupported.in(registry.store.catchUp()))
+        .map(Unsupported::feature)
+        .containsExactly("a second schema with id 3");
+  }
+
+  @Test
+  void a_reader_of_the_topic_gets_no_schema_for_a_shared_id_until_one_is_deleted()
+      throws IOException {
+    List<String> subjects = List.of("a", "b", "b");
+    List<byte[]> values = new ArrayList<>();
+    for (String field : List.of("a", "b")) {
+      values.add(avro(field).put("id", 7).toString().getBytes(UTF_8));
+    }
+    SchemaSource topic =
+        new SchemasTopic()
+            .in(
+                (offset, visitor) -> {
+                  for (int i = (int) offset; i < values.size(); i++) {
+                    byte[] key = new Key(Key.SCHEMA, subjects.get(i), 1).text().getBytes(UTF_8);
+                    if (!visitor.visit(i, key, values.get(i))) {
+                      return;
+                    }
+                  }
+                });
+
+    assertThatThrownBy(() -> topic.byId(7)).hasMessageContaining("several schemas with id 7");
+    values.add(null);
+    assertThat(topic.byId(7).orElseThrow().text()).isEqualTo(avro("a").get("schema").asText());
+  }
+
+  @Test
+  void a_version_in_the_form_of_release_04_takes_no_request_from_an_earlier_version()
+      throws IOException {
+    ObjectNode map = schema("PROTOBUF", MESSAGE.formatted("  map<string, string> t = 1;\n"));
+    ObjectNode entry =
+        schema("PROTOBUF", AFTER_MAP.replace(" message Credit {} message Debit {}", ""));
+    assertThat(post("new/versions", entry)).isEqualTo(1);
+    assertThat(post("mixed/versions", entry)).isEqualTo(1);
+    storeAsRelease04(2, map);
+
+    assertThat(post("new/versions", map)).isEqualTo(2);
+    assertFinds("new", entry, 1);
+
+    registry.log.hasOldBroker = true;
+    post("mixed/versions", map);
+    assertFinds("mixed", entry, 1);
+    assertThat(get("/subjects/mixed/versions")).hasSize(1);
+  }
+
+  @Test
   void a_tombstone_removes_a_named_context() throws IOException {
     inherit("plain", 1, 1, avro("a"));
     inherit(":.team:events", 1, 1, avro("b"));
@@ -252,6 +324,7 @@ class StoredSchemasTest {
     assertThat(errorOf("/subjects/ruled", avro("a")))
         .contains("\"ruleSet\": {}")
         .isEqualTo(errorOf("/compatibility/subjects/ruled", avro("a")));
+    assertThat(errorOf("/subjects/ruled", avro("r").put("version", 2))).contains("silently drop");
     assertThat(post("ruled/versions", avro("a").set("ruleSet", json("{}")))).isEqualTo(3);
     assertThat(errorOf("/subjects/broken", avro("b"))).contains("stored version 1", "NONE");
     registry.send("PUT", "/config/broken", json("{'compatibility':'NONE'}"));

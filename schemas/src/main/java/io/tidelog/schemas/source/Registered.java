@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /**
  * A schema as a registry has it.
@@ -57,6 +58,18 @@ public record Registered(int id, String type, String text, List<Reference> refer
                             reference.path("subject").asText(),
                             reference.path("version").asInt(SchemaSource.LATEST)))
                 .toList()));
+  }
+
+  /**
+   * Equal for two spellings of one schema that differ in white space or the order of references.
+   */
+  public List<Object> essence() {
+    return List.of(
+        type.isEmpty() ? "AVRO" : type,
+        text.replaceAll("\\s+", ""),
+        references.stream()
+            .map(to -> List.of(to.name, to.subject.replaceFirst("^:\\.:", ""), to.version))
+            .collect(Collectors.toSet()));
   }
 
   /** About how much memory it takes, in characters. */

@@ -210,6 +210,11 @@ public final class Registry implements SchemaSource {
     return first(
         address -> {
           Response response = send(address, "GET", path, null, READ_TIMEOUT_MS);
+          if (response.status == 422 && response.body.hasNonNull("message")) {
+            throw new IOException(
+                "responded: %.300s"
+                    .formatted(response.body.get("message").asText().replaceAll("\\p{Cc}", " ")));
+          }
           return response.status == HttpURLConnection.HTTP_NOT_FOUND
               ? Optional.<Registered>empty()
               : Optional.of(

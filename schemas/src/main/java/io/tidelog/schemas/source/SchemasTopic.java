@@ -15,8 +15,8 @@ import org.apache.kafka.clients.consumer.Consumer;
 
 /**
  * An index of the topic in which Confluent's registry and Karapace keep their schemas. It holds
- * only offsets. Each look-up reads the text through the caller's own {@link Log}, so users with
- * different ACLs can share an index.
+ * only offsets and hashes. Each look-up reads the text through the caller's own {@link Log}, so
+ * users with different ACLs can share an index.
  */
 public final class SchemasTopic {
   public static final String NAME = "_schemas";
@@ -41,6 +41,13 @@ public final class SchemasTopic {
 
   private record Version(long offset, boolean isDeleted) {}
 
+  private record Place(String subject, int version) {}
+
+  private record Fingerprint(int id, int hash, long offset) {}
+
+  /** Of the versions in the default context that have no tombstone. */
+  private final Map<Place, Fingerprint> fingerprints = new HashMap<>();
+
   private final Map<Integer, Long> ids = new HashMap<>();
   private final Map<String, NavigableMap<Integer, Version>> subjects = new HashMap<>();
   private final Map<String, Long> guids = new HashMap<>();
@@ -61,7 +68,12 @@ public final class SchemasTopic {
 
       @Override
       public Optional<Registered> byId(int id) throws IOException {
-        return find(log, false, () -> ids.get(id), value -> value.path("id").asInt() == id);
+        Optional<Registered> found =
+            find(log, isAmbiguous(id), () -> offsetOf(id), value -> value.path("id").asInt() == id);
+        if (isAmbiguous(id)) {
+          throw new IOException("the topic %s has several schemas with id %d".formatted(NAME, id));
+        }
+        return found;
       }
 
       @Override
@@ -89,11 +101,27 @@ public final class SchemasTopic {
     };
   }
 
+  /** Another registry may have given one id to several schemas. A later tombstone ends that. */
+  private synchronized boolean isAmbiguous(int id) {
+    return withId(id).map(Fingerprint::hash).distinct().count() > 1;
+  }
+
+  private Stream<Fingerprint> withId(int id) {
+    return ids.containsKey(id)
+        ? fingerprints.values().stream().filter(stored -> stored.id == id)
+        : Stream.empty();
+  }
+
   private static Stream<String> guidsOf(JsonNode value) {
     return value.path("schema").isTextual()
         ? Stream.of(Guids.of(value), value.path("guid").asText())
             .filter(guid -> guid.length() == GUID_CHARS)
         : Stream.empty();
+  }
+
+  /** Prefers a version that has no tombstone. */
+  private Long offsetOf(int id) {
+    return withId(id).map(Fingerprint::offset).max(Long::compare).orElse(ids.get(id));
   }
 
   private Long offsetOf(String subject, int wanted) {
@@ -134,6 +162,7 @@ public final class SchemasTopic {
         return Registered.of(value, 0);
       }
       ids.clear();
+      fingerprints.clear();
       guids.clear();
       subjects.clear();
       entries = 0;
@@ -152,6 +181,7 @@ public final class SchemasTopic {
     JsonNode value = Registered.tree(valueBytes);
     String subject = key.path("subject").asText();
     String type = key.path("keytype").asText();
+    Place place = new Place(subject, key.path("version").asInt());
     if (type.equals("SCHEMA") && value.path("schema").isTextual()) {
       entries += subjects.containsKey(subject) ? 0 : 1 + subject.length() / 64;
       Version version = new Version(offset, value.path("deleted").asBoolean());
@@ -163,8 +193,11 @@ public final class SchemasTopic {
       // A subject such as ":.staging:orders" is in another context, which has its own ids.
       if (!subject.startsWith(":.")) {
         entries += ids.put(value.path("id").asInt(), offset) == null ? 1 : 0;
+        Registered schema = Registered.of(value, 0).orElseThrow();
+        fingerprints.put(place, new Fingerprint(schema.id(), schema.essence().hashCode(), offset));
       }
     } else if (type.equals("SCHEMA") && valueBytes == null && subjects.containsKey(subject)) {
+      fingerprints.remove(place);
       subjects.get(subject).computeIfPresent(key.path("version").asInt(), SchemasTopic::deleted);
     } else if (type.equals("DELETE_SUBJECT") && subjects.containsKey(subject)) {
       subjects
