@@ -3,9 +3,11 @@ package io.tidelog.controller;
 import io.tidelog.metadata.MetadataRecords;
 import io.tidelog.metadata.Quorum;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.apache.kafka.clients.admin.FeatureUpdate.UpgradeType;
 import org.apache.kafka.common.errors.InvalidUpdateVersionException;
 import org.apache.kafka.image.FeaturesImage;
@@ -26,7 +28,8 @@ public record FeatureUpdate(Map<String, Step> steps, Map<String, Range> supporte
   private static final Range OFF = new Range((short) 0, (short) 0);
 
   public FeatureUpdate {
-    steps = Map.copyOf(steps);
+    // In a fixed order, so that a request with several faults always gets the same error.
+    steps = Collections.unmodifiableMap(new TreeMap<>(steps));
     supported = Map.copyOf(supported);
   }
 

@@ -32,10 +32,12 @@ final class DynamicStoreConfig {
   void follow(ConfigurationsImage image) {
     Map<String, String> before = values;
     values = configs.serverValues(configs.altered(image));
+    if (values.containsKey(ReplicationThrottle.MOVE_RATE) || !values.equals(before)) {
+      store.throttleMoves(ReplicationThrottle.moveRate(configs, image));
+    }
     if (values.equals(before)) {
       return;
     }
-    store.throttleMoves(ReplicationThrottle.moveRate(configs, image));
     CleanerSettings wanted;
     try {
       wanted = CleanerConfigs.settings(values);

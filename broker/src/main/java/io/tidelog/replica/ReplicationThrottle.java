@@ -18,6 +18,8 @@ import org.apache.kafka.image.ConfigurationsImage;
  * SIDE.replication.throttled.replicas} of each topic. Thread-safe.
  */
 public final class ReplicationThrottle {
+  static final String MOVE_RATE = "replica.alter.log.dirs.io.max.bytes.per.second";
+
   /** Throttles no replica. */
   public static final ReplicationThrottle NONE = new ReplicationThrottle("leader", -1, () -> 0);
 
@@ -95,9 +97,7 @@ public final class ReplicationThrottle {
 
   /** The rate of moves between this broker's data directories. */
   static long moveRate(ConfigLookup lookup, ConfigurationsImage configs) {
-    return Math.max(
-        1,
-        rate(lookup.ofServer(configs, List.of("replica.alter.log.dirs.io.max.bytes.per.second"))));
+    return Math.max(1, rate(lookup.ofServer(configs, List.of(MOVE_RATE))));
   }
 
   /** A controller stores broker configs unchecked, so an invalid rate is no limit. */

@@ -16,6 +16,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -150,10 +151,14 @@ public final class Node {
   /** The test kit gives Kafka a directory id in memory, and formats the disk with another one. */
   private void writeDirectoryId() throws IOException {
     String directory = shared.metaPropsEnsemble().metadataLogDir().orElseThrow();
-    PropertiesUtils.writePropertiesFile(
-        shared.metaPropsEnsemble().logDirProps().get(directory).toProperties(),
-        directory + "/meta.properties",
-        false);
+    String file = directory + "/meta.properties";
+    Properties given = shared.metaPropsEnsemble().logDirProps().get(directory).toProperties();
+    if (Files.exists(Path.of(file))) {
+      // A second test kit on the same disks has a new cluster id, which the brokers' disks lack.
+      given.setProperty(
+          "cluster.id", PropertiesUtils.readPropertiesFile(file).getProperty("cluster.id"));
+    }
+    PropertiesUtils.writePropertiesFile(given, file, false);
   }
 
   /** One harness formats only the controller's directory with the feature levels. */

@@ -3,6 +3,7 @@ package io.tidelog.schemas;
 import io.tidelog.schemas.format.Schema;
 import io.tidelog.schemas.source.Registered;
 import io.tidelog.schemas.source.SchemaSource;
+import io.tidelog.schemas.source.WithheldSchemaException;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
@@ -26,6 +27,8 @@ final class CachedSource implements SchemaSource {
 
   private record Entry(Optional<Registered> found, long untilMs) {}
 
+  private record Withheld(WithheldSchemaException reason, long untilMs) {}
+
   private interface LookUp {
     Optional<Registered> run() throws IOException;
   }
@@ -33,6 +36,7 @@ final class CachedSource implements SchemaSource {
   private final SchemaSource source;
   private final InstantSource clock;
   private final Cache<Object, Entry> entries = new Cache<>(MAX_CHARS);
+  private final Cache<Object, Withheld> withheld = new Cache<>(MAX_CHARS);
 
   private String failure;
   private int misses;
@@ -71,6 +75,10 @@ final class CachedSource implements SchemaSource {
     if (entry != null && clock.millis() < entry.untilMs) {
       return entry.found;
     }
+    Withheld known = withheld.get(key);
+    if (known != null && clock.millis() < known.untilMs) {
+      throw known.reason;
+    }
     try {
       Optional<Registered> found = ask(lookUp);
       entries.put(
@@ -78,6 +86,9 @@ final class CachedSource implements SchemaSource {
           new Entry(found, clock.millis() + (found.isPresent() ? KEEP_MS : RETRY_MS)),
           keyChars + found.map(Registered::weight).orElse(200L));
       return found;
+    } catch (WithheldSchemaException e) {
+      withheld.put(key, new Withheld(e, clock.millis() + RETRY_MS), keyChars + 2000L);
+      throw e;
     } catch (IOException e) {
       if (entry != null && entry.found.isPresent()) {
         return entry.found;
@@ -101,6 +112,8 @@ final class CachedSource implements SchemaSource {
         failure = name() + " is not asked for now, after " + MAX_MISSES + " unknown ids";
       }
       return found;
+    } catch (WithheldSchemaException e) {
+      throw e;
     } catch (IOException e) {
       failure = e.getMessage();
       resetMs = clock.millis() + RETRY_MS;

@@ -211,8 +211,8 @@ public final class Registry implements SchemaSource {
         address -> {
           Response response = send(address, "GET", path, null, READ_TIMEOUT_MS);
           if (response.status == 422 && response.body.hasNonNull("message")) {
-            throw new IOException(
-                "responded: %.300s"
+            throw new WithheldSchemaException(
+                "the registry responded: %.300s"
                     .formatted(response.body.get("message").asText().replaceAll("\\p{Cc}", " ")));
           }
           return response.status == HttpURLConnection.HTTP_NOT_FOUND
@@ -237,6 +237,8 @@ public final class Registry implements SchemaSource {
         T result = request.to(addresses.get(index));
         preferred = index;
         return result;
+      } catch (WithheldSchemaException e) {
+        throw e;
       } catch (IOException | IllegalArgumentException e) {
         String reason =
             e.getClass() == IOException.class

@@ -71,7 +71,8 @@ public final class SchemasTopic {
         Optional<Registered> found =
             find(log, isAmbiguous(id), () -> offsetOf(id), value -> value.path("id").asInt() == id);
         if (isAmbiguous(id)) {
-          throw new IOException("the topic %s has several schemas with id %d".formatted(NAME, id));
+          throw new WithheldSchemaException(
+              "the topic %s has several schemas with id %d".formatted(NAME, id));
         }
         return found;
       }
