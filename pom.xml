@@ -45,15 +45,15 @@
     <project.build.outputTimestamp>2026-11-30T00:00:00Z</project.build.outputTimestamp>
     <kafka.version>4.4.0</kafka.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <!-- The codec versions are those of kafka-clients, so that both sides of a test run the same native code. -->
-    <zstd.version>1.5.7-17</zstd.version>
-    <lz4.version>1.11.2</lz4.version>
-    <snappy.version>1.1.10.7</snappy.version>
+    <!-- The part before the dash is the version of zstd itself. Keep Kafka's, so that both compress to the same bytes. -->
+    <zstd.version>1.5.7-28</zstd.version>
+    <lz4.version>1.14.1</lz4.version>
+    <snappy.version>1.1.10.12</snappy.version>
     <errorprone.version>2.42.0</errorprone.version>
     <googleformat.version>1.28.0</googleformat.version>
     <spring.version>6.2.19</spring.version>
     <aws.version>2.59.7</aws.version>
-    <jackson.version>2.21.7</jackson.version>
+    <jackson.version>2.21.9</jackson.version>
     <!-- A short run is quicker without the optimizing compiler and the verifier. `./dev test long` has both. -->
     <test.jit>-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jit>
     <test.jvm.args>-Xmx1g -Xms400m -XX:+UseSerialGC ${test.jit} ${test.native}</test.jvm.args>
@@ -120,7 +120,7 @@
         <groupId>org.apache.kafka</groupId><artifactId>kafka-server</artifactId><version>${kafka.version}</version>
       </dependency>
       <dependency>
-        <groupId>commons-validator</groupId><artifactId>commons-validator</artifactId><version>1.10.1</version>
+        <groupId>commons-validator</groupId><artifactId>commons-validator</artifactId><version>1.11.0</version>
       </dependency>
       <dependency>
         <groupId>org.apache.kafka</groupId><artifactId>kafka-share-coordinator</artifactId><version>${kafka.version}</version>
@@ -131,7 +131,7 @@
       <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId><version>${jackson.version}</version></dependency>
       <dependency><groupId>org.apache.httpcomponents.core5</groupId><artifactId>httpcore5</artifactId><version>5.4.4</version></dependency>
       <dependency><groupId>com.google.re2j</groupId><artifactId>re2j</artifactId><version>1.8</version></dependency>
-      <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>1.0.0</version></dependency>
+      <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>1.0.1</version></dependency>
       <dependency>
         <groupId>software.amazon.awssdk</groupId><artifactId>s3</artifactId><version>${aws.version}</version>
         <exclusions>
@@ -171,6 +171,12 @@
       <dependency><groupId>org.seleniumhq.selenium</groupId><artifactId>selenium-chrome-driver</artifactId><version>4.53.0</version></dependency>
       <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit5</artifactId><version>1.5.0</version></dependency>
       <dependency><groupId>com.code-intelligence</groupId><artifactId>jazzer</artifactId><version>0.24.0</version></dependency>
+      <!-- Other libraries bring these into the archives, in older versions. -->
+      <dependency><groupId>com.github.ben-manes.caffeine</groupId><artifactId>caffeine</artifactId><version>3.2.4</version></dependency>
+      <dependency><groupId>commons-codec</groupId><artifactId>commons-codec</artifactId><version>1.23.0</version></dependency>
+      <dependency><groupId>commons-io</groupId><artifactId>commons-io</artifactId><version>2.22.0</version></dependency>
+      <dependency><groupId>org.apache.commons</groupId><artifactId>commons-lang3</artifactId><version>3.22.0</version></dependency>
+      <dependency><groupId>org.jetbrains.kotlin</groupId><artifactId>kotlin-stdlib</artifactId><version>2.4.21</version></dependency>
     </dependencies>
   </dependencyManagement>
 

@@ -92,9 +92,9 @@
             <artifactItem><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId><version>1.5.6-10</version><outputDirectory>${clients}/java-4.1.2</outputDirectory></artifactItem>
             <artifactItem><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>1.7.36</version><outputDirectory>${clients}/java-4.1.2</outputDirectory></artifactItem>
             <artifactItem><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><version>${kafka.version}</version><outputDirectory>${clients}/java-${kafka.version}</outputDirectory></artifactItem>
-            <artifactItem><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>${lz4.version}</version><outputDirectory>${clients}/java-${kafka.version}</outputDirectory></artifactItem>
-            <artifactItem><groupId>org.xerial.snappy</groupId><artifactId>snappy-java</artifactId><version>${snappy.version}</version><outputDirectory>${clients}/java-${kafka.version}</outputDirectory></artifactItem>
-            <artifactItem><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId><version>${zstd.version}</version><outputDirectory>${clients}/java-${kafka.version}</outputDirectory></artifactItem>
+            <artifactItem><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>1.11.2</version><outputDirectory>${clients}/java-${kafka.version}</outputDirectory></artifactItem>
+            <artifactItem><groupId>org.xerial.snappy</groupId><artifactId>snappy-java</artifactId><version>1.1.10.7</version><outputDirectory>${clients}/java-${kafka.version}</outputDirectory></artifactItem>
+            <artifactItem><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId><version>1.5.7-17</version><outputDirectory>${clients}/java-${kafka.version}</outputDirectory></artifactItem>
             <artifactItem><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version><outputDirectory>${clients}/java-${kafka.version}</outputDirectory></artifactItem>
             <!-- It holds Confluent's Java client for a schema registry, which Maven Central lacks. -->
             <artifactItem><groupId>org.apache.flink</groupId><artifactId>flink-sql-avro-confluent-registry</artifactId><version>2.2.0</version><outputDirectory>${project.build.directory}/flink</outputDirectory></artifactItem>
