@@ -175,9 +175,11 @@ public final class Benchmarks implements Callable<Integer> {
   }
 
   @Command(description = "The cost of the backup, and the speed of a restore.")
-  int backup(@Parameters(paramLabel = "directory|s3|restore|points") List<String> words)
+  int backup(@Parameters(paramLabel = "directory|s3|restore|points|profile") List<String> words)
       throws Exception {
-    return BackupBench.run(orNone(words));
+    return orNone(words).equals(List.of("profile"))
+        ? BackupBench.profile()
+        : BackupBench.run(orNone(words));
   }
 
   @Command(description = "The registry's startup, lookups beside Apicurio, and validated produce.")

@@ -3,7 +3,7 @@ package io.tidelog.bench;
 import io.tidelog.bench.load.JavaConsume;
 import io.tidelog.bench.load.JavaProduce;
 import io.tidelog.bench.load.Serving;
-import io.tidelog.bench.profile.Cost;
+import io.tidelog.bench.profile.CostTable;
 import io.tidelog.bench.profile.Profiler;
 import io.tidelog.bench.result.ResultFile;
 import io.tidelog.bench.result.Surroundings;
@@ -18,13 +18,9 @@ import io.tidelog.bench.server.SecureListener;
 import io.tidelog.bench.server.Server;
 import io.tidelog.bench.server.TidelogServer;
 import io.tidelog.testkit.Ports;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Runs loads of requests on Tidelog alone, and tells where its processor time goes. */
@@ -36,15 +32,9 @@ public final class Profiles {
 
   private static final Plan PLAN = Plan.FULL;
 
-  private final Path stacks;
-  private final List<String> table = new ArrayList<>();
+  private final CostTable table = new CostTable();
 
-  private Profiles(Path stacks) {
-    this.stacks = stacks;
-    Stream<String> labels = Arrays.stream(Cost.values()).map(Cost::label);
-    add("% of broker CPU", Stream.concat(labels, Stream.of("all in the kernel")));
-    add("---", Stream.generate(() -> "---:").limit(Cost.values().length + 1L));
-  }
+  private Profiles() {}
 
   /** Measures, and returns the exit code. */
   public static int run(List<String> names) throws Exception {
@@ -55,7 +45,7 @@ public final class Profiles {
       return USAGE;
     }
     Map<String, String> facts = Surroundings.look(Checkout.JAVA);
-    Profiles profiles = new Profiles(Files.createDirectories(Path.of("bench/target/profiles")));
+    Profiles profiles = new Profiles();
     List<Load.OfRequests> plain = Choice.of(names, PLAN).ofRequests();
     if (!plain.isEmpty()) {
       profiles.takePlain(Checkout.LAUNCHER, plain);
@@ -64,8 +54,8 @@ public final class Profiles {
       profiles.takeTls(Checkout.LAUNCHER);
     }
     Path stem = ResultFile.stem(Checkout.RESULTS, "profile");
-    ResultFile.writeTable(stem, facts, profiles.table);
-    System.out.println("\nwritten to " + stem + ".md; the stacks are in " + profiles.stacks);
+    ResultFile.writeTable(stem, facts, profiles.table.rows());
+    System.out.println("\nwritten to " + stem + ".md; the stacks are in " + CostTable.STACKS);
     return 0;
   }
 
@@ -103,26 +93,13 @@ public final class Profiles {
 
   private void take(String name, Load.OfRequests load, RunningServer server, Profiler profiler)
       throws Exception {
-    Path file = stacks.resolve(name + ".collapsed");
     try (Subject subject = load.on(server, PLAN)) {
       subject.warmUp();
       profiler.start();
       for (int i = 0; i < PLAN.withMaxPairs(load.maxPairs()).pairs(); i++) {
         subject.sample();
       }
-      profiler.stop(file);
+      table.collect(name, profiler);
     }
-    List<String> lines = Files.readAllLines(file);
-    add(
-        name,
-        Stream.concat(Cost.shares(lines).values().stream(), Stream.of(Cost.kernelShare(lines)))
-            .map(Math::round)
-            .map(share -> share == 0 ? "" : share.toString()));
-  }
-
-  private void add(String name, Stream<String> cells) {
-    String row = cells.collect(Collectors.joining(" | ", "| " + name + " | ", " |"));
-    System.out.println(row);
-    table.add(row);
   }
 }

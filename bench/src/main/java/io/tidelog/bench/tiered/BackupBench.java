@@ -2,6 +2,9 @@ package io.tidelog.bench.tiered;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tidelog.bench.profile.CostTable;
+import io.tidelog.bench.profile.Profiler;
+import io.tidelog.bench.result.ResultFile;
 import io.tidelog.bench.result.Surroundings;
 import io.tidelog.bench.run.Checkout;
 import io.tidelog.bench.run.Scratch;
@@ -65,7 +68,7 @@ public final class BackupBench {
         bench.measureCpu("directory", bench.inDirectory("store"), 1.3);
       }
       if (parts.isEmpty() || parts.contains("s3")) {
-        bench.measureCpu("S3", s3.settings("tidelog.backup.", "backup"), 1.6);
+        bench.measureCpu("S3", s3.settings("tidelog.backup.", "backup"), 1.7);
       }
       if (parts.isEmpty() || parts.contains("restore")) {
         bench.measureRestore("one partition", s3, 1, 8 * SAMPLE_RECORDS);
@@ -79,6 +82,36 @@ public final class BackupBench {
       bench.table.write("backup", facts);
     }
     return 0;
+  }
+
+  /** Profiles a broker with a backup to each kind of store, and returns the exit code. */
+  public static int profile() throws Exception {
+    Map<String, String> facts = Surroundings.look(Checkout.JAVA);
+    CostTable costs = new CostTable();
+    try (Scratch scratch = new Scratch();
+        S3Server s3 = S3Server.start(scratch.folder("s3"))) {
+      BackupBench bench = new BackupBench(Checkout.LAUNCHER, scratch);
+      bench.takeProfile("backup-directory", bench.inDirectory("store"), costs);
+      bench.takeProfile("backup-s3", s3.settings("tidelog.backup.", "backup"), costs);
+    }
+    ResultFile.writeTable(ResultFile.stem(Checkout.RESULTS, "backup-profile"), facts, costs.rows());
+    return 0;
+  }
+
+  private void takeProfile(String name, Map<String, String> store, CostTable costs)
+      throws Exception {
+    try (RunningServer server = start(name, store, DEFAULT_INTERVAL_MS)) {
+      Topic topic = Topic.create(server.port(), "load", 1, Map.of());
+      Profiler profiler = Profiler.create(server.pid(), scratch.folder(name + "-profiler"));
+      for (int sample = -2; sample < PAIRS; sample++) {
+        if (sample == 0) {
+          profiler.start();
+        }
+        produce(topic, SAMPLE_RECORDS);
+        awaitPoint();
+      }
+      costs.collect(name, profiler);
+    }
   }
 
   private Map<String, String> inDirectory(String name) throws IOException {

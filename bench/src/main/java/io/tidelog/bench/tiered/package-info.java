@@ -4,8 +4,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.bench.tiered.TieredBench}.
  *
- * <p>Uses: server, wire, run, result, testkit, testkit.kafka, picocli, Kafka's clients and its
- * remote log metadata.
+ * <p>Uses: server, wire, run, result, profile, testkit, testkit.kafka, picocli, Kafka's clients and
+ * its remote log metadata.
  *
  * <p>Threads: two for each connection of the proxy, and those of the bare download.
  */
