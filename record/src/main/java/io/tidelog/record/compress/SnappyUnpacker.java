@@ -19,7 +19,8 @@ import org.xerial.snappy.Snappy;
  *
  * <p>Data without the magic is a single block without a length, as other clients send it. Numbers
  * are big-endian. A block declares its decompressed size. No block can grow more than 22 times, so
- * a larger declared size is rejected before decompression.
+ * a larger declared size is rejected before decompression. The snappy-java that kafka-clients
+ * brings does not check that.
  */
 final class SnappyUnpacker extends BlockUnpacker {
   static final long MAGIC = 0x82534e4150505900L;

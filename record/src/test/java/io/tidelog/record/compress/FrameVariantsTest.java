@@ -54,7 +54,10 @@ class FrameVariantsTest {
   @Test
   void a_snappy_block_that_claims_too_much_is_refused_unheard() {
     byte[] claim = {-1, -1, -1, -1, 7, 0, 0, 0, 0, 0};
-    refused(Compression.SNAPPY, claim, "claims to decompress to 2147483647");
+    // Either snappy-java or SnappyUnpacker rejects it, depending on the library's version.
+    assertThatThrownBy(() -> Frames.unpack(codecs, Compression.SNAPPY, claim, 10_000))
+        .isInstanceOf(InvalidBatchException.class)
+        .hasMessageFindingMatch("(decompress to|uncompressed length) 2.?147.?483.?647");
     byte[] more = {-1, -1, -1, -1, 15, 0, 0, 0, 0, 0};
     refused(Compression.SNAPPY, more, "snappy data: ");
   }
