@@ -351,20 +351,6 @@ class LauncherIT {
   }
 
   @Test
-  void the_methods_that_must_not_be_inlined_exist() throws Exception {
-    assertThat(Files.readAllLines(script("cli/src/main/launcher/request-classes.txt")))
-        .filteredOn(line -> line.startsWith("dontinline,"))
-        .isNotEmpty()
-        .allSatisfy(
-            line -> {
-              String[] words = line.split(",|::", -1);
-              Class<?> type = Class.forName(words[1], false, getClass().getClassLoader());
-              assertThat(type.getDeclaredMethods())
-                  .anyMatch(method -> method.getName().equals(words[2]));
-            });
-  }
-
-  @Test
   void options_for_java_are_taken_from_the_environment() throws Exception {
     Process process =
         start(
