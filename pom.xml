@@ -45,8 +45,8 @@
     <project.build.outputTimestamp>2026-11-30T00:00:00Z</project.build.outputTimestamp>
     <kafka.version>4.4.0</kafka.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <!-- The part before the dash is the version of zstd itself. Keep Kafka's, so that both compress to the same bytes. -->
-    <zstd.version>1.5.7-28</zstd.version>
+    <!-- Decision 0010 says which libraries stay behind their newest version, such as zstd-jni, and why. -->
+    <zstd.version>1.5.7-17</zstd.version>
     <lz4.version>1.14.1</lz4.version>
     <snappy.version>1.1.10.12</snappy.version>
     <errorprone.version>2.42.0</errorprone.version>
