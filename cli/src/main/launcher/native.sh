@@ -2,25 +2,16 @@
 # Keeps the native code of snappy and zstd beside the jars. Otherwise each JVM copies it to the
 # temporary directory, which may be read-only or mounted noexec. lz4 falls back to Java by itself.
 
-# unpack_native_libraries APP: extracts them for Linux into APP/native. Needs a JDK.
+# unpack_native_libraries APP: extracts them for Linux into APP/native. Needs a JDK, and one version of each jar.
 unpack_native_libraries() (
   local snappy=org/xerial/snappy/native
   mkdir -p "$1/native" && cd "$1/native" || exit
-  "$jdk/bin/jar" -J-XX:TieredStopAtLevel=1 -xf "$(newest ../lib/snappy-java-*.jar)" \
+  "$jdk/bin/jar" -J-XX:TieredStopAtLevel=1 -xf ../lib/snappy-java-*.jar \
     $snappy/Linux/{x86_64,aarch64}/ &&
-    "$jdk/bin/jar" -J-XX:TieredStopAtLevel=1 -xf "$(newest ../lib/zstd-jni-*.jar)" \
+    "$jdk/bin/jar" -J-XX:TieredStopAtLevel=1 -xf ../lib/zstd-jni-*.jar \
       linux/{amd64,aarch64}/ &&
     find . -type f -exec chmod a+rx {} +
 )
-
-# A checkout's lib directory can also hold the jars of earlier builds.
-newest() {
-  local file found=$1
-  for file; do
-    if [ "$file" -nt "$found" ]; then found=$file; fi
-  done
-  echo "$found"
-}
 
 # Adds the options that name this platform's libraries. On a noexec mount the test for -x fails, and
 # the temporary directory is used after all.

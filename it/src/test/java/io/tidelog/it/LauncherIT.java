@@ -147,13 +147,16 @@ class LauncherIT {
   }
 
   @Test
-  void a_rebuild_keeps_the_jars_of_a_running_broker() throws Exception {
+  void a_rebuild_takes_only_the_current_jars_and_keeps_those_of_a_running_broker()
+      throws Exception {
     Path project = directory.resolve("project");
     Path launcher = copyLauncher(project);
     Files.createDirectories(project.resolve("cli/target/lib"));
-    Files.createFile(project.resolve("cli/target/tidelog.jar"));
+    for (String jar : List.of("tidelog.jar", "lib/codec-1.jar", "lib/codec-2.jar")) {
+      Files.createFile(project.resolve("cli/target").resolve(jar));
+    }
     Files.setLastModifiedTime(
-        Files.createFile(project.resolve("cli/target/tidelog.built")),
+        Files.writeString(project.resolve("cli/target/tidelog.built"), "lib/codec-2.jar"),
         FileTime.from(Instant.now().plusSeconds(60)));
     Path jre = directory.resolve("jre");
     Path java = Files.createDirectories(jre.resolve("bin")).resolve("java");
@@ -173,6 +176,7 @@ class LauncherIT {
     Process broker = start(environment, launcher.toString(), "serve");
     assertThat(broker.inputReader(StandardCharsets.UTF_8).readLine()).isEqualTo("started");
     Path jars = Path.of(Files.readString(current).strip());
+    assertThat(jars.resolve("lib").toFile().list()).containsExactly("codec-2.jar");
 
     assertThat(rebuild.call()).isZero();
     assertThat(jars.resolve("tidelog.jar")).exists();
