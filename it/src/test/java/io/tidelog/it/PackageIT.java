@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.tidelog.testkit.ChildJvm;
 import io.tidelog.testkit.S3Server;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -127,6 +128,10 @@ class PackageIT {
   void the_archive_has_man_pages_completion_and_notices() throws Exception {
     assertThat(archive.resolve("share/man/man1/tidelog-topics-create.1")).isNotEmptyFile();
     assertThat(archive.resolve("share/bash-completion/completions/tidelog")).isNotEmptyFile();
+    assertThat(archive.resolve("share/CHANGELOG.md"))
+        .content(StandardCharsets.UTF_8)
+        .contains("](doc/")
+        .doesNotContain("](docs/");
     assertThat(archive.resolve("share/systemd/tidelog.service")).isNotEmptyFile();
     assertThat(archive.resolve("share/monitoring/alerts.yml")).isNotEmptyFile();
     assertThat(archive.resolve("share/monitoring/grafana-dashboard.json")).isNotEmptyFile();
