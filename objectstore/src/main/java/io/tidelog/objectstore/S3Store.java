@@ -168,8 +168,10 @@ final class S3Store implements ObjectStore {
           || upload(key, content, request, Checksums.MD5);
     } catch (RuntimeException e) {
       if (crc != null && HEADER_REJECTIONS.contains(status(e))) {
+        // If this fails too, the cause was not the CRC, but for example an expired token.
+        boolean isStored = upload(key, content, request, Checksums.MD5);
         ofLargeObjects = Checksums.MD5;
-        return upload(key, content, request, Checksums.MD5);
+        return isStored;
       } else if (checksums == Checksums.BOTH) {
         ofLargeObjects = Checksums.MD5; // A rejection may look like a broken connection.
       }

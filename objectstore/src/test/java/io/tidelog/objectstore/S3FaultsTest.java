@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -156,6 +157,26 @@ class S3FaultsTest {
       store.put("a", Content.of(new byte[1 << 20]));
     }
     assertThat(String.join(" ", seen)).isEqualTo(expected);
+  }
+
+  @Test
+  void rejected_credentials_do_not_end_the_use_of_the_crc() throws IOException {
+    AtomicBoolean isRejecting = new AtomicBoolean(true);
+    AtomicBoolean hadCrc = new AtomicBoolean();
+    serve(
+        30_000,
+        exchange -> {
+          exchange.getRequestBody().transferTo(OutputStream.nullOutputStream());
+          hadCrc.set(exchange.getRequestHeaders().containsKey("x-amz-checksum-crc32c"));
+          respond(exchange, isRejecting.get() ? 403 : 200, "<Result/>");
+        });
+    Content large = Content.of(new byte[1 << 20]);
+    assertThatThrownBy(() -> store.put("a", large)).hasMessageContaining("HTTP 403");
+    isRejecting.set(false);
+
+    store.put("a", large);
+
+    assertThat(hadCrc).isTrue();
   }
 
   @Test
