@@ -227,6 +227,18 @@ class StartupValidatorTest extends WithDirectory {
   }
 
   @Test
+  void a_broker_that_last_ran_in_zookeeper_mode_is_rejected_during_its_migration()
+      throws IOException {
+    append(new RegisterBrokerRecord().setBrokerId(1).setIsMigratingZkBroker(true));
+    String clusterId = MetaProperties.read(disk, DATA).orElseThrow().clusterId();
+    disk.delete(DATA.resolve("meta.properties"));
+    write(
+        DATA.resolve("meta.properties"), "version=0\nbroker.id=1\ncluster.id=" + clusterId + "\n");
+
+    assertRejected(Reason.ZOOKEEPER_DIRECTORY, "is being migrated", "Finish the migration");
+  }
+
+  @Test
   void a_partition_in_two_directories_is_rejected() throws IOException {
     TestTopics.start(disk).close();
     Path second = Path.of("/second");

@@ -55,6 +55,7 @@ import java.util.concurrent.CancellationException;
 import java.util.stream.LongStream;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
+import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -290,18 +291,12 @@ class BackupSimulationTest {
     }
   }
 
-  @Test
-  void every_listed_point_restores_and_nothing_else_stays_in_the_store() {
+  private static void forEachSeed(int seedsInGate, ThrowingConsumer<World> test) {
     long first = Long.getLong("backup.seed", 0);
-    for (long seed = first;
-        seed < first + Integer.getInteger("backup.seeds", Sample.isLongRun() ? 100 : 3);
-        seed++) {
+    int seeds = Integer.getInteger("backup.seeds", Sample.isLongRun() ? 100 : seedsInGate);
+    for (long seed = first; seed < first + seeds; seed++) {
       try (World world = new World(seed)) {
-        world.store.faults = call -> Fault.values()[Math.max(0, world.random.nextInt(60) - 56)];
-        world.run(40);
-        world.settle();
-        world.idleToTheBound();
-        world.assertStoresOnlyWhatTheLogsHave();
+        test.accept(world);
       } catch (AssertionError | IOException | RuntimeException e) {
         throw new AssertionError("Repeat with -Dbackup.seeds=1 -Dbackup.seed=" + seed, e);
       }
@@ -309,22 +304,30 @@ class BackupSimulationTest {
   }
 
   @Test
+  void every_listed_point_restores_and_nothing_else_stays_in_the_store() {
+    forEachSeed(
+        3,
+        world -> {
+          world.store.faults = call -> Fault.values()[Math.max(0, world.random.nextInt(60) - 56)];
+          world.run(40);
+          world.settle();
+          world.idleToTheBound();
+          world.assertStoresOnlyWhatTheLogsHave();
+        });
+  }
+
+  @Test
   void every_point_restores_although_clients_continue_each_others_unfinished_copies() {
-    long first = Long.getLong("backup.seed", 0);
-    for (long seed = first;
-        seed < first + Integer.getInteger("backup.seeds", Sample.isLongRun() ? 100 : 2);
-        seed++) {
-      try (World world = new World(seed)) {
-        world.isClient = true;
-        world.restart(0);
-        world.restart(1);
-        world.store.faults = call -> Fault.values()[Math.max(0, world.random.nextInt(120) - 116)];
-        world.run(40);
-        assertThat(world.restored).hasSizeGreaterThan(3);
-      } catch (AssertionError | IOException | RuntimeException e) {
-        throw new AssertionError("Repeat with -Dbackup.seeds=1 -Dbackup.seed=" + seed, e);
-      }
-    }
+    forEachSeed(
+        2,
+        world -> {
+          world.isClient = true;
+          world.restart(0);
+          world.restart(1);
+          world.store.faults = call -> Fault.values()[Math.max(0, world.random.nextInt(120) - 116)];
+          world.run(40);
+          assertThat(world.restored).hasSizeGreaterThan(3);
+        });
   }
 
   @Test
@@ -884,9 +887,12 @@ class BackupSimulationTest {
     }
   }
 
-  @Test
-  void a_slow_first_copy_does_not_keep_a_key_whose_tombstone_it_has_missed() throws IOException {
+  @ParameterizedTest
+  @ValueSource(strings = {"60000", "86400000"})
+  void a_slow_first_copy_does_not_keep_a_key_whose_tombstone_it_has_missed(
+      String deleteRetentionMsAtCut) throws IOException {
     try (World world = new World(1)) {
+      world.logs.setDeleteRetentionMs(deleteRetentionMsAtCut);
       world.logs.changesWhileRead = false;
       world.logs.append("compacted", "erased", "x".repeat(3000));
       world.logs.append("compacted", "erased", null);
@@ -894,6 +900,7 @@ class BackupSimulationTest {
       world.logs.beforeRead =
           (topic, offset) -> {
             if (offset == 2) {
+              world.logs.setDeleteRetentionMs("60000");
               world.logs.compactAndExpire();
               world.logs.clock.advanceMs(70_000);
               world.logs.compactAndExpire();
@@ -924,7 +931,7 @@ class BackupSimulationTest {
       world.logs.clock.advanceMs(70_000);
       world.logs.compactAndExpire();
       assertThat(world.logs.heldRecords()).noneMatch(record -> record.contains("erased"));
-      world.logs.log("compacted").apply(LogSettings.of(Map.of("cleanup.policy", "compact")));
+      world.logs.setDeleteRetentionMs("86400000");
       if (restarts) {
         world.restart(0);
       }

@@ -145,6 +145,11 @@ final class SimulatedLogs implements AutoCloseable {
     return store.find(new TopicPartition(topic, 0)).orElseThrow();
   }
 
+  void setDeleteRetentionMs(String value) throws IOException {
+    log("compacted")
+        .apply(LogSettings.of(Map.of("cleanup.policy", "compact", "delete.retention.ms", value)));
+  }
+
   void append(String topic, String key, String value) throws IOException {
     log(topic)
         .append(
