@@ -5,8 +5,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 
 /**
@@ -27,7 +29,7 @@ public final class ReleasedBuild {
   /** The jar of a released commit, whose manifest names its libraries. */
   public static Path jar(String commit) throws IOException {
     Path checkout = given(commit).orElse(null);
-    Path jar = (checkout == null ? build(commit) : checkout).resolve(JAR);
+    Path jar = (checkout == null ? builtCheckout(commit) : checkout).resolve(JAR);
     if (!Files.isRegularFile(jar)) {
       throw new IOException(jar + " does not exist. Run ./dev build in that checkout.");
     }
@@ -51,13 +53,24 @@ public final class ReleasedBuild {
     }
   }
 
-  private static Path build(String commit) throws IOException {
-    Path checkout = Path.of("target", "released-" + commit).toAbsolutePath();
+  /** Test classes run in several JVMs at once, and may need the same release. */
+  private static synchronized Path builtCheckout(String commit) throws IOException {
+    Path checkout =
+        Files.createDirectories(Path.of("target", "released-" + commit).toAbsolutePath());
     Path done = checkout.resolve("built");
-    if (Files.exists(done)) {
-      return checkout;
+    try (FileChannel lock =
+        FileChannel.open(
+            checkout.resolve("build.lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+      lock.lock();
+      if (!Files.exists(done)) {
+        build(commit, checkout);
+        Files.createFile(done);
+      }
     }
-    Files.createDirectories(checkout);
+    return checkout;
+  }
+
+  private static void build(String commit, Path checkout) throws IOException {
     String archive = checkout.resolve("sources.tar").toString();
     assumeTrue(
         succeeds(Path.of(".."), checkout, "git", "archive", "--output", archive, commit),
@@ -76,8 +89,6 @@ public final class ReleasedBuild {
             "-Dmaven.test.skip")) {
       throw new IOException("Could not build " + commit + ":\n" + Files.readString(log(checkout)));
     }
-    Files.createFile(done);
-    return checkout;
   }
 
   private static boolean succeeds(Path directory, Path checkout, String... command)
