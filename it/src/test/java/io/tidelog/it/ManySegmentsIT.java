@@ -114,7 +114,11 @@ class ManySegmentsIT {
         Path.of("../cli/target/tidelog.jar").toAbsolutePath().toString(),
         BrokerProcess.Options.of(data)
             .withJvm("-Xmx256m", "-XX:+ExitOnOutOfMemoryError")
-            .with("log.retention.check.interval.ms=500", "log.segment.delete.delay.ms=0"));
+            .with(
+                // Beside 10,000 partitions, the default limit for this heap is about 50,000.
+                "tidelog.max.segments=120000",
+                "log.retention.check.interval.ms=500",
+                "log.segment.delete.delay.ms=0"));
   }
 
   private static Admin admin(BrokerProcess broker) {
