@@ -31,6 +31,19 @@ public record Listener(String name, InetSocketAddress address) {
 
   private static final int MAX_PORT = 65_535;
 
+  // The generated methods would delay startup while the JVM generates their code.
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof Listener listener
+        && name.equals(listener.name)
+        && address.equals(listener.address);
+  }
+
+  @Override
+  public int hashCode() {
+    return 31 * name.hashCode() + address.hashCode();
+  }
+
   /** Reads {@code NAME://HOST:PORT, …}; each name may come once. */
   public static List<Listener> parse(String setting, String value) {
     List<Listener> listeners = new ArrayList<>();

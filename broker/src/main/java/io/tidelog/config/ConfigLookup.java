@@ -93,7 +93,20 @@ public final class ConfigLookup {
   }
 
   /** The dynamic broker configs: this broker's, and the cluster-wide defaults. */
-  public record Altered(Map<String, String> onThis, Map<String, String> onAll) {}
+  public record Altered(Map<String, String> onThis, Map<String, String> onAll) {
+    // The generated methods would delay startup while the JVM generates their code.
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Altered altered
+          && onThis.equals(altered.onThis)
+          && onAll.equals(altered.onAll);
+    }
+
+    @Override
+    public int hashCode() {
+      return 31 * onThis.hashCode() + onAll.hashCode();
+    }
+  }
 
   public Altered altered(ConfigurationsImage image) {
     return new Altered(
