@@ -181,7 +181,12 @@ class FullPoolIT {
         .orElseThrow();
   }
 
+  /** One reading can include the temporary objects of a task that runs in the background. */
   private long liveBytes() throws IOException {
+    return Math.min(reachableBytes(), reachableBytes());
+  }
+
+  private long reachableBytes() throws IOException {
     Process jcmd =
         new ProcessBuilder(
                 System.getProperty("java.home") + "/bin/jcmd",
