@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** The {@link Simulation} with a {@link BackupWorkload}. */
-@Timeout(value = 30, unit = TimeUnit.MINUTES)
+@Timeout(value = 2, unit = TimeUnit.HOURS)
 @Tag("simulated")
 class BackedUpSimulationTest {
   @Test

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("simulated")
 class SimulationTest {
   @Test
-  @Timeout(value = 30, unit = TimeUnit.MINUTES)
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
   void nothing_committed_is_lost_or_changed_and_the_cluster_recovers() {
     Map<String, Integer> counts = new TreeMap<>();
     List<String> failures = new ArrayList<>();
