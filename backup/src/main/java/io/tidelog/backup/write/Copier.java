@@ -184,6 +184,7 @@ final class Copier {
    */
   boolean advance(Source.Log log, long cutMs) throws IOException {
     if (log.isOffline()) {
+      endPause();
       throw new Unreadable(
           log.id() + " has no leader that knows its high watermark, or cannot commit a transaction",
           null);
@@ -332,6 +333,12 @@ final class Copier {
     return isWhole;
   }
 
+  /** A copy that an outage has interrupted does not show that compaction is too fast. */
+  private void endPause() {
+    restarts = 0;
+    nextRestartMs = Long.MIN_VALUE;
+  }
+
   private boolean isUnchanged(Run run, Source.Log log) {
     ByteBuffer bytes = ByteBuffer.allocate(run.sizeBytes());
     return Merger.readLog(source, log, run.base(), bytes.duplicate()) && run.matches(bytes);
@@ -353,6 +360,7 @@ final class Copier {
     try {
       batches = Run.batchesOf(source.read(log, offset, maxBytes));
     } catch (IOException e) {
+      endPause();
       throw new Unreadable(StoreWatch.describe(e), e);
     }
     if (batches.isEmpty()) {

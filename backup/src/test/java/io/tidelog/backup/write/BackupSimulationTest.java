@@ -887,6 +887,31 @@ class BackupSimulationTest {
     }
   }
 
+  @Test
+  void a_table_is_copied_again_without_a_pause_after_a_failed_read() throws IOException {
+    try (World world = new World(1)) {
+      world.logs.changesWhileRead = false;
+      world.logs.append("compacted", "key", "value");
+      world.logs.compactAndExpire();
+      world.logs.beforeRead =
+          (topic, offset) -> {
+            if (offset > 0) {
+              throw new IOException("the leader is down");
+            }
+            world.logs.clock.advanceMs(10_000);
+            world.logs.append("compacted", "later", "value");
+          };
+      world.writers[0].writePoint(true, Backup.Look.ALWAYS);
+      assertThat(world.writers[0].lags().get(world.logs.idOf("compacted")).reason())
+          .contains("the leader is down");
+      world.logs.beforeRead = (topic, offset) -> {};
+
+      world.writers[0].writePoint(true, Backup.Look.ALWAYS);
+
+      assertThat(world.writers[0].lags()).isEmpty();
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"60000", "86400000"})
   void a_slow_first_copy_does_not_keep_a_key_whose_tombstone_it_has_missed(
