@@ -131,6 +131,7 @@ final class BackupWorkload implements Workload {
   }
 
   private void check(LogCopy log, History partition) throws IOException {
+    partition.isBackedUpWithLoss = newest.losses().contains(log.id());
     if (!newest.lags().containsKey(log.id())) {
       cuts.get(newest.number()).put(partition, log.end());
     }
@@ -166,6 +167,25 @@ final class BackupWorkload implements Workload {
 
   private Machine holderOf(History partition) {
     return sim.machine(sim.controller.state(partition).replicas[0]);
+  }
+
+  /**
+   * Faults can make a full copy so slow that compaction overtakes it. The next one waits 20 times
+   * as long.
+   */
+  @Override
+  public void awaitPause() {
+    sim.await(this::awaited, () -> awaited() == null || isPaused());
+    long endMs = events.nowMs() + 20 * Simulation.FAULTS_MS;
+    while (isPaused() && events.nowMs() < endMs) {
+      events.runNext();
+    }
+  }
+
+  private boolean isPaused() {
+    return newest != null
+        && newest.lags().values().stream()
+            .anyMatch(lag -> lag.reason().contains("compacted faster than it is copied"));
   }
 
   @Override

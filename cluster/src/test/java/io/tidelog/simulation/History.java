@@ -34,6 +34,11 @@ final class History {
   /** The records of the only replica that a restore point has had. */
   final Set<Place> backedUp = new HashSet<>();
 
+  /**
+   * Whether the newest restore point was written while the log had a loss that was not accepted.
+   */
+  boolean isBackedUpWithLoss;
+
   /** An offset of the last damage to any replica, or -1. */
   long damagedAt = -1;
 

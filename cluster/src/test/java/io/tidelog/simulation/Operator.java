@@ -142,7 +142,8 @@ final class Operator {
     return (mayGiveUp
             && (!partition.destroyed.isEmpty()
                 || hasRestarted(partition)
-                || isCompactedPastBackup(partition)))
+                || isCompactedPastBackup(partition)
+                || hasUnprovenGapsInBackup(partition)))
         || (partition.topic.isCompacted()
             && !partition.isSole()
             && Arrays.stream(sim.controller.state(partition).replicas)
@@ -176,6 +177,13 @@ final class Operator {
     return OffsetRanges.of(0, files.end()).minus(lost).stream()
         .flatMapToLong(range -> LongStream.range(range.start(), range.end()))
         .anyMatch(offset -> offset > last && !kept.contains(offset));
+  }
+
+  /**
+   * A gap in such a copy may be a loss, or the work of compaction. Giving up may skip no record.
+   */
+  private static boolean hasUnprovenGapsInBackup(History partition) {
+    return partition.isSole() && partition.topic.isCompacted() && partition.isBackedUpWithLoss;
   }
 
   private boolean hasLostRange(int brokerId, History partition) {

@@ -110,6 +110,7 @@ final class Simulation {
         checkWrites();
         checkRecovery();
       }
+      workload.awaitPause();
       await(workload::awaited, () -> workload.awaited() == null);
       long recoveredMs = events.nowMs();
       checkAllReplicas();

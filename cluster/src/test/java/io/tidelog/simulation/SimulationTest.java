@@ -19,11 +19,11 @@ import org.junit.jupiter.api.Timeout;
 /**
  * Runs the {@link Simulation} of the real code. {@code ./dev sim} runs more seeds, or repeats one.
  */
+@Timeout(value = 2, unit = TimeUnit.HOURS)
 @Tag("windows")
 @Tag("simulated")
 class SimulationTest {
   @Test
-  @Timeout(value = 2, unit = TimeUnit.HOURS)
   void nothing_committed_is_lost_or_changed_and_the_cluster_recovers() {
     Map<String, Integer> counts = new TreeMap<>();
     List<String> failures = new ArrayList<>();

@@ -25,6 +25,9 @@ interface Workload {
     return true;
   }
 
+  /** Waits out a pause that the brokers make on purpose, and that they report. */
+  default void awaitPause() {}
+
   /** What it still waits for after the faults have stopped; null if nothing. */
   default String awaited() {
     return null;
