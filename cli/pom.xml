@@ -85,6 +85,7 @@
             <configuration>
               <includeScope>runtime</includeScope>
               <prefix>lib</prefix>
+              <pathSeparator>:</pathSeparator><fileSeparator>/</fileSeparator>
               <outputFile>${project.build.directory}/tidelog.built</outputFile>
               <regenerateFile>true</regenerateFile>
             </configuration>
