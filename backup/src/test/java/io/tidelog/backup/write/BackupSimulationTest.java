@@ -887,8 +887,10 @@ class BackupSimulationTest {
     }
   }
 
-  @Test
-  void a_table_is_copied_again_without_a_pause_after_a_failed_read() throws IOException {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_table_is_copied_again_without_a_pause_after_an_outage(boolean isOfflineAtCut)
+      throws IOException {
     try (World world = new World(1)) {
       world.logs.changesWhileRead = false;
       world.logs.append("compacted", "key", "value");
@@ -900,10 +902,12 @@ class BackupSimulationTest {
             }
             world.logs.clock.advanceMs(10_000);
             world.logs.append("compacted", "later", "value");
+            world.logs.isOffline = isOfflineAtCut;
           };
       world.writers[0].writePoint(true, Backup.Look.ALWAYS);
       assertThat(world.writers[0].lags().get(world.logs.idOf("compacted")).reason())
-          .contains("the leader is down");
+          .contains(isOfflineAtCut ? "has no leader" : "the leader is down");
+      world.logs.isOffline = false;
       world.logs.beforeRead = (topic, offset) -> {};
 
       world.writers[0].writePoint(true, Backup.Look.ALWAYS);

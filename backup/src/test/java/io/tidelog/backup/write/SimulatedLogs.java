@@ -72,6 +72,7 @@ final class SimulatedLogs implements AutoCloseable {
 
   boolean changesWhileRead = true;
   String unreadable;
+  boolean isOffline;
   String segmentMs = "604800000";
   ReadHook beforeRead = (topic, offset) -> {};
 
@@ -368,7 +369,10 @@ final class SimulatedLogs implements AutoCloseable {
             TOPICS.stream()
                 .map(
                     topic ->
-                        Source.Log.of(idOf(topic), 1, new SoleReplica(0, 1, epoch, log(topic))))
+                        isOffline
+                            ? Source.Log.offline(idOf(topic))
+                            : Source.Log.of(
+                                idOf(topic), 1, new SoleReplica(0, 1, epoch, log(topic))))
                 .toList());
       }
 
