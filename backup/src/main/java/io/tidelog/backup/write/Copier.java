@@ -339,6 +339,7 @@ final class Copier {
     nextRestartMs = Long.MIN_VALUE;
   }
 
+  /** A failed read counts as a change, because retention may have deleted the run's records. */
   private boolean isUnchanged(Run run, Source.Log log) {
     ByteBuffer bytes = ByteBuffer.allocate(run.sizeBytes());
     return Merger.readLog(source, log, run.base(), bytes.duplicate()) && run.matches(bytes);
@@ -356,16 +357,15 @@ final class Copier {
   }
 
   private List<RecordBatch> read(Source.Log log, long offset, int maxBytes) throws IOException {
-    List<RecordBatch> batches;
     try {
-      batches = Run.batchesOf(source.read(log, offset, maxBytes));
+      List<RecordBatch> batches = Run.batchesOf(source.read(log, offset, maxBytes));
+      if (batches.isEmpty()) {
+        throw new IOException("%s returned no records at offset %d".formatted(log.id(), offset));
+      }
+      return batches;
     } catch (IOException e) {
       endPause();
       throw new Unreadable(StoreWatch.describe(e), e);
     }
-    if (batches.isEmpty()) {
-      throw new Unreadable("%s returned no records at offset %d".formatted(log.id(), offset), null);
-    }
-    return batches;
   }
 }
