@@ -177,9 +177,8 @@ public final class Benchmarks implements Callable<Integer> {
   @Command(description = "The cost of the backup, and the speed of a restore.")
   int backup(@Parameters(paramLabel = "directory|s3|restore|points|profile") List<String> words)
       throws Exception {
-    return orNone(words).equals(List.of("profile"))
-        ? BackupBench.profile()
-        : BackupBench.run(orNone(words));
+    List<String> parts = new ArrayList<>(orNone(words));
+    return parts.remove("profile") ? BackupBench.profile(parts) : BackupBench.run(parts);
   }
 
   @Command(description = "The registry's startup, lookups beside Apicurio, and validated produce.")

@@ -84,15 +84,19 @@ public final class BackupBench {
     return 0;
   }
 
-  /** Profiles a broker with a backup to each kind of store, and returns the exit code. */
-  public static int profile() throws Exception {
+  /** Profiles a broker with a backup to these kinds of store, or both, and returns the exit code. */
+  public static int profile(List<String> stores) throws Exception {
     Map<String, String> facts = Surroundings.look(Checkout.JAVA);
     CostTable costs = new CostTable();
     try (Scratch scratch = new Scratch();
         S3Server s3 = S3Server.start(scratch.folder("s3"))) {
       BackupBench bench = new BackupBench(Checkout.LAUNCHER, scratch);
-      bench.takeProfile("backup-directory", bench.inDirectory("store"), costs);
-      bench.takeProfile("backup-s3", s3.settings("tidelog.backup.", "backup"), costs);
+      if (stores.isEmpty() || stores.contains("directory")) {
+        bench.takeProfile("backup-directory", bench.inDirectory("store"), costs);
+      }
+      if (stores.isEmpty() || stores.contains("s3")) {
+        bench.takeProfile("backup-s3", s3.settings("tidelog.backup.", "backup"), costs);
+      }
     }
     ResultFile.writeTable(ResultFile.stem(Checkout.RESULTS, "backup-profile"), facts, costs.rows());
     return 0;
