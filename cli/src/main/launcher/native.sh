@@ -2,7 +2,16 @@
 # Keeps the native code of snappy and zstd beside the jars. Otherwise each JVM copies it to the
 # temporary directory, which may be read-only or mounted noexec. lz4 falls back to Java by itself.
 
-# unpack_native_libraries APP: extracts them for Linux into APP/native. Needs a JDK, and one version of each jar.
+# copy_built_jars TARGET APP: copies the jars of the last build to the absolute path APP.
+# TARGET/lib also holds those of earlier builds, whose native code would not match.
+copy_built_jars() (
+  local jars
+  mkdir -p "$2/lib" && cd "$1" || exit
+  IFS=: read -r -a jars <<<"$(cat tidelog.built)"
+  cp "${jars[@]}" "$2/lib/" && cp tidelog.jar "$2/"
+)
+
+# unpack_native_libraries APP: extracts the native code for Linux into APP/native. Needs a JDK.
 unpack_native_libraries() (
   local snappy=org/xerial/snappy/native
   mkdir -p "$1/native" && cd "$1/native" || exit
