@@ -84,7 +84,7 @@ public final class BackupBench {
     return 0;
   }
 
-  /** Profiles a broker with a backup to these kinds of store, or both, and returns the exit code. */
+  /** Profiles a backup to these kinds of store, or to both, and returns the exit code. */
   public static int profile(List<String> stores) throws Exception {
     Map<String, String> facts = Surroundings.look(Checkout.JAVA);
     CostTable costs = new CostTable();
