@@ -56,9 +56,6 @@ final class TransactionalProducer extends Producer {
   private Entry.Transaction transaction;
   private long beganMs;
 
-  /** The coordinator's leader epoch before the first attempt of the last InitProducerId. */
-  private int coordinatorEpochAtInit;
-
   /** The attempts since the last response whose late arrival no broker could detect. */
   private final List<Network.Call> attempts = new ArrayList<>();
 
@@ -97,7 +94,6 @@ final class TransactionalProducer extends Producer {
   }
 
   private void initialize(InitProducerIdRequestData request) {
-    coordinatorEpochAtInit = sim.controller.state(coordinator).leaderEpoch;
     request.setTransactionalId(id).setTransactionTimeoutMs(TRANSACTION_TIMEOUT_MS);
     call(
         coordinator,
@@ -362,13 +358,7 @@ final class TransactionalProducer extends Producer {
           } else if (isRetriable(error)) {
             backOff(retry);
           } else {
-            // Kafka's record lacks the previous epoch, by which a coordinator knows such a retry.
-            boolean repeatsBump =
-                request instanceof InitProducerIdRequestData init
-                    && init.producerId() >= 0
-                    && error == Errors.PRODUCER_FENCED
-                    && sim.controller.state(coordinator).leaderEpoch > coordinatorEpochAtInit;
-            restartAfter(api.name, error, repeatsBump);
+            restartAfter(api.name, error, false);
           }
         },
         retry);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.coordinator.ProducerClaim;
+import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
@@ -11,12 +12,14 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.ConcurrentTransactionsException;
 import org.apache.kafka.common.errors.ProducerFencedException;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.coordinator.transaction.TransactionLog;
 import org.apache.kafka.coordinator.transaction.TransactionMetadata;
 import org.apache.kafka.coordinator.transaction.TransactionState;
 import org.apache.kafka.server.common.TransactionVersion;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which id and epoch a producer gets that starts, as Kafka's coordinator decides it. */
 class InitProducerIdTest {
@@ -25,6 +28,7 @@ class InitProducerIdTest {
   private final AtomicLong newIds = new AtomicLong(100);
   private TransactionVersion inForce = TransactionVersion.TV_2;
   private int usedEpoch = -1;
+  private final TransactionRecordFormat format = new TransactionRecordFormat(() -> inForce);
 
   private Decision<ProducerGrant> start(Optional<TransactionMetadata> state) {
     return start(state, Optional.empty());
@@ -93,6 +97,56 @@ class InitProducerIdTest {
         .isEqualTo(ProducerGrant.of(100, (short) 1));
     assertThat(start(raised.next(), known(100, 1)).response())
         .isEqualTo(ProducerGrant.of(100, (short) 2));
+  }
+
+  private ByteBuffer stored(Decision<ProducerGrant> decision) {
+    return ByteBuffer.wrap(
+        format.serializeValue(TransactionRecord.of(decision.next().orElseThrow())));
+  }
+
+  private static ByteBuffer key() {
+    return ByteBuffer.wrap(TransactionLog.keyToBytes("id"));
+  }
+
+  private Optional<TransactionMetadata> loaded(Decision<ProducerGrant> decision) {
+    return Optional.of(format.deserialize(key(), stored(decision)).state());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 5, LAST})
+  void the_next_coordinator_grants_the_retry_of_a_bump_until_another_producer_starts(int epoch) {
+    var bump = start(state(TransactionState.COMPLETE_ABORT, 7, epoch), known(7, epoch));
+    var retry = start(loaded(bump), known(7, epoch));
+
+    assertThat(retry.response()).isEqualTo(bump.response());
+
+    var taken = loaded(start(loaded(retry)));
+    assertThatThrownBy(() -> start(taken, known(7, epoch)))
+        .isInstanceOf(ProducerFencedException.class);
+    assertThatThrownBy(
+            () ->
+                start(taken, known(bump.response().producerId(), bump.response().producerEpoch())))
+        .isInstanceOf(ProducerFencedException.class);
+  }
+
+  @Test
+  void kafka_reads_the_record_of_a_bump_and_fences_its_retry() {
+    var bump = start(state(TransactionState.COMPLETE_ABORT, 7, 5), known(7, 5));
+    var kafkas = ((TransactionLog.TxnRecord) TransactionLog.read(key(), stored(bump))).metadata();
+
+    assertThat(kafkas.producerEpoch()).isEqualTo((short) 6);
+    assertThatThrownBy(
+            () -> kafkas.prepareIncrementProducerEpoch(5_000, Optional.of((short) 5), 1_000))
+        .isInstanceOf(ProducerFencedException.class);
+  }
+
+  @Test
+  void with_transaction_version_0_the_next_coordinator_fences_the_retry_of_a_bump() {
+    inForce = TransactionVersion.TV_0;
+    var state = loaded(start(start(Optional.empty()).next(), known(100, 0)));
+
+    assertThatThrownBy(() -> start(state, known(100, 0)))
+        .isInstanceOf(ProducerFencedException.class);
   }
 
   @Test
