@@ -210,9 +210,12 @@ final class Backup {
     Map<LogId, Point.Lag> lags = new HashMap<>();
     failures.forEach(
         (id, reason) -> lags.put(id, new Point.Lag(copiers.get(id).fallBack(), reason)));
+    // A lagging partition keeps its earlier copy, whose gaps may still be a loss.
+    Set<LogId> earlier = newest().map(Point::losses).orElse(Set.of());
     Set<LogId> losses =
         cut.logs().stream()
-            .filter(Source.Log::hasLoss)
+            .filter(
+                log -> log.hasLoss() || (lags.containsKey(log.id()) && earlier.contains(log.id())))
             .map(Source.Log::id)
             .collect(Collectors.toSet());
     copyMetadata(cut.image());
