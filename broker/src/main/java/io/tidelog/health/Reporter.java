@@ -169,7 +169,7 @@ public final class Reporter {
     if (restartedAt.isPresent() && !replica.log().healing().awaitsEnd()) {
       long at = restartedAt.getAsLong();
       String detail =
-          at == 0
+          at == 0 && replica.log().healing().isSole()
               ? name + " has lost its directory with all records, and restarts at offset 0"
               : "%s has lost the end of its log, and continues at offset %d. Any records that it had from there on are lost"
                   .formatted(name, at);

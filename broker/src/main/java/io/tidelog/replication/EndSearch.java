@@ -94,8 +94,8 @@ public final class EndSearch {
   /** The highest high watermark of a replica that may have lost its leader epochs too. */
   private long lostEnd;
 
-  /** The highest high watermark of this log and of those that continue it. */
-  private long committedHere;
+  /** The highest high watermark of the other logs that have all of this one. */
+  private long confirmedTo;
 
   private final List<Probe> diverged = new ArrayList<>();
 
@@ -110,8 +110,6 @@ public final class EndSearch {
     OffsetRange tail = log.healing().rangeAfter(view.end() - 1);
     this.base = tail == null ? view.end() : tail.start();
     this.baseEpoch = base > view.start() ? log.epochAt(base - 1) : -1;
-
-    this.committedHere = view.highWatermark();
     this.committed = new EpochEnd(-1, base);
   }
 
@@ -176,7 +174,7 @@ public final class EndSearch {
       diverged.add(probe); // It has other records than this log before the lost ones.
       return;
     }
-    committedHere = Math.max(committedHere, probe.highWatermark);
+    confirmedTo = Math.max(confirmedTo, probe.highWatermark);
     List<EpochEntry> entries = new ArrayList<>();
     EpochEnd last = new EpochEnd(-1, base);
     for (EpochEnd end : probe.ends) {
@@ -203,7 +201,8 @@ public final class EndSearch {
     boolean isBetter =
         shared.endOffset() < (isForced ? probe.ends.getLast().endOffset() : probe.highWatermark);
     long offset = Math.min(shared.endOffset(), log.endOfEpoch(shared.epoch()).endOffset());
-    return isBetter && offset >= Math.max(view.localStart(), committedHere)
+    long keptTo = isForced ? confirmedTo : Math.max(confirmedTo, view.highWatermark());
+    return isBetter && offset >= Math.max(view.localStart(), keptTo)
         ? Math.min(offset, base)
         : base;
   }
@@ -214,11 +213,12 @@ public final class EndSearch {
 
   /**
    * Truncates a diverged end, as a follower would, and returns whether a new search is needed. The
-   * invariant: <b>the end is above this replica's high watermark, and another replica has committed
-   * a later leader epoch in its place.</b>
+   * invariant: <b>another replica has a later leader epoch in its place, and no other replica knows
+   * the end as committed.</b>
    *
-   * @param isForced whether the election was forced. Nothing speaks for this log then, and high
-   *     watermarks are old after a crash, so the later epoch need not be known as committed.
+   * @param isForced whether the election was forced. High watermarks are old after a crash, so the
+   *     later epoch need not be known as committed then. And this log's high watermark may cover a
+   *     tail that the partition lost while the replica was down.
    */
   public boolean truncateDiverged(boolean isForced) throws IOException {
     long validTo =

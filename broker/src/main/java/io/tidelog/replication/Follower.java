@@ -394,6 +394,9 @@ public final class Follower {
           "the leader reports a divergence at offset %d, but the log ends at %d"
               .formatted(offset, log.view().end()));
     }
+    if (offset < leaders.endOffset()) {
+      log.losses().willReplaceFrom(offset); // Records of an earlier epoch return in their place.
+    }
     truncate(offset, "the leader ends epoch " + leaders.epoch() + " at " + leaders.endOffset());
     return Next.FETCH;
   }

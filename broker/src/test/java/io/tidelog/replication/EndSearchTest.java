@@ -169,8 +169,15 @@ class EndSearchTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"1, 2, false, 1", "1, 1, false, 2", "1, 1, true, 1", "2, 2, true, 2"})
-  void an_uncommitted_end_yields_to_a_later_epoch_that_is_committed_or_after_a_forced_election(
+  @CsvSource({
+    "1, 2, false, 1",
+    "1, 1, false, 2",
+    "1, 1, true, 1",
+    "2, 2, false, 2",
+    "2, 2, true, 1",
+    "2, 1, true, 1"
+  })
+  void an_uncommitted_end_yields_to_a_committed_later_epoch_and_any_end_after_a_forced_election(
       long ownHighWatermark, long otherHighWatermark, boolean isForced, long end)
       throws IOException {
     elected.healing().endIsKnown();
@@ -186,6 +193,7 @@ class EndSearchTest {
 
     assertThat(ask(offset -> null).truncateDiverged(isForced)).isEqualTo(end == 1);
     assertThat(elected.view().end()).isEqualTo(end);
+    assertThat(elected.losses().hasRestarted()).isEqualTo(end < ownHighWatermark);
     assertThat(search(offset -> batchAt(offset, 3)).join().end()).isEqualTo(end == 1 ? 3 : 2);
   }
 

@@ -68,6 +68,17 @@ public final class LogLosses {
     log.healing().awaitEnd();
   }
 
+  /**
+   * Call it before a truncation in favor of another history that may be the wrong one. If that
+   * takes committed records, it is a loss until somebody accepts it.
+   */
+  public void willReplaceFrom(long offset) throws IOException {
+    long from = Math.max(offset, log.view().start());
+    if (from < log.view().highWatermark()) {
+      lost.recordRestartAt(Math.min(from, restartedAt().orElse(from)));
+    }
+  }
+
   /** The skipped offsets, and the first one of a log that has restarted. */
   public OffsetRanges damage() {
     return skipped()

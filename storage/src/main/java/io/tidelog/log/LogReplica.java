@@ -357,8 +357,7 @@ public final class LogReplica {
     log.exclusively(
         () -> {
           requireElected(leaderEpoch, from);
-          BrokenInvariant.check(
-              to >= log.view().highWatermark(), "an elected replica keeps its committed records");
+          log.losses().willReplaceFrom(to);
           log.truncate(to);
         });
   }

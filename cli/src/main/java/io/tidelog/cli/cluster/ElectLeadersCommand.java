@@ -215,7 +215,7 @@ final class ElectLeadersCommand implements Callable<Integer> {
       throws InterruptedException {
     if (isUnclean) {
       output.note(
-          "An unclean election loses every record that the new leader lacks, also acknowledged ones. The complete replicas delete those records when they return, and new records reuse the offsets. How many cannot be known while those brokers are down. To lose nothing, start one of them instead.");
+          "An unclean election loses every record that the new leader lacks, also acknowledged ones. The complete replicas delete those records when they return, and new records reuse the offsets. How many cannot be known while those brokers are down. To lose nothing, start one of them instead. The new leader can also bring back records that the partition lost while that broker was down.");
     }
     Map<TopicPartition, Optional<Throwable>> results =
         execute.isSet()
