@@ -5,9 +5,12 @@ import io.tidelog.backup.format.LogCopy;
 import io.tidelog.backup.format.Point;
 import io.tidelog.backup.format.Run;
 import io.tidelog.feature.BackupSpec;
+import io.tidelog.producer.OffsetRange;
+import io.tidelog.producer.OffsetRanges;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -15,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
@@ -52,7 +56,9 @@ final class BackupWorkload implements Workload {
 
   private Point newest;
   private boolean isFlaky;
-  private long downUntilMs;
+
+  /** The store fails every request until then. */
+  long downUntilMs;
 
   private BackupWorkload(Simulation sim) {
     this.sim = sim;
@@ -113,7 +119,8 @@ final class BackupWorkload implements Workload {
     look();
   }
 
-  private void look() {
+  /** Checks each new point from now on. */
+  void look() {
     try {
       Point point = archive.head().map(Archive.Head::point).orElse(null);
       if (point != null && !cuts.containsKey(point.number())) {
@@ -131,7 +138,7 @@ final class BackupWorkload implements Workload {
   }
 
   private void check(LogCopy log, History partition) throws IOException {
-    partition.isBackedUpWithLoss = newest.losses().contains(log.id());
+    partition.unprovenGaps = newest.losses().contains(log.id()) ? gapsIn(log) : OffsetRanges.NONE;
     if (!newest.lags().containsKey(log.id())) {
       cuts.get(newest.number()).put(partition, log.end());
     }
@@ -165,6 +172,16 @@ final class BackupWorkload implements Workload {
     }
   }
 
+  private OffsetRanges gapsIn(LogCopy log) throws IOException {
+    List<OffsetRange> stored = new ArrayList<>();
+    for (Run run : log.runs()) {
+      for (RecordBatch batch : MemoryRecords.readableRecords(archive.read(run)).batches()) {
+        stored.add(new OffsetRange(batch.baseOffset(), batch.nextOffset()));
+      }
+    }
+    return OffsetRanges.of(log.start(), log.end()).minus(stored);
+  }
+
   private Machine holderOf(History partition) {
     return sim.machine(sim.controller.state(partition).replicas[0]);
   }
@@ -175,24 +192,34 @@ final class BackupWorkload implements Workload {
    */
   @Override
   public void awaitPause() {
-    sim.await(this::awaited, () -> awaited() == null || isPaused());
     long endMs = events.nowMs() + 20 * Simulation.FAULTS_MS;
-    while (isPaused() && events.nowMs() < endMs) {
-      events.runNext();
+    while (behind().findAny().isPresent() && events.nowMs() < endMs) {
+      if (isPaused()) {
+        events.runNext();
+      } else {
+        sim.await(this::awaited, () -> awaited() == null || isPaused());
+      }
     }
   }
 
+  /** Whether only compacted partitions are behind, and health reports each of them. */
   private boolean isPaused() {
-    return newest != null
-        && newest.lags().values().stream()
-            .anyMatch(lag -> lag.reason().contains("compacted faster than it is copied"));
+    Health.Report report = sim.operator.report;
+    return report != null
+        && behind().findAny().isPresent()
+        && behind()
+            .allMatch(one -> one.topic.isCompacted() && report.has(BackupSpec.BACKUP_LAGGING, one));
+  }
+
+  private Stream<History> behind() {
+    return sim.partitions.stream()
+        .filter(
+            one -> newest == null || cuts.get(newest.number()).getOrDefault(one, -1L) < one.end());
   }
 
   @Override
   public String awaited() {
-    return sim.partitions.stream()
-        .filter(
-            one -> newest == null || cuts.get(newest.number()).getOrDefault(one, -1L) < one.end())
+    return behind()
         .map(
             one ->
                 "a point with all of "

@@ -53,6 +53,10 @@ final class Health {
       return problems.stream().filter(one -> one.detail().contains(partition.toString())).toList();
     }
 
+    boolean has(Finding.Kind kind, History partition) {
+      return about(partition).stream().anyMatch(one -> one.kind() == kind);
+    }
+
     @Override
     public String toString() {
       return problems.stream()

@@ -2,6 +2,7 @@ package io.tidelog.simulation;
 
 import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.OffsetRange;
+import io.tidelog.producer.OffsetRanges;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -35,9 +36,10 @@ final class History {
   final Set<Place> backedUp = new HashSet<>();
 
   /**
-   * Whether the newest restore point was written while the log had a loss that was not accepted.
+   * The gaps in the newest restore point, if it was written while the log had a loss that was not
+   * accepted.
    */
-  boolean isBackedUpWithLoss;
+  OffsetRanges unprovenGaps = OffsetRanges.NONE;
 
   /** An offset of the last damage to any replica, or -1. */
   long damagedAt = -1;
@@ -233,6 +235,11 @@ final class History {
           }
         });
     whenTruncated.forEach(listener -> listener.accept(end));
+  }
+
+  /** A leader may commit the records of a lost tail again, at their own offsets. */
+  void mayRegainTail() {
+    lostRecords.forEach(lost -> copied.put(new Place(lost.offset(), lost.leaderEpoch()), lost));
   }
 
   /** A broker has sent these batches to another one. */

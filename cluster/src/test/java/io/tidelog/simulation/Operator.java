@@ -1,5 +1,6 @@
 package io.tidelog.simulation;
 
+import io.tidelog.health.Finding;
 import io.tidelog.health.NodeReport;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.ActiveProducer;
@@ -182,8 +183,18 @@ final class Operator {
   /**
    * A gap in such a copy may be a loss, or the work of compaction. Giving up may skip no record.
    */
-  private static boolean hasUnprovenGapsInBackup(History partition) {
-    return partition.isSole() && partition.topic.isCompacted() && partition.isBackedUpWithLoss;
+  private boolean hasUnprovenGapsInBackup(History partition) {
+    PartitionLog log = sim.machine(sim.controller.state(partition).replicas[0]).log(partition);
+    return partition.isSole()
+        && partition.topic.isCompacted()
+        && log != null
+        && report != null
+        && (isInGap(partition, log.lostRanges(), Finding.Kind.OFFSETS_UNAVAILABLE)
+            || isInGap(partition, log.losses().skipped(), Finding.Kind.OFFSETS_LOST));
+  }
+
+  private boolean isInGap(History partition, List<OffsetRange> lost, Finding.Kind reportedAs) {
+    return report.has(reportedAs, partition) && !partition.unprovenGaps.intersect(lost).isEmpty();
   }
 
   private boolean hasLostRange(int brokerId, History partition) {

@@ -27,6 +27,11 @@ final class OrdinaryDay {
   private final Map<History, Tail> tails = new HashMap<>();
   private long lastFaultMs;
   private boolean hadPowerCut;
+
+  /** The last result of health; null before the first. */
+  Health.Report report;
+
+  /** Its findings, without those that a {@link Tail} explains. */
   private List<Finding> findings = List.of();
 
   /** When the survey with those findings began. */
@@ -52,21 +57,10 @@ final class OrdinaryDay {
           FAULTS_MS - 1,
           () -> {
             events.note("FAULT: all brokers lose power, and one stays down");
-            // No rule can choose between two histories that were both committed.
-            sim.machines.stream()
-                    .filter(this::hasLostTail)
-                    .findFirst()
-                    .orElse(events.oneOf(sim.machines))
-                    .staysDown =
-                true;
+            events.oneOf(sim.machines).staysDown = true;
             sim.machines.forEach(this::cutPower);
           });
     }
-  }
-
-  /** Whether a broker has missed that a partition has continued without its last records. */
-  private boolean hasLostTail(Machine machine) {
-    return sim.partitions.stream().anyMatch(partition -> tailOf(partition).isStillOn(machine));
   }
 
   private void writeBack(long dirtyMs) {
@@ -203,11 +197,16 @@ final class OrdinaryDay {
   private void survey() {
     long startMs = events.nowMs();
     sim.health.survey(
-        report -> {
-          if (!report.problems().equals(findings)) {
-            events.note("health: " + report);
+        found -> {
+          if (report == null || !found.problems().equals(report.problems())) {
+            events.note("health: " + found);
           }
-          findings = report.problems();
+          report = found;
+          findings =
+              found.problems().stream()
+                  .filter(
+                      finding -> tails.values().stream().noneMatch(tail -> tail.explains(finding)))
+                  .toList();
           surveyedMs = startMs;
           events.check(
               findings.stream()
@@ -231,5 +230,6 @@ final class OrdinaryDay {
                             finding.check() == Finding.Check.OFFSETS
                                 && finding.status() == Finding.Status.WARNING
                                 && finding.kind() != Finding.Kind.REPLICA_UNHEALED));
+    sim.partitions.forEach(partition -> tailOf(partition).checkReported(report));
   }
 }

@@ -125,6 +125,19 @@ final class Simulation {
     }
   }
 
+  /** Starts only the cluster. The script brings its own clients and faults. */
+  void run(Runnable script) {
+    BrokerLog.capture(events);
+    try {
+      startCluster();
+      script.run();
+    } catch (AssertionError failure) {
+      throw new AssertionError(String.join("\n", events.trace()) + "\n" + failure, failure);
+    } finally {
+      BrokerLog.release();
+    }
+  }
+
   private void startCluster() {
     controller.start();
     machines.forEach(Machine::start);
@@ -372,7 +385,7 @@ final class Simulation {
     return false;
   }
 
-  private void await(String subject, BooleanSupplier isDone) {
+  void await(String subject, BooleanSupplier isDone) {
     await(() -> subject, isDone);
   }
 
@@ -407,6 +420,7 @@ final class Simulation {
         partition.reopened(machine, log);
       }
       if (log != null && scenario.isOrdinaryDay() && !partition.isSole()) {
+        day.tailOf(partition).heldBy(machine, log);
         if (log.replica().ledEpoch() < 0) {
           continue; // Its high watermark may be that of a lost tail.
         }

@@ -1,8 +1,9 @@
 package io.tidelog.simulation;
 
+import io.tidelog.health.Finding;
 import io.tidelog.log.PartitionLog;
-import io.tidelog.testkit.SimDisk;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import org.apache.kafka.common.internals.Topic;
@@ -12,7 +13,8 @@ import org.apache.kafka.metadata.PartitionRegistration;
 /**
  * Checks which committed records a partition loses on an {@link OrdinaryDay}. A power cut must have
  * taken them from a replica that had not flushed them. With several replicas, the controller must
- * also have had no eligible leader, and no running replica may have them.
+ * also have had no eligible leader, and no running replica may have them. Health must report a
+ * broker whose committed records give way to those of an earlier leader epoch.
  */
 final class Tail {
   private final Simulation sim;
@@ -32,6 +34,12 @@ final class Tail {
   private List<BrokerProcess> sources = List.of();
 
   private int checkedRecords;
+
+  /** The brokers that were elected while they counted a lost record as committed. */
+  private final Set<Integer> electedWithLostTail = new HashSet<>();
+
+  /** The displaced records that a broker counted as committed after the last fault. */
+  private final Set<Entry> displaced = new LinkedHashSet<>();
 
   Tail(Simulation sim, History partition) {
     this.sim = sim;
@@ -64,13 +72,6 @@ final class Tail {
     return ReplicaFiles.placesOf(ReplicaFiles.from(disks, partition, from).batches);
   }
 
-  boolean isStillOn(Machine machine) {
-    return !partition.lostRecords.isEmpty()
-        && partition.lostRecords.stream()
-            .map(Tail::placeOf)
-            .anyMatch(placesOn(machine.disks.next(SimDisk::snapshot), 0)::contains);
-  }
-
   void changed(PartitionRegistration state) {
     if (state.leaderRecoveryState == LeaderRecoveryState.RECOVERING
         && state.leaderEpoch > uncleanEpoch) {
@@ -83,6 +84,53 @@ final class Tail {
   /** Whether the next leader decides where the partition continues. */
   boolean isUndecided() {
     return uncleanEpoch > ledEpoch;
+  }
+
+  /** Runs after each event of one of several replicas. */
+  void heldBy(Machine machine, PartitionLog log) {
+    if (events.hasFaults) {
+      return; // No election is forced yet, and a cut may still take the record.
+    }
+    for (Entry lost : partition.lostRecords) {
+      if (lost.offset() < log.view().highWatermark()
+          && lost.leaderEpoch() == log.epochAt(lost.offset())) {
+        if (isDisplaced(lost)) {
+          displaced.add(lost);
+        }
+        if (isUndecided()
+            && sim.controller.state(partition).leader == machine.id
+            && electedWithLostTail.add(machine.id)) {
+          events.count("election of a replica with a lost tail");
+        }
+      }
+    }
+  }
+
+  /** Whether a record of an earlier leader epoch has taken its offset. */
+  private boolean isDisplaced(Entry lost) {
+    Entry now = partition.at(lost.offset());
+    return now != null && now.leaderEpoch() < lost.leaderEpoch();
+  }
+
+  /** Whether a finding reports a choice between two histories of this partition. */
+  boolean explains(Finding finding) {
+    return finding.kind() == Finding.Kind.OFFSETS_LOST
+        && finding.topics().contains(partition.topic.name())
+        && (electedWithLostTail.containsAll(finding.nodes())
+            || partition.lostRecords.stream().anyMatch(this::isDisplaced));
+  }
+
+  void checkReported(Health.Report report) {
+    for (Entry lost : displaced) {
+      // Retention ends the finding when it passes the first lost offset.
+      events.check(
+          report.has(Finding.Kind.OFFSETS_LOST, partition)
+              || partition.lostRecords.stream().anyMatch(partition::mayBeDeleted),
+          "%s has replaced %s with an earlier record, but health reports %s",
+          partition,
+          lost,
+          report);
+    }
   }
 
   /** Runs after each event of a leader with several replicas. */
@@ -115,6 +163,9 @@ final class Tail {
     }
     ledEpoch = log.replica().ledEpoch();
     partition.truncate(end);
+    if (electedWithLostTail.contains(leader.id)) {
+      partition.mayRegainTail(); // No running replica has a committed record in its place.
+    }
   }
 
   private void checkLostRecords() {

@@ -1,0 +1,170 @@
+package io.tidelog.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidelog.health.Finding;
+import io.tidelog.testkit.SimDisk;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * A replica is down while its partition loses a tail and continues. Then an operator forces its
+ * election. The seeds vary only the timing.
+ */
+@Tag("simulated")
+class ForcedElectionTest {
+  /** What a power cut leaves of each machine. */
+  private final Map<Machine, NodeDisks> writtenBack = new HashMap<>();
+
+  private Simulation sim;
+  private History partition;
+  private Machine stale;
+  private Machine leader;
+  private Machine follower;
+
+  /** Two records that were acknowledged at one offset. */
+  private Entry lost;
+
+  private Entry later;
+
+  @ParameterizedTest
+  @CsvSource({"0, true", "1, true", "2, false", "3, false"})
+  void the_later_records_of_a_running_replica_stay_and_health_reports_the_lost_tail(
+      long seed, boolean savesHighWatermark) {
+    afterLostTail(
+        seed,
+        () -> {
+          if (savesHighWatermark) {
+            awaitCheckpoints();
+          }
+          writeBack(follower);
+          forceElection();
+
+          assertThat(partition.at(later.offset())).isEqualTo(later);
+          assertLossIsReportedUntilGivenUp(stale);
+        });
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {0, 1})
+  void health_reports_later_records_that_only_a_stopped_replica_had_when_it_returns(long seed) {
+    afterLostTail(
+        seed,
+        () -> {
+          awaitCheckpoints();
+          writeBack(leader);
+          forceElection();
+
+          assertThat(partition.at(later.offset())).isEqualTo(lost);
+          assertLossIsReportedUntilGivenUp(leader);
+        });
+  }
+
+  private void afterLostTail(long seed, Runnable script) {
+    sim =
+        new Simulation(
+            new Scenario(
+                seed,
+                3,
+                false,
+                4000,
+                false,
+                false,
+                -1,
+                900,
+                Set.of(),
+                Set.of(Scenario.Extra.ORDINARY_DAY)),
+            Flaw.NONE);
+    sim.run(
+        () -> {
+          loseTail();
+          script.run();
+        });
+  }
+
+  private void loseTail() {
+    partition = sim.partitions.get(0);
+    int[] replicas = sim.controller.state(partition).replicas;
+    stale = sim.machine(replicas[0]); // A forced election takes the first replica that runs.
+    leader = sim.machine(replicas[1]);
+    follower = sim.machine(replicas[2]);
+    sim.controller.elect(partition, leader.id);
+    write();
+    writeBack(leader);
+    writeBack(follower);
+    lost = write();
+    awaitCheckpoints();
+    stale.staysDown = true;
+    stale.shutDown();
+    sim.await("the shutdown", () -> stale.process == null);
+    cutPower(follower);
+    cutPower(leader);
+    leader.staysDown = false;
+    follower.staysDown = false;
+    sim.await(
+        "the loss of the tail",
+        () -> partition.lostRecords.contains(lost) && leader.isServing() && follower.isServing());
+    writeBack(leader);
+    writeBack(follower);
+    later = write();
+    assertThat(later.offset()).isEqualTo(lost.offset());
+  }
+
+  private Entry write() {
+    long offset = partition.end();
+    sim.writeTo(List.of(partition));
+    return partition.at(offset);
+  }
+
+  private void awaitCheckpoints() {
+    long savedMs = sim.events.nowMs() + 2000;
+    sim.await("the checkpoints of the high watermarks", () -> sim.events.nowMs() >= savedMs);
+  }
+
+  private void writeBack(Machine machine) {
+    writtenBack.put(machine, machine.disks.next(SimDisk::snapshot));
+  }
+
+  private void cutPower(Machine machine) {
+    machine.staysDown = true;
+    machine.end(Machine.Ending.KILL);
+    sim.day.tailOf(partition).cut(machine, machine.disks, writtenBack.get(machine));
+    machine.disks = writtenBack.remove(machine);
+    sim.await("the fencing", () -> sim.controller.image().cluster().broker(machine.id).fenced());
+  }
+
+  private void forceElection() {
+    cutPower(follower);
+    cutPower(leader);
+    stale.staysDown = false;
+    follower.staysDown = false;
+    sim.day.checkRecovery();
+    sim.checkAllReplicas();
+    sim.day.checkHealth(sim.events.nowMs());
+    assertThat(sim.events.counts())
+        .containsKeys("forced election", "election of a replica with a lost tail");
+  }
+
+  private void assertLossIsReportedUntilGivenUp(Machine machine) {
+    assertThat(sim.day.report.problems())
+        .singleElement()
+        .returns(Finding.Kind.OFFSETS_LOST, Finding::kind)
+        .returns(List.of(machine.id), Finding::nodes);
+    sim.events.after(
+        machine.process,
+        0,
+        () ->
+            machine.order =
+                machine
+                    .healer()
+                    .giveUp(partition.name, machine.log(partition).losses().all().get(0)));
+    sim.await("the end of the finding", () -> sim.day.report.problems().isEmpty());
+    sim.checkAllReplicas();
+  }
+}
