@@ -3,6 +3,7 @@ package io.tidelog.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.replica.Topic;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
@@ -12,6 +13,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.InitProducerIdResponse;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Batches of idempotent producers are stored once, in order, and told apart after restarts. */
 class IdempotentProducerTest extends WithBroker {
@@ -38,6 +41,56 @@ class IdempotentProducerTest extends WithBroker {
     assertStored(0, 10, 10);
     assertRefused(0, 0, Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
     assertThat(end()).isEqualTo(12);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void no_batch_overtakes_one_that_came_before_its_partition(boolean hasOtherRecords)
+      throws IOException {
+    client.produceVersion(9);
+    broker.delete(topic);
+    assertThat(produce(0, 0).errorCode()).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
+    topic = broker.create("once");
+    if (hasOtherRecords) {
+      client.produce(topic, 0, Batches.idempotent(producerId + 1, 0, 0, "other"));
+    }
+    long start = end();
+
+    // In one write, so that the log gets both in one call.
+    ByteArrayOutputStream frames = new ByteArrayOutputStream();
+    for (int sequence : new int[] {2, 4}) {
+      var batch = Batches.idempotent(producerId, 0, sequence, "a", "b");
+      frames.write(client.wire().frame(client.produceRequest(topic, 0, batch)));
+    }
+    client.wire().sendBytes(frames.toByteArray());
+    for (int i = 0; i < 2; i++) {
+      assertThat(client.wire().receive().errorCounts())
+          .containsOnlyKeys(Errors.NOT_LEADER_OR_FOLLOWER);
+    }
+
+    for (int sequence = 0; sequence < 6; sequence += 2) {
+      assertStored(0, sequence, start + sequence);
+    }
+  }
+
+  @Test
+  void a_running_producer_continues_its_sequence_in_a_recreated_topic() throws IOException {
+    assertStored(0, 0, 0);
+    broker.delete(topic);
+    topic = broker.create("once");
+
+    assertStored(0, 2, 0);
+  }
+
+  @Test
+  void a_batch_waits_only_once_for_one_that_never_comes_again() throws IOException {
+    client.produceVersion(9);
+    broker.delete(topic);
+    produce(0, 0);
+    topic = broker.create("once");
+
+    assertRefused(0, 2, Errors.NOT_LEADER_OR_FOLLOWER);
+    assertStored(0, 2, 0);
   }
 
   @Test

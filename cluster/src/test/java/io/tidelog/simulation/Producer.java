@@ -116,10 +116,13 @@ abstract class Producer extends Client {
     boolean mayBeWritten;
 
     /**
-     * A partition takes any sequence number from an unknown producer, so its second batch can
-     * overtake the first.
+     * Whether a later batch went to another broker before the partition knew the producer. That
+     * broker cannot know of this one.
      */
     boolean mayBeOvertaken;
+
+    /** The connection of its last request. */
+    Connection connection;
 
     /** The number of its last request in its lane. */
     long request;
@@ -281,11 +284,16 @@ abstract class Producer extends Client {
                             .setIndex(partition.index)
                             .setRecords(builder.build()))));
     batch.isInFlight = true;
+    batch.connection = connection;
     batch.request = ++lane.requests;
     if (!knownTo.contains(partition)
         && (transactionalId == null || library == Library.LIBRDKAFKA)) {
-      batch.mayBeOvertaken = true;
-      partition.sentAsUnknown.addAll(batch.values());
+      for (Batch earlier : lane.batches.subList(0, lane.batches.indexOf(batch))) {
+        if (earlier.connection != connection) {
+          earlier.mayBeOvertaken = true;
+          partition.sentAsUnknown.addAll(earlier.values());
+        }
+      }
     }
     int lostTails = partition.lostTails;
     connection.send(

@@ -25,6 +25,7 @@ public final class Offer {
   private boolean isOverBudget;
   private String client;
   private RecordRule rule;
+  private Pipeline pipeline = Pipeline.NONE;
 
   /**
    * @param produced one batch of a client, from position to limit; offsets are assigned in place
@@ -86,6 +87,22 @@ public final class Offer {
   @Internal
   public void setRule(RecordRule rule) {
     this.rule = rule;
+  }
+
+  /** For an idempotent batch whose producer may have others in flight. */
+  @Internal
+  public void setPipeline(Pipeline pipeline) {
+    this.pipeline = pipeline;
+  }
+
+  /**
+   * Whether the batch would be stored before an earlier one. Sequence numbers prevent that only for
+   * a producer that the log knows.
+   */
+  boolean wouldOvertake(LogProducers producers) {
+    return batch.baseSequence() > 0
+        && producers.states().stateOf(batch.producerId()).epoch() == RecordBatch.NO_PRODUCER_EPOCH
+        && pipeline.followsRejected();
   }
 
   /** Rejects the offer if it exceeds the limit. */
@@ -223,6 +240,9 @@ public final class Offer {
   void reject(Throwable cause) {
     appended = null;
     rejection = cause;
+    if (batch != null && !isDeferred()) {
+      pipeline.rejected();
+    }
   }
 
   /** Whether it has no outcome yet. */

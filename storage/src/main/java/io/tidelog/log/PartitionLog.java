@@ -603,6 +603,9 @@ public final class PartitionLog implements Appender {
     if (mustWaitForRestore(offer)) {
       throw new FencedLogException(topicPartition() + " is restoring the state of its producers");
     }
+    if (offer.wouldOvertake(producers)) {
+      throw new FencedLogException(topicPartition() + " awaits an earlier batch of this producer");
+    }
     Optional<WrittenBatch> duplicate = check(offer);
     if (duplicate.isPresent()) {
       long last = duplicate.get().lastOffset();
@@ -657,7 +660,7 @@ public final class PartitionLog implements Appender {
       return producers.states().continues(earlier, offer.batch());
     }
     try {
-      return offer.checkAgainst(producers).isEmpty();
+      return !offer.wouldOvertake(producers) && offer.checkAgainst(producers).isEmpty();
     } catch (ProducerStateException reportedWhenItStartsTheNextRun) {
       return false;
     }

@@ -11,6 +11,7 @@ import io.tidelog.log.DecompressionLimit;
 import io.tidelog.log.Durability;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.Offer;
+import io.tidelog.log.Pipeline;
 import io.tidelog.producer.FirstBatch;
 import io.tidelog.producer.ProducerStateException;
 import io.tidelog.producer.TransactionGuard;
@@ -28,6 +29,7 @@ import org.apache.kafka.common.errors.InvalidRequiredAcksException;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.errors.UnsupportedCompressionTypeException;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.message.ProduceResponseData.BatchIndexAndErrorMessage;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
 import org.apache.kafka.common.protocol.Errors;
@@ -39,12 +41,14 @@ import org.apache.kafka.common.protocol.Errors;
  * {@link #collectResult} copies the result into the response. A batch that starts a transaction in
  * its partition gets its offer from {@link #verified} instead.
  */
-final class PartitionAppend {
+final class PartitionAppend implements Pipeline {
   private static final short FIRST_VERSION_WITH_ZSTD = 7;
   private static final long NOT_AWAITED = -1;
 
   private final PartitionLookup found;
+  private final TopicProduceData requested;
   private final SentBatch batch;
+  private final PostponedBatches postponed;
   private final LogErrors errors;
   private final String client;
   private final Features features;
@@ -65,13 +69,17 @@ final class PartitionAppend {
 
   PartitionAppend(
       PartitionLookup found,
+      TopicProduceData requested,
       PartitionProduceData data,
+      PostponedBatches postponed,
       LogErrors errors,
       String client,
       Features features) {
     this.features = features;
     this.client = client;
     this.found = found;
+    this.requested = requested;
+    this.postponed = postponed;
     this.batch = SentBatch.of(data);
     this.errors = errors;
     this.response =
@@ -94,6 +102,7 @@ final class PartitionAppend {
     offer = null;
     if (!found.isUsable()) {
       response.setErrorCode(found.error().code());
+      rejected();
       return;
     }
     try {
@@ -117,9 +126,27 @@ final class PartitionAppend {
       }
     } catch (WouldBlockException locked) {
       throw locked;
-    } catch (RuntimeException rejected) {
-      reject(rejected);
+    } catch (RuntimeException cause) {
+      reject(cause);
+      rejected();
     }
+  }
+
+  @Override
+  public void rejected() {
+    if (batch.isIdempotent()) {
+      postponed.rejected(this);
+    }
+  }
+
+  @Override
+  public boolean followsRejected() {
+    return batch.isIdempotent() && postponed.followsRejected(this);
+  }
+
+  /** Of the topic as the request names it, which need not exist. */
+  int topicHash() {
+    return requested.name().hashCode() ^ requested.topicId().hashCode();
   }
 
   /** Checks the rules that depend on the request. The log validates the batch itself. */
@@ -147,6 +174,7 @@ final class PartitionAppend {
     offer = new Offer(batch.bytes(), partition().leaderEpoch(), verifiedGuard);
     offer.setDecompressionLimit(decompressionLimit);
     offer.setClient(client);
+    offer.setPipeline(this);
     LogSettings.SchemaValidation parts = partition().settings().schemaValidation();
     if (parts != LogSettings.SchemaValidation.NONE) {
       offer.setRule(

@@ -181,7 +181,8 @@ final class ProduceOperation implements AppendQueue.Entry {
           }
           found = mayWrite ? found : found.withError(Errors.TOPIC_AUTHORIZATION_FAILED);
         }
-        PartitionAppend append = new PartitionAppend(found, partition, errors, client, features);
+        PartitionAppend append =
+            new PartitionAppend(found, topic, partition, queue.postponed, errors, client, features);
         appends.add(append);
         topicResponse.partitionResponses().add(append.response());
       }
@@ -252,7 +253,7 @@ final class ProduceOperation implements AppendQueue.Entry {
     for (PartitionAppend append : appends) {
       PartitionProduceResponse result = append.response();
       if (result.errorCode() != Errors.NONE.code() && append.batch().isIdempotent()) {
-        queue.postponed.rejected(append.batch().header(), result);
+        queue.postponed.respond(append);
       }
       if (result.errorMessage() != null) {
         faults.log(
