@@ -115,6 +115,7 @@ public record Finding(
     public static final Kind TOO_FEW_REPLICAS = Check.REPLICAS.warning("TOO_FEW_REPLICAS");
     public static final Kind DISK_FAILED = Check.DISK.failure("DISK_FAILED");
     public static final Kind DISK_FULL = Check.DISK.failure("DISK_FULL");
+    public static final Kind FLUSH_FAILING = Check.DISK.failure("FLUSH_FAILING");
     public static final Kind DISK_NEARLY_FULL = Check.DISK.warning("DISK_NEARLY_FULL");
     public static final Kind RETENTION_WAITS = Check.DISK.warning("RETENTION_WAITS");
     public static final Kind OFFSETS_UNAVAILABLE = Check.OFFSETS.failure("OFFSETS_UNAVAILABLE");

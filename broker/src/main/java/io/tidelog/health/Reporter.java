@@ -125,6 +125,7 @@ public final class Reporter {
           "Give the node its earlier settings, or choose a value with `tidelog configs set --broker-defaults NAME=VALUE`.";
       all.add(new Problem(Kind.RETENTION_WAITS, "", "retention waits: " + why, advice));
     }
+    replicas().forEach(replica -> flushProblem(replica).ifPresent(all::add));
     replicas().forEach(replica -> addLosses(replica, all));
     return all.stream().limit(MAX_ENTRIES).toList();
   }
@@ -155,6 +156,21 @@ public final class Reporter {
                 .formatted(BOOTSTRAP_SERVERS, servers.get(0), cluster.voters().size()),
             "If that controller has the same setting and loses its disk, it starts a second, empty quorum. List all controllers in %s on every node, and restart the nodes one at a time."
                 .formatted(BOOTSTRAP_SERVERS)));
+  }
+
+  private static Optional<Problem> flushProblem(Partition replica) {
+    TopicPartition name = replica.topicPartition();
+    return replica
+        .log()
+        .blockingFlushFailure()
+        .map(
+            failure ->
+                new Problem(
+                    Kind.FLUSH_FAILING,
+                    name.topic(),
+                    "%s cannot be flushed, so acknowledgements wait: %s"
+                        .formatted(name, failure.getMessage()),
+                    "Check the disk, the file's permissions and the limit of open files. The broker keeps retrying."));
   }
 
   private static void addLosses(Partition replica, List<Problem> all) {

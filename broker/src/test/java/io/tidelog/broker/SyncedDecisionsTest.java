@@ -5,9 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tidelog.checkpoint.SyncedDecisions;
 import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.disk.DiskFile;
+import io.tidelog.health.FeatureReport.Problem;
+import io.tidelog.health.Finding;
+import io.tidelog.health.Reporter;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
+import io.tidelog.store.Scheduler;
+import io.tidelog.store.ThreadScheduler;
 import io.tidelog.testkit.DiskCall;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
@@ -21,6 +26,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
@@ -42,6 +48,7 @@ class SyncedDecisionsTest {
 
   private final Map<Path, Long> durableBytes = new ConcurrentHashMap<>();
   private SimDisk disk = new SimDisk(1);
+  private volatile Predicate<DiskCall> failing = call -> false;
   private boolean syncs = true;
   private long producerId;
   private short epoch;
@@ -136,6 +143,27 @@ class SyncedDecisionsTest {
   }
 
   @Test
+  void a_flush_that_fails_at_startup_is_reported_until_its_retry_succeeds() throws IOException {
+    try (Run run = new Run(BUMPS_EPOCH).withNewProducer()) {
+      run.write("first").commit();
+      disk = disk.snapshot();
+    }
+    failing =
+        call ->
+            call.path().endsWith(ORDERS + "-0/leader-epoch-checkpoint.tmp")
+                && call.kind() == DiskCall.Kind.SYNC;
+    disk.failWhen(failing);
+
+    try (Run run = new Run(BUMPS_EPOCH, ThreadScheduler.start(1, (sentence, cause) -> {}))) {
+      assertThat(run.problems()).containsExactly(Finding.Kind.FLUSH_FAILING);
+      failing = call -> false;
+      await(() -> run.problems().isEmpty());
+
+      assertThat(run.write("second").commit().committed()).containsExactly("first", "second");
+    }
+  }
+
+  @Test
   void a_partition_syncs_for_an_abort_and_not_for_a_commit() throws IOException {
     try (Run run = new Run(BUMPS_EPOCH).withNewProducer()) {
       assertThat(run.write("a").commit().log(ORDERS).recoveryPoint()).isZero();
@@ -186,6 +214,10 @@ class SyncedDecisionsTest {
     private final int version;
 
     Run(int version) throws IOException {
+      this(version, SimBroker.background());
+    }
+
+    Run(int version, Scheduler scheduler) throws IOException {
       this.version = version;
       BrokerSettings settings =
           BrokerSettings.embedded(SimBroker.DIRECTORY)
@@ -194,7 +226,7 @@ class SyncedDecisionsTest {
       broker =
           TestBroker.start(
                   syncs ? settings : settings.with("tidelog.transaction.sync.enable", "false"),
-                  SimBroker.around(disk, clock, SimBroker.background()))
+                  SimBroker.around(disk, clock, scheduler))
               .harmed();
       if (broker.topics().all().isEmpty()) {
         broker.create(ORDERS);
@@ -219,7 +251,13 @@ class SyncedDecisionsTest {
           writeBack(topic);
         }
       }
-      return false;
+      return failing.test(call);
+    }
+
+    List<Finding.Kind> problems() {
+      BrokerInternals parts = broker.broker().internals();
+      return new Reporter(parts.node(), transactions, parts.around())
+          .report(List.of()).features().problems().stream().map(Problem::kind).toList();
     }
 
     private Topic topic(String name) {

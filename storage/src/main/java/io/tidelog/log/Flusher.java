@@ -84,10 +84,6 @@ final class Flusher {
     decidedEnd = end;
   }
 
-  long decidedEnd() {
-    return decidedEnd;
-  }
-
   boolean hasUnsyncedDecision() {
     return decidedEnd > syncedEnd;
   }

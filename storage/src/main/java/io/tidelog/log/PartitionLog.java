@@ -127,6 +127,7 @@ public final class PartitionLog implements Appender {
   private volatile long inheritedEnd;
 
   private volatile boolean hasInheritedTail;
+  private volatile Optional<IOException> flushFailure = Optional.empty();
 
   private boolean isReleased;
 
@@ -770,12 +771,14 @@ public final class PartitionLog implements Appender {
   }
 
   private void commitSoon(int batches) {
-    // Another flush may have synced the decision, but only a group sync commits it.
+    LogView now = view;
+    // Another flush may have synced a decision, but only a group sync commits it.
     boolean awaitsDecision =
         settings.durability() == Durability.PAGE_CACHE
-            && flusher.decidedEnd()
-                > (replica == null ? view.highWatermark() : flusher.syncedEnd());
-    (awaitsDecision ? decisionSync.orElseThrow() : commitment()).written(this, batches);
+            && decisionSync.isPresent()
+            && (flusher.hasUnsyncedDecision()
+                || (replica == null && now.highWatermark() < now.end()));
+    (awaitsDecision ? decisionSync.get() : commitment()).written(this, batches);
   }
 
   /** Seals the active segment and starts a new one at the end offset. Requires the lock. */
@@ -2109,17 +2112,28 @@ public final class PartitionLog implements Appender {
       if (healing != null && healing.hasCopy() && healing.mayHaveGaps()) {
         lost.hasSegments(flushed);
       }
+      flushFailure = Optional.empty();
       return end;
     } catch (SyncFailedException e) {
       fail(e);
+      throw e;
+    } catch (IOException e) {
+      flushFailure = Optional.of(e);
       throw e;
     } finally {
       flushLock.unlock();
     }
   }
 
-  /** Flushes and advances the high watermark for {@link GroupSync}, which then notifies. */
-  void syncAndCommit() {
+  /** Why the last flush failed, if acknowledgements wait for its retry. */
+  @Internal
+  public Optional<IOException> blockingFlushFailure() {
+    return durableEnd() < view.end() ? flushFailure : Optional.empty();
+  }
+
+  /** Flushes and advances the high watermark, or schedules a retry. The caller notifies. */
+  @Internal
+  public void syncAndCommit() {
     try {
       commitSynced(sync());
     } catch (LogClosedException closedMeanwhile) {

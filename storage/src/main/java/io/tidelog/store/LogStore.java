@@ -425,13 +425,7 @@ public final class LogStore implements Closeable {
     for (PartitionLog log : partitions()) {
       // A killed process leaves records in the page cache, and a single node has committed them.
       if (!log.isClosed() && !log.isReplica() && log.durableEnd() < log.view().end()) {
-        try {
-          log.flush();
-        } catch (IOException e) { // The other partitions are served.
-          logSurroundings
-              .host()
-              .noticed(log.topicPartition() + ": flush failed: " + e.getMessage());
-        }
+        log.syncAndCommit();
       }
     }
     for (DataDirectory directory : online()) {
