@@ -13,7 +13,6 @@ import io.tidelog.store.LogStore;
 import io.tidelog.store.Surroundings;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -43,7 +42,7 @@ public final class MetadataLog {
   private final LogStore store;
   private final PartitionLog log;
   private final MetadataDirectory directory;
-  private final InstantSource clock;
+  private final Surroundings around;
   private final ServerSettings settings;
   private final MetadataReplay replay;
   private final MetadataCodec codec = new MetadataCodec();
@@ -56,19 +55,19 @@ public final class MetadataLog {
       LogStore store,
       PartitionLog log,
       MetadataDirectory directory,
-      InstantSource clock,
+      Surroundings around,
       ServerSettings settings,
       MetadataReplay replay) {
     this.store = store;
     this.log = log;
     this.directory = directory;
-    this.clock = clock;
+    this.around = around;
     this.settings = settings;
     this.replay = replay;
     int snapshotEpoch = replay.snapshot().map(SnapshotName::epoch).orElse(0);
     this.epoch = Math.max(FIRST_EPOCH, Math.max(snapshotEpoch, log.latestEpoch()));
     this.bytesSinceSnapshot = replay.bytesAfterSnapshot();
-    this.lastSnapshotMs = clock.millis();
+    this.lastSnapshotMs = around.elapsedMs();
   }
 
   /**
@@ -100,7 +99,7 @@ public final class MetadataLog {
     for (Path file : directory.unfinishedSnapshots()) {
       around.disk().delete(file);
     }
-    MetadataLog opened = new MetadataLog(store, log, directory, around.clock(), settings, replay);
+    MetadataLog opened = new MetadataLog(store, log, directory, around, settings, replay);
     if (replay.isInTransaction()) {
       // Later records would otherwise belong to the open transaction and never take effect.
       opened.append(
@@ -139,7 +138,7 @@ public final class MetadataLog {
 
   /** Appends the records as one batch. They are durable after {@link #flush}. */
   public MetadataProvenance append(List<ApiMessageAndVersion> records) throws IOException {
-    long nowMs = clock.millis();
+    long nowMs = around.clock().millis();
     RecordBatch batch = codec.encode(records, nowMs);
     bytesSinceSnapshot += batch.sizeBytes();
     Appended appended = log.append(batch.buffer(), epoch, AppendSource.COORDINATOR);
@@ -186,14 +185,14 @@ public final class MetadataLog {
    * @throws IOException if the snapshot cannot be written; the log is then unchanged
    */
   public void snapshotIfDue(MetadataImage image) throws IOException {
-    long nowMs = clock.millis();
+    long nowMs = around.elapsedMs();
     if (!isSnapshotDue(nowMs)) {
       return;
     }
     bytesSinceSnapshot = 0;
     lastSnapshotMs = nowMs;
     SnapshotName name = new SnapshotName(log.view().end(), log.latestEpoch());
-    SnapshotWriter.write(directory, clock, name, image, replay.quorum());
+    SnapshotWriter.write(directory, around.clock(), name, image, replay.quorum());
     log.dropSegmentsBelow(name.endOffset());
     for (SnapshotName other : directory.snapshots()) {
       if (!other.equals(name)) {

@@ -173,7 +173,7 @@ public final class Healer {
    * For a single node. It only serves {@link #giveUp} until {@link #ask} gives it stored copies.
    */
   static Healer alone(MetadataCache cache, Surroundings around) {
-    return new Healer(cache, null, around.scheduler(), around.clock()::millis, topic -> {});
+    return new Healer(cache, null, around.scheduler(), around::elapsedMs, topic -> {});
   }
 
   /** Sets the sources besides the replicas. The logs that have such a copy wait for this call. */

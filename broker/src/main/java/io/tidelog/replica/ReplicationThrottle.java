@@ -2,6 +2,7 @@ package io.tidelog.replica;
 
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.ConfigValue;
+import io.tidelog.store.Throttle;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -26,24 +27,15 @@ public final class ReplicationThrottle {
   private static final String ALL_REPLICAS = "*";
 
   /** A throttled fetch waits for replica.fetch.wait.max.ms, and must not lose that time's bytes. */
-  private static final double BURST_SECONDS = 2;
+  private static final long MAX_SAVED_MS = 2000;
 
   private final String rateConfig;
   private final String replicasConfig;
   private final int nodeId;
-  private final LongSupplier nowMs;
+  private final Throttle throttle;
 
   /** The entries "partition:broker" or "*" by topic. Empty while there is no rate. */
   private volatile Map<String, Set<String>> throttled = Map.of();
-
-  /** Guarded by this, like the next three. */
-  private long bytesPerSecond = Long.MAX_VALUE;
-
-  private double creditBytes;
-  private long refilledMs;
-
-  /** A rate earns no credit before its first bytes, or a reassignment would begin with a burst. */
-  private boolean isInUse;
 
   /**
    * @param side "leader" or "follower"
@@ -52,7 +44,7 @@ public final class ReplicationThrottle {
     this.rateConfig = side + ".replication.throttled.rate";
     this.replicasConfig = side + ".replication.throttled.replicas";
     this.nodeId = nodeId;
-    this.nowMs = nowMs;
+    this.throttle = new Throttle(nowMs, MAX_SAVED_MS);
   }
 
   /** Whether the bytes of this broker's replica count towards the rate. */
@@ -63,35 +55,18 @@ public final class ReplicationThrottle {
   }
 
   /** Whether throttled replicas that are not in sync must pause. */
-  public synchronized boolean isExceeded() {
-    refill();
-    return creditBytes < 0;
+  public boolean isExceeded() {
+    return throttle.delayMs() > 0;
   }
 
   /** Counts bytes of a throttled replica, whether or not it is in sync. */
-  public synchronized void record(long bytes) {
-    refill();
-    creditBytes -= bytes;
-    isInUse |= bytes > 0;
-  }
-
-  private void refill() {
-    long now = nowMs.getAsLong();
-    double earned = isInUse ? bytesPerSecond * (Math.max(0, now - refilledMs) / 1000.0) : 0;
-    creditBytes = Math.min(creditBytes + earned, bytesPerSecond * BURST_SECONDS);
-    refilledMs = now;
+  public void record(long bytes) {
+    throttle.record(bytes);
   }
 
   void follow(ConfigLookup lookup, ConfigurationsImage configs) {
     long rate = rate(lookup.ofServer(configs, List.of(rateConfig)));
-    synchronized (this) {
-      if (rate != bytesPerSecond) {
-        bytesPerSecond = rate;
-        creditBytes = 0;
-        isInUse = false;
-        refilledMs = nowMs.getAsLong();
-      }
-    }
+    throttle.limitTo((double) rate);
     throttled = rate == Long.MAX_VALUE ? Map.of() : entriesByTopic(configs);
   }
 

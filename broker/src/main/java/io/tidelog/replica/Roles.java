@@ -196,7 +196,7 @@ final class Roles implements LeaderHost {
 
   @Override
   public long nowMs() {
-    return around.scheduler().elapsedMs(around.clock());
+    return around.elapsedMs();
   }
 
   @Override

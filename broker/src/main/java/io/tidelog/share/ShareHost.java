@@ -9,6 +9,6 @@ import io.tidelog.store.Surroundings;
 record ShareHost(
     ShareServices services, Surroundings around, ShareProbe.Counters counters, Limit ranges) {
   long nowMs() {
-    return around.scheduler().elapsedMs(around.clock());
+    return around.elapsedMs();
   }
 }

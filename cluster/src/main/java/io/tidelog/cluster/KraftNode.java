@@ -87,7 +87,7 @@ class KraftNode implements ClusterMember {
 
   KraftNode(ClusterHost host, Time time, Connector connector, FetcherDriver.Factory fetchers) {
     this.host = host;
-    this.time = time;
+    this.time = new SteadyTime(time);
     this.connector = connector;
     this.fetchers = fetchers;
     this.wait = new StartupWait(host, time);

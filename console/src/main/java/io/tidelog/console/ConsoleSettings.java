@@ -12,6 +12,7 @@ import io.tidelog.http.access.SiteCheck;
 import io.tidelog.net.ListenerSecurity;
 import io.tidelog.protocol.Peer;
 import io.tidelog.registry.RegistrySettings;
+import io.tidelog.store.SteadyClock;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -177,7 +178,7 @@ public final class ConsoleSettings {
     return needsLogin()
         ? new Sessions(
             new SaslLogin(security, mechanisms()),
-            broker.around().clock(),
+            new SteadyClock(broker.around().clock(), System::nanoTime),
             () -> broker.node().cache().image().scram())
         : null;
   }

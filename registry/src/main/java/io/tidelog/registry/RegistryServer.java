@@ -19,6 +19,7 @@ import io.tidelog.registry.node.NodeRegistry;
 import io.tidelog.registry.node.RegistryApi;
 import io.tidelog.registry.store.SchemaStore;
 import io.tidelog.store.Platform;
+import io.tidelog.store.SteadyClock;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.InstantSource;
@@ -81,7 +82,7 @@ public final class RegistryServer implements AutoCloseable {
             ? null
             : new Sessions(
                 new SaslLogin(listener, mechanisms),
-                broker.around().clock(),
+                new SteadyClock(broker.around().clock(), System::nanoTime),
                 () -> broker.node().cache().image().scram());
     boolean usesTls = BrokerInternals.protocolsOf(broker.settings()).get(name).endsWith("SSL");
     NodeRegistry own = addRegistryIfMissing(broker);

@@ -5,7 +5,6 @@ import io.tidelog.disk.DiskFullException;
 import io.tidelog.segment.Segment;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.function.LongConsumer;
 
@@ -17,7 +16,7 @@ final class Flusher {
   private static final long NO_NAMES = -1;
 
   private final Disk disk;
-  private final InstantSource clock;
+  private final LogSurroundings around;
   private final LeaderEpochs epochs;
   private final LogProducers producers;
 
@@ -48,15 +47,15 @@ final class Flusher {
 
   private Ahead ahead = Ahead.NOTHING;
 
-  Flusher(Disk disk, InstantSource clock, LogContents contents) {
-    this.disk = disk;
-    this.clock = clock;
+  Flusher(LogSurroundings around, LogContents contents) {
+    this.disk = around.disk();
+    this.around = around;
     this.epochs = contents.epochs();
     this.producers = contents.producers();
     this.recoveryPoint = contents.recoveryPoint();
     this.syncedEnd = contents.recoveryPoint();
     this.indexesSyncedTo = baseBefore(contents.recoveryPoint(), contents.segments());
-    this.lastFlushMs = clock.millis();
+    this.lastFlushMs = around.elapsedMs();
   }
 
   /**
@@ -99,7 +98,7 @@ final class Flusher {
     return unflushed >= settings.flushMessages()
         || (unflushed > 0
             && settings.flushMs() != Long.MAX_VALUE
-            && clock.millis() - lastFlushMs >= settings.flushMs());
+            && around.elapsedMs() - lastFlushMs >= settings.flushMs());
   }
 
   /**
@@ -123,7 +122,7 @@ final class Flusher {
     if (epochsFailure != null) {
       throw epochsFailure;
     }
-    lastFlushMs = clock.millis();
+    lastFlushMs = around.elapsedMs();
     syncedEnd = view.end();
     if (missing == null) {
       indexesSyncedTo = view.active().baseOffset();

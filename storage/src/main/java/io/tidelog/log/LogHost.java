@@ -5,6 +5,7 @@ import io.tidelog.disk.Internal;
 import io.tidelog.segment.FileCache;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -45,6 +46,12 @@ public interface LogHost {
 
   /** Runs work once after a delay, in the background. */
   void later(long delayMs, Runnable work);
+
+  /** The time on which delays are measured. The default suits a test that drives the clock. */
+  @Internal
+  default long elapsedMs(InstantSource wallClock) {
+    return wallClock.millis();
+  }
 
   /** Reports that corrupt data on disk was repaired. */
   void repaired(String sentence);

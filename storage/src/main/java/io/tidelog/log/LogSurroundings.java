@@ -29,4 +29,8 @@ public record LogSurroundings(
         host::repaired,
         host.fileCache().orElseGet(FileCache::forTool));
   }
+
+  long elapsedMs() {
+    return host.elapsedMs(clock);
+  }
 }

@@ -155,7 +155,7 @@ public final class PartitionLog implements Appender {
     this.inheritedEnd = contents.end();
     this.epochs = contents.epochs();
     this.producers = contents.producers();
-    this.flusher = new Flusher(around.disk(), around.clock(), contents);
+    this.flusher = new Flusher(around, contents);
     this.rollRule = new RollRule(around.clock(), around.random(), segmentBudget);
     this.rollFlush = new RollFlush(this, host);
     this.disposal = new SegmentDisposal(around.disk(), host::later, host::noticed);

@@ -106,7 +106,8 @@ final class CompactionRun {
     try {
       long moved = compactSome();
       if (!compaction.isDone()) {
-        around.scheduler().after(throttle.delayMs(moved), this::step);
+        throttle.record(moved);
+        around.scheduler().after(throttle.delayMs(), this::step);
         return null;
       }
       offsets.advance(log, compaction.compactedTo());

@@ -65,7 +65,8 @@ public final class Compactor implements Closeable {
     this.offsets = offsets;
     this.failures = failures;
     this.uncleanable = new UncleanableLogs(around);
-    this.throttle = new Throttle(around.clock(), settings.maxBytesPerSecond());
+    this.throttle = new Throttle(around::elapsedMs, 0);
+    throttle.limitTo(settings.maxBytesPerSecond());
   }
 
   /**

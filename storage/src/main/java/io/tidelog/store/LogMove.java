@@ -34,7 +34,7 @@ final class LogMove {
   private final LogSurroundings logSurroundings;
   private final Placing placing;
   private final CleanOffsets cleanOffsets;
-  private final MoveThrottle throttle;
+  private final Throttle throttle;
   private final PartitionLog log;
   private final DataDirectory target;
   private final Runnable moved;
@@ -54,7 +54,7 @@ final class LogMove {
       LogSurroundings logSurroundings,
       Placing placing,
       CleanOffsets cleanOffsets,
-      MoveThrottle throttle,
+      Throttle throttle,
       PartitionLog log,
       DataDirectory target,
       Runnable moved,

@@ -11,7 +11,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** The moves of a store's partitions between its data directories, at most one per partition. */
 final class LogMoves implements Closeable {
-  final MoveThrottle throttle;
+  final Throttle throttle;
   private final Surroundings around;
   private final LogSurroundings logs;
   private final Placing placing;
@@ -24,7 +24,7 @@ final class LogMoves implements Closeable {
    */
   LogMoves(Surroundings around, LogSurroundings logs, Placing placing, CleanOffsets offsets) {
     this.around = around;
-    this.throttle = new MoveThrottle(around.clock()::millis);
+    this.throttle = new Throttle(around::elapsedMs, 0);
     this.logs = logs;
     this.placing = placing;
     this.offsets = offsets;

@@ -475,7 +475,7 @@ public final class LogStore implements Closeable {
   /** Limits all moves together to a positive rate. */
   @Internal
   public void throttleMoves(long bytesPerSecond) {
-    moves.throttle.limitTo(bytesPerSecond);
+    moves.throttle.limitTo((double) bytesPerSecond);
   }
 
   /**

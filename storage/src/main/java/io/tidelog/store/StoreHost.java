@@ -14,6 +14,7 @@ import io.tidelog.segment.FileCache;
 import io.tidelog.store.Scheduler.Lane;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiPredicate;
@@ -100,6 +101,11 @@ final class StoreHost implements LogHost {
     if (served.get(log.topicPartition()) == log) {
       cleanOffsets.cut(log, end);
     }
+  }
+
+  @Override
+  public long elapsedMs(InstantSource wallClock) {
+    return around.elapsedMs();
   }
 
   @Override

@@ -25,4 +25,10 @@ public record Surroundings(
   public Platform platform() {
     return scheduler.platform();
   }
+
+  /** The time on which delays are measured. A step of the wall clock does not change it. */
+  @Internal
+  public long elapsedMs() {
+    return scheduler.elapsedMs(clock);
+  }
 }

@@ -82,7 +82,9 @@ final class TaskFailures {
         (key, last) -> {
           int attempts = last == null ? 1 : last.failure.attempts() + 1;
           long sinceMs = last == null ? nowMs : last.failure.sinceMs();
-          return new Mark(new TaskFailure(partition, task.label, reason, attempts, sinceMs), nowMs);
+          return new Mark(
+              new TaskFailure(partition, task.label, reason, attempts, sinceMs),
+              around.elapsedMs());
         });
     around
         .events()
@@ -97,9 +99,9 @@ final class TaskFailures {
     if (mark == null) {
       return true;
     }
-    long elapsedMs = around.clock().millis() - mark.failedMs;
+    long elapsedMs = around.elapsedMs() - mark.failedMs;
     long delayMs = task.firstDelayMs << Math.min(mark.failure.attempts() - 1, MAX_DOUBLINGS);
-    return elapsedMs >= delayMs || elapsedMs < 0; // The wall clock may have stepped back.
+    return elapsedMs >= delayMs;
   }
 
   void clear(Task task, TopicPartition partition) {

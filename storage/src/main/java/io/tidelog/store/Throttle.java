@@ -1,35 +1,71 @@
 package io.tidelog.store;
 
-import java.time.InstantSource;
+import io.tidelog.disk.Internal;
+import java.util.function.LongSupplier;
 
-/** Delays work to keep it within a byte rate. Thread-safe. */
-final class Throttle {
+/** Keeps work within a byte rate: the work is done first, and paid for by a pause. Thread-safe. */
+@Internal
+public final class Throttle {
   private static final double MS_PER_SECOND = 1000;
 
-  private final InstantSource clock;
-  private volatile double bytesPerSecond;
-  private double paidUntilMs;
+  private final LongSupplier elapsedMs;
+  private final long maxSavedMs;
+  private double bytesPerSecond = Double.MAX_VALUE;
 
-  Throttle(InstantSource clock, double bytesPerSecond) {
-    this.clock = clock;
-    this.bytesPerSecond = bytesPerSecond;
+  /** Negative after idle time. */
+  private double owedBytes;
+
+  private long paidMs;
+
+  /** A rate saves nothing before its first bytes, or the work would begin with a burst. */
+  private boolean isInUse;
+
+  /**
+   * Begins without a limit.
+   *
+   * @param elapsedMs a monotonic clock
+   * @param maxSavedMs how much idle time later work may make up for
+   */
+  public Throttle(LongSupplier elapsedMs, long maxSavedMs) {
+    this.elapsedMs = elapsedMs;
+    this.maxSavedMs = maxSavedMs;
   }
 
-  /** Sets a new rate and discards the delay accumulated so far. */
-  synchronized void limitTo(double bytesPerSecond) {
-    this.bytesPerSecond = bytesPerSecond;
-    paidUntilMs = 0;
+  /** A different rate discards what was owed or saved. */
+  public synchronized void limitTo(double bytesPerSecond) {
+    if (bytesPerSecond != this.bytesPerSecond) {
+      this.bytesPerSecond = bytesPerSecond;
+      owedBytes = 0;
+      isInUse = false;
+    }
   }
 
-  /** Records completed work and returns how long to wait before doing more. */
-  synchronized long delayMs(long bytes) {
-    double nowMs = clock.millis();
-    paidUntilMs = Math.max(paidUntilMs, nowMs) + bytes * MS_PER_SECOND / bytesPerSecond;
-    return (long) (paidUntilMs - nowMs);
+  public synchronized void record(long bytes) {
+    pay();
+    owedBytes += (double) bytes;
+    isInUse |= bytes > 0;
   }
 
-  /** Returns the size of the next step: one second's quota, but at most {@code mostBytes}. */
-  long piece(long mostBytes) {
+  /** How long the work must pause. */
+  public synchronized long delayMs() {
+    pay();
+    return owedBytes > 0 ? (long) (owedBytes * MS_PER_SECOND / bytesPerSecond) : 0;
+  }
+
+  /** The size of the next step: one second's bytes, but at most {@code mostBytes}. */
+  synchronized long piece(long mostBytes) {
     return (long) Math.max(1, Math.min((double) mostBytes, bytesPerSecond));
+  }
+
+  private void pay() {
+    long nowMs = elapsedMs.getAsLong();
+    if (isInUse) {
+      owedBytes = Math.max(owedBytes - bytesIn(nowMs - paidMs), -bytesIn(maxSavedMs));
+    }
+    paidMs = nowMs;
+  }
+
+  private double bytesIn(long durationMs) {
+    return durationMs > 0 ? bytesPerSecond * (durationMs / MS_PER_SECOND) : 0;
   }
 }

@@ -1,6 +1,7 @@
 package io.tidelog.store;
 
 import io.tidelog.testkit.SimClock;
+import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.PriorityQueue;
@@ -15,6 +16,7 @@ public final class ManualScheduler implements Scheduler {
   private final PriorityQueue<Timed> timed =
       new PriorityQueue<>(Comparator.comparingLong(Timed::dueMs).thenComparingLong(Timed::number));
   private long number;
+  private long setBackMs;
   private boolean closed;
 
   private record Timed(long dueMs, long number, long periodMs, Runnable work) {}
@@ -42,7 +44,7 @@ public final class ManualScheduler implements Scheduler {
 
   private void add(long delayMs, long periodMs, Runnable work) {
     if (!closed) {
-      timed.add(new Timed(clock.millis() + delayMs, number++, periodMs, work));
+      timed.add(new Timed(nowMs() + delayMs, number++, periodMs, work));
     }
   }
 
@@ -56,7 +58,7 @@ public final class ManualScheduler implements Scheduler {
   /** Runs the next piece that is due now; whether there was one. */
   public boolean runNext() {
     Runnable next = soon.poll();
-    if (next == null && !timed.isEmpty() && timed.peek().dueMs <= clock.millis()) {
+    if (next == null && !timed.isEmpty() && timed.peek().dueMs <= nowMs()) {
       Timed due = timed.poll();
       next = due.work;
       if (due.periodMs > 0) {
@@ -71,13 +73,28 @@ public final class ManualScheduler implements Scheduler {
 
   /** Moves the clock and runs what becomes due on the way, at its time. */
   public void advanceMs(long byMs) {
-    long target = clock.millis() + byMs;
+    long target = nowMs() + byMs;
     runDue();
     while (!timed.isEmpty() && timed.peek().dueMs <= target) {
-      clock.advanceMs(Math.max(0, timed.peek().dueMs - clock.millis()));
+      clock.advanceMs(Math.max(0, timed.peek().dueMs - nowMs()));
       runDue();
     }
-    clock.advanceMs(target - clock.millis());
+    clock.advanceMs(target - nowMs());
+  }
+
+  @Override
+  public long elapsedMs(InstantSource wallClock) {
+    return nowMs();
+  }
+
+  /** Corrects the wall clock, while no time passes. */
+  public void setClockBackMs(long byMs) {
+    clock.advanceMs(-byMs);
+    setBackMs += byMs;
+  }
+
+  private long nowMs() {
+    return clock.millis() + setBackMs;
   }
 
   @Override

@@ -210,6 +210,6 @@ final class StateCalls<P, R> {
   }
 
   private long nowMs() {
-    return around.scheduler().elapsedMs(around.clock());
+    return around.elapsedMs();
   }
 }

@@ -33,7 +33,7 @@ public final class FetchApis implements Closeable {
       Workers workers) {
     MetadataCache cache = node.cache();
     AccessControl access = node.access();
-    LongSupplier elapsedMs = () -> around.scheduler().elapsedMs(around.clock());
+    LongSupplier elapsedMs = around::elapsedMs;
     replicas = ReplicaReads.of(node, elapsedMs);
     FetchSessions sessions =
         new FetchSessions(

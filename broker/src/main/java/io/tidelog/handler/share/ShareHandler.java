@@ -71,10 +71,7 @@ final class ShareHandler implements RequestHandler {
     this.shares = new SharePartitions(cache, services, around);
     this.sessions =
         new ShareSessions(
-            shares,
-            cache.limits().sharePartitions(),
-            services::maxSessions,
-            () -> around.scheduler().elapsedMs(around.clock()));
+            shares, cache.limits().sharePartitions(), services::maxSessions, around::elapsedMs);
     cache.addListener(shares);
     node.features().add(shares);
   }

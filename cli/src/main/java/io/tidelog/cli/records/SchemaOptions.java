@@ -8,6 +8,7 @@ import io.tidelog.schemas.format.SchemaException;
 import io.tidelog.schemas.source.Registry;
 import io.tidelog.schemas.source.SchemaSource;
 import io.tidelog.schemas.source.SchemasTopic;
+import io.tidelog.store.SteadyClock;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -99,6 +100,6 @@ final class SchemaOptions {
     sources.add(
         SchemasTopic.through(
             () -> broker.connect(consumer, configs -> new KafkaConsumer<byte[], byte[]>(configs))));
-    return new Schemas(sources, clock);
+    return new Schemas(sources, new SteadyClock(clock, System::nanoTime));
   }
 }

@@ -3,7 +3,7 @@
  *
  * <p>Start reading at: {@link io.tidelog.cli.records.ProduceCommand}.
  *
- * <p>Uses: text, schemas, schemas.format, schemas.source, cli.client, cli.terminal, Jackson,
+ * <p>Uses: store, text, schemas, schemas.format, schemas.source, cli.client, cli.terminal, Jackson,
  * Kafka's clients, picocli.
  *
  * <p>Threads: the main thread. The producer's thread reports acknowledgements.

@@ -10,6 +10,7 @@ import io.tidelog.schemas.format.SchemaException;
 import io.tidelog.schemas.source.Registry;
 import io.tidelog.schemas.source.SchemaSource;
 import io.tidelog.schemas.source.SchemasTopic;
+import io.tidelog.store.SteadyClock;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -102,7 +103,7 @@ public final class Decoders {
 
   private synchronized Schemas shared(InstantSource clock) {
     if (shared == null) {
-      shared = new Schemas(registry, clock);
+      shared = new Schemas(registry, new SteadyClock(clock, System::nanoTime));
     }
     return shared;
   }

@@ -70,7 +70,7 @@ final class Lookups {
   }
 
   CompletableFuture<LogSlice> read(PartitionLog log, long offset, int maxBytes, ReadUpTo bound) {
-    if (services.fetchRate.isExceeded(services.elapsedMs())) {
+    if (Services.isExceeded(services.fetchRate)) {
       return CompletableFuture.completedFuture(LogSlice.EMPTY);
     }
     int limit = Math.max(0, Math.min(maxBytes, MAX_READ_BYTES));
@@ -147,7 +147,7 @@ final class Lookups {
       counters.fetchRequests.increment();
       LogSlice slice = read.run();
       counters.fetchBytes.add(slice.sizeBytes());
-      services.fetchRate.record(slice.sizeBytes(), services.elapsedMs());
+      services.fetchRate.record(slice.sizeBytes());
       return slice;
     } catch (Unknown | LogChangedException repeated) {
       throw repeated;

@@ -22,6 +22,7 @@ import io.tidelog.replica.MetadataCache;
 import io.tidelog.replication.StoredCopy;
 import io.tidelog.store.Platform;
 import io.tidelog.store.Surroundings;
+import io.tidelog.store.Throttle;
 import io.tidelog.tiered.layout.StorageManagers;
 import io.tidelog.tiered.layout.StoreOwner;
 import io.tidelog.tiered.layout.TidelogRemoteStorageManager;
@@ -76,8 +77,8 @@ final class Services implements Closeable {
   final Platform.Pool copiers;
   final Platform.Pool deleters;
   final ScheduledExecutorService timer;
-  final ByteRate copyRate = new ByteRate();
-  final ByteRate fetchRate = new ByteRate();
+  final Throttle copyRate = new Throttle(this::elapsedMs, 0);
+  final Throttle fetchRate = new Throttle(this::elapsedMs, 0);
   final Map<String, Counters> counters = new ConcurrentHashMap<>();
 
   /** Whether a call of the store has failed since its last check. */
@@ -155,8 +156,13 @@ final class Services implements Closeable {
     return around.clock().millis();
   }
 
+  /** Work may start until it is a second ahead of its quota. */
+  static boolean isExceeded(Throttle rate) {
+    return rate.delayMs() > 1000;
+  }
+
   long elapsedMs() {
-    return around.scheduler().elapsedMs(around.clock());
+    return around.elapsedMs();
   }
 
   /** Work that outlives its topic is not counted, because nothing would remove the entry. */

@@ -133,8 +133,8 @@ public final class Tier implements RemoteTier, RemoteProbe, StoredCopy, NodeFeat
   }
 
   private void followQuotas() {
-    services.copyRate.limitTo(quota("remote.log.manager.copy.max.bytes.per.second"));
-    services.fetchRate.limitTo(quota("remote.log.manager.fetch.max.bytes.per.second"));
+    services.copyRate.limitTo((double) quota("remote.log.manager.copy.max.bytes.per.second"));
+    services.fetchRate.limitTo((double) quota("remote.log.manager.fetch.max.bytes.per.second"));
   }
 
   private long quota(String name) {

@@ -66,7 +66,7 @@ final class Uploader {
 
   boolean mayBegin() {
     long nowMs = services.elapsedMs();
-    return nowMs >= nextAttemptMs && !services.copyRate.isExceeded(nowMs);
+    return nowMs >= nextAttemptMs && !Services.isExceeded(services.copyRate);
   }
 
   void retryNow() {
@@ -193,7 +193,7 @@ final class Uploader {
             EpochText.format(checked.epochs()));
     Counters counters = services.countersOf(log.topicPartition().topic());
     counters.copyRequests.increment();
-    services.copyRate.record(segment.segmentSizeInBytes(), services.elapsedMs());
+    services.copyRate.record(segment.segmentSizeInBytes());
     Optional<CustomMetadata> custom;
     try {
       custom =
