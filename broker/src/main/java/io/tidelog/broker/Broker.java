@@ -219,7 +219,7 @@ public final class Broker implements AutoCloseable {
     BrokerHooks.Components components =
         new BrokerHooks.Components(store, node, transactions, groups, metrics);
     Dispatcher routing = apis.dispatcher();
-    Dispatcher dispatcher = hooks.beforeListening(components, routing);
+    Dispatcher dispatcher = hooks.beforeListening(components, startup.forClients(routing));
     Quotas quotas =
         Quotas.over(
             node.cache(),

@@ -62,6 +62,11 @@ abstract class NodeStartup {
   /** The listeners are open. */
   abstract void listening(CombinedNode node, BrokerApis apis) throws IOException;
 
+  /** The dispatcher for the listeners. Startup calls this before {@link #listening}. */
+  Dispatcher forClients(Dispatcher routing) {
+    return routing;
+  }
+
   LogStore openStore(StoreSettings plain, List<NodeFeature.Provider> features) throws IOException {
     StoreSettings storeSettings =
         features.isEmpty()
@@ -189,6 +194,7 @@ abstract class NodeStartup {
     private final ClusterHost host;
     private final ClusterMember member;
     private final NodeIdentity identity;
+    private UntilUnfenced clients;
 
     InCluster(
         BrokerSettings settings,
@@ -248,6 +254,13 @@ abstract class NodeStartup {
     @Override
     void listening(CombinedNode node, BrokerApis apis) throws IOException {
       member.unfence();
+      clients.unfenced();
+    }
+
+    @Override
+    Dispatcher forClients(Dispatcher routing) {
+      clients = new UntilUnfenced(routing);
+      return clients;
     }
   }
 }

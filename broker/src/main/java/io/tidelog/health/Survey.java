@@ -35,6 +35,9 @@ import org.apache.kafka.common.requests.DescribeQuorumRequest;
 
 /** Asks all brokers and the quorum at once. A silent node costs one short wait. */
 public final class Survey {
+  /** The client id of {@code tidelog health}. */
+  public static final String CLIENT_ID = "tidelog-health";
+
   static final String RESERVE = "tidelog.reserved.disk.bytes";
 
   private static final long DEFAULT_RESERVE_BYTES = 64L << 20;

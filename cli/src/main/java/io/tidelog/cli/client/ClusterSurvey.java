@@ -67,7 +67,7 @@ public final class ClusterSurvey implements Survey.Nodes, AutoCloseable {
     NetworkClient client =
         BrokerRequests.client(
             new AdminClientConfig(settings),
-            "tidelog-health",
+            Survey.CLIENT_ID,
             (int) options.timeoutMs(),
             1,
             NetworkReceive.UNLIMITED);
