@@ -2,7 +2,9 @@ package io.tidelog.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.tidelog.testkit.Loopback;
 import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
 import java.net.BindException;
@@ -20,6 +22,7 @@ class SharesByAddressTest {
   @Test
   void without_a_login_the_connections_of_one_address_have_one_share(@TempDir Path directory)
       throws IOException {
+    assumeTrue(Loopback.hasAllAddresses(), Loopback.MISSING);
     Map<String, String> settings =
         Map.of(
             "listeners", "PLAINTEXT://127.0.0.1:0",

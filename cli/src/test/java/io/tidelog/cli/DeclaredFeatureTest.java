@@ -3,12 +3,14 @@ package io.tidelog.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.config.BrokerConfigDef;
 import io.tidelog.config.FeatureSpecs;
+import io.tidelog.testkit.Loopback;
 import io.tidelog.testkit.Ports;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -80,6 +82,7 @@ class DeclaredFeatureTest {
   @Test
   @EnabledOnOs(OS.LINUX) // Other systems have only one loopback address.
   void a_feature_grows_with_its_node_and_reports_from_each_new_one() throws Exception {
+    assumeTrue(Loopback.hasAllAddresses(), Loopback.MISSING);
     int port = Ports.firstOfFree(3);
     String address = "127.0.0.1:" + port;
     Path file = directory.resolve("server.properties");

@@ -2,10 +2,12 @@ package io.tidelog.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.testkit.Loopback;
 import io.tidelog.testkit.Ports;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -55,6 +57,7 @@ class NodeLifeTest {
 
   @BeforeEach
   void choosePorts() throws IOException {
+    assumeTrue(Loopback.hasAllAddresses(), Loopback.MISSING);
     port = Ports.firstOfFree(2);
   }
 

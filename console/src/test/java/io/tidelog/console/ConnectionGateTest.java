@@ -1,10 +1,12 @@
 package io.tidelog.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidelog.console.testing.RawHttp;
 import io.tidelog.console.testing.TestConsole;
 import io.tidelog.testkit.CapturedLog;
+import io.tidelog.testkit.Loopback;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -21,6 +23,7 @@ class ConnectionGateTest {
   @Test
   void silent_connections_make_room_for_a_health_check_and_a_denied_address_is_closed(
       @TempDir Path data) throws IOException {
+    assumeTrue(Loopback.hasAllAddresses(), Loopback.MISSING);
     Map<String, String> settings =
         Map.of(
             ConsoleSettings.METRICS_ADDRESS,

@@ -5,7 +5,9 @@ import static io.tidelog.it.LimitClient.fetch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.tidelog.testkit.Loopback;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -432,6 +434,7 @@ class LimitsIT {
   @Test
   @Order(15)
   void the_reserves_for_other_clients_fit_in_the_heap_too() throws IOException {
+    assumeTrue(Loopback.hasAllAddresses(), Loopback.MISSING);
     for (int host = 2; host < 10; host++) {
       try (LimitClient other = new LimitClient(port, InetAddress.getByName("127.0.0." + host))) {
         String name = "other-" + host + "-";

@@ -4,8 +4,10 @@ import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidelog.testkit.ChildJvm;
+import io.tidelog.testkit.Loopback;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
@@ -70,6 +72,7 @@ final class Guide implements AutoCloseable {
 
   /** Holds a port of 127.A.B.254, so that no other guide takes 127.A.B.*. */
   private static ServerSocket reserveAddresses() throws IOException {
+    assumeTrue(Loopback.hasAllAddresses(), Loopback.MISSING);
     for (int attempt = 1; ; attempt++) {
       int network = ThreadLocalRandom.current().nextInt(0x1000, 0xF000);
       byte[] address = {127, (byte) (network >> 8), (byte) network, (byte) 254};
