@@ -61,4 +61,9 @@ class EndToEndTest extends WithBroker {
       assertThat(Files.exists(directory.resolve(name + "-0"))).isFalse();
     }
   }
+
+  @Override
+  int loops() {
+    return 4;
+  }
 }

@@ -199,4 +199,9 @@ class EveryVersionTest extends WithBroker {
   private static Errors error(PartitionData partition) {
     return Errors.forCode(partition.errorCode());
   }
+
+  @Override
+  int loops() {
+    return 4;
+  }
 }

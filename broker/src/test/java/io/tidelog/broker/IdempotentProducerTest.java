@@ -171,4 +171,9 @@ class IdempotentProducerTest extends WithBroker {
   private static Errors error(InitProducerIdResponseData answer) {
     return Errors.forCode(answer.errorCode());
   }
+
+  @Override
+  int loops() {
+    return 4;
+  }
 }

@@ -218,4 +218,9 @@ class JavaAdminTest extends WithBroker {
   private static void assertFails(KafkaFuture<?> call, Class<? extends Throwable> with) {
     assertThatThrownBy(call::get).hasCauseInstanceOf(with);
   }
+
+  @Override
+  int loops() {
+    return 4;
+  }
 }

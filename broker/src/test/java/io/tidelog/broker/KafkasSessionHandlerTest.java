@@ -171,4 +171,9 @@ class KafkasSessionHandlerTest extends WithBroker {
     int byTopic = one.topic().compareTo(other.topic());
     return byTopic != 0 ? byTopic : Integer.compare(one.partition(), other.partition());
   }
+
+  @Override
+  int loops() {
+    return 4;
+  }
 }

@@ -114,4 +114,9 @@ class RecreatedUnderConsumersTest extends WithBroker {
   private static Errors error(PartitionData partition) {
     return Errors.forCode(partition.errorCode());
   }
+
+  @Override
+  int loops() {
+    return 4;
+  }
 }

@@ -29,9 +29,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A broker on a free port, with its topics within a test's reach. Closing it fails the test if one
- * of its event loops has made a blocking disk call.
+ * of its event loops has made a blocking disk call. By default it has four loops, as with eight
+ * processors.
  */
 final class TestBroker implements Closeable {
+  private static final String LOOPS = "num.network.threads";
   private static final int PATIENCE_S = 20;
 
   private final Broker broker;
@@ -88,7 +90,10 @@ final class TestBroker implements Closeable {
       throws IOException {
     LoopGuard guard = new LoopGuard();
     return new TestBroker(
-        Broker.start(settings, guard.watch(around), hooks),
+        Broker.start(
+            settings.with(LOOPS, settings.explicit().getOrDefault(LOOPS, "4")),
+            guard.watch(around),
+            hooks),
         around.disk(),
         settings.dataDirectories(),
         guard);

@@ -17,8 +17,15 @@ abstract class WithBroker {
 
   @BeforeEach
   void start() throws IOException {
-    broker = TestBroker.start(BrokerSettings.embedded(directory).with("num.network.threads", "1"));
+    broker =
+        TestBroker.start(
+            BrokerSettings.embedded(directory).with("num.network.threads", "" + loops()));
     client = broker.dataClient();
+  }
+
+  /** A test that does not count on that order returns four. */
+  int loops() {
+    return 1;
   }
 
   @AfterEach

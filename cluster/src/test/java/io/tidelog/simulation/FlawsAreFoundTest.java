@@ -21,6 +21,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** The simulation can fail: it finds each rule that is taken out of the brokers. */
 @Tag("long")
+@Tag("simulated")
 class FlawsAreFoundTest {
   private static final int MAX_SEEDS = Integer.getInteger("sim.seeds", 1000);
 

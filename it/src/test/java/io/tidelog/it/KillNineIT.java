@@ -19,7 +19,6 @@ import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -35,7 +34,6 @@ class KillNineIT {
 
   /** In the gate, {@code CrashLoopIT} and {@code ExactlyOnceIT} kill brokers under load. */
   @Test
-  @Tag("long")
   void every_acknowledged_record_is_there_once_and_in_order_after_repeated_kills()
       throws Exception {
     SplittableRandom random = new SplittableRandom(20);

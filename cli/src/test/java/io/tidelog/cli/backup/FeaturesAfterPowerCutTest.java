@@ -24,7 +24,6 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
@@ -114,7 +113,6 @@ class FeaturesAfterPowerCutTest {
   }
 
   @Test
-  @Tag("long")
   void all_three_continue_after_a_cut_before_any_sync() throws IOException {
     record Cut(DiskCall before, SimDisk disk, int lastId) {}
     SimDisk disk = new SimDisk(1, InstantSource.system());

@@ -5,6 +5,7 @@ import static io.tidelog.it.cluster.NumberLoad.JAVA_IDEMPOTENT;
 import static io.tidelog.it.cluster.NumberProducer.PARTITIONS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.it.LargeMachine;
 import io.tidelog.it.Prerequisite;
 import io.tidelog.it.cluster.ProcessCluster.Program;
 import java.io.IOException;
@@ -31,7 +32,8 @@ import org.apache.kafka.common.TopicPartitionInfo;
 
 /**
  * A single node or a cluster under a {@link NumberLoad} and a {@link HealthWatch}, whose nodes are
- * all killed at once. A seed repeats the choices but not the timing.
+ * all killed at once. A seed repeats the choices but not the timing. This build runs node 1 as on a
+ * {@link LargeMachine}.
  */
 final class CrashLoop implements AutoCloseable {
   private static final int MAX_IN_FLIGHT = 5;
@@ -75,6 +77,13 @@ final class CrashLoop implements AutoCloseable {
             Map<String, String> settings = super.settingsOf(id);
             configure.accept(settings);
             return settings;
+          }
+
+          @Override
+          protected List<String> jvmOptions(Program program, int id) throws IOException {
+            return program == Program.TIDELOG && id == 1
+                ? LargeMachine.options(nodes > 1)
+                : super.jvmOptions(program, id);
           }
         };
   }
@@ -159,6 +168,16 @@ final class CrashLoop implements AutoCloseable {
 
     int early = isLastLate ? ids.size() - 1 : ids.size();
     restart(program, order.subList(0, early), order.subList(early, ids.size()), killedNanos);
+  }
+
+  ProcessCluster cluster() {
+    return cluster;
+  }
+
+  /** Waits until the clients work without a killed node, and then starts it as this build. */
+  void bringBack(int id) throws Exception {
+    awaitClients(System.nanoTime());
+    restart(Program.TIDELOG, List.of(id), List.of(), System.nanoTime());
   }
 
   private void restart(Program program, List<Integer> early, List<Integer> late, long sinceNanos)

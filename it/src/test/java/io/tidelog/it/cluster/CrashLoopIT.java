@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.it.cluster.ProcessCluster.Program;
 import java.nio.file.Path;
-import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -36,14 +35,13 @@ class CrashLoopIT {
   }
 
   @Test
-  @Tag("long")
   void a_single_node_keeps_each_record_exactly_once(
       @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path root) {
     crashRepeatedly(root, 1);
   }
 
   private static void crashRepeatedly(Path root, int nodes) {
-    Program program = Program.valueOf(PROGRAM.toUpperCase(Locale.ROOT));
+    Program program = Program.named(PROGRAM);
     CrashLoop loop = new CrashLoop(root, nodes, SEED);
     try (loop) {
       loop.start(program);

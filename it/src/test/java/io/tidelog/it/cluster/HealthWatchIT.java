@@ -20,7 +20,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A {@link HealthWatch} with the real command and a single node. */
-@Tag("long")
 @Tag("cluster")
 class HealthWatchIT {
   private static final int RECORDS = 20;

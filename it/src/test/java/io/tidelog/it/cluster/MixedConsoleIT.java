@@ -43,7 +43,7 @@ class MixedConsoleIT {
   private String console;
 
   @ParameterizedTest
-  @EnumSource(names = {"KAFKA", "E6884C6C"})
+  @EnumSource(names = {"KAFKA", "RELEASE_0_2"})
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
   void the_console_shows_and_changes_what_another_program_has(
       Program peer, @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path root) throws Exception {
@@ -56,7 +56,7 @@ class MixedConsoleIT {
       settings.put("tidelog.console.writable", "true");
       cluster.launch(Program.TIDELOG, 1, settings, List.of());
       cluster.awaitReady(1);
-      if (peer == Program.E6884C6C) {
+      if (peer == Program.RELEASE_0_2) {
         FeatureUpdate off = new FeatureUpdate((short) 0, FeatureUpdate.UpgradeType.SAFE_DOWNGRADE);
         cluster
             .admin()

@@ -134,7 +134,7 @@ class MixedSharesIT {
   void share_groups_can_be_turned_on_only_when_the_last_released_node_is_upgraded()
       throws Exception {
     try (ProcessCluster cluster = cluster()) {
-      cluster.start(Program.E6884C6C, 1, 2);
+      cluster.start(Program.RELEASE_0_2, 1, 2);
       assertThat(enable(cluster)).contains("Upgrade every node");
       cluster.stop(1);
       cluster.start(Program.TIDELOG, 1);

@@ -90,7 +90,7 @@ class MixedTieredIT {
         Map.of("tidelog.remote.location", root.resolve("store").toUri().toString());
     List<NewTopic> tiered = List.of(new NewTopic("t", 1, (short) 1).configs(TieredTopic.CONFIGS));
     try (ProcessCluster cluster = new ProcessCluster(root, 1, settings)) {
-      cluster.start(Program.E6884C6C, 1, 2);
+      cluster.start(Program.RELEASE_0_2, 1, 2);
       cluster.stop(1);
       cluster.start(Program.TIDELOG, 1);
 

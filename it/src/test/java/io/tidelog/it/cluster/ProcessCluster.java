@@ -36,13 +36,26 @@ public class ProcessCluster extends ClusterHarness implements AutoCloseable {
 
   public enum Program {
     TIDELOG,
-    /** The {@link ReleasedBuild} of this commit. */
-    E6884C6C,
-    /** The {@link ReleasedBuild} of this commit. */
-    BF7BE024,
-    /** The {@link ReleasedBuild} of this commit. */
-    CFA99913,
-    KAFKA
+    RELEASE_0_2,
+    RELEASE_0_3,
+    RELEASE_0_4,
+    RELEASE_0_5,
+    KAFKA;
+
+    /** Reads "tidelog", "kafka" or a release such as "0.4". */
+    public static Program named(String name) {
+      return valueOf(name.replaceFirst("(\\d+)\\.", "RELEASE_$1_").toUpperCase(Locale.ROOT));
+    }
+
+    private String classPath() throws IOException {
+      return switch (this) {
+        case TIDELOG, KAFKA -> System.getProperty("java.class.path");
+        case RELEASE_0_2 -> ReleasedBuild.jar("e6884c6c").toString();
+        case RELEASE_0_3 -> ReleasedBuild.jar("bf7be024").toString();
+        case RELEASE_0_4 -> ReleasedBuild.jar("cfa99913").toString();
+        case RELEASE_0_5 -> ReleasedBuild.jar("88343cd8").toString();
+      };
+    }
   }
 
   /** Where the nodes run. */
@@ -105,13 +118,9 @@ public class ProcessCluster extends ClusterHarness implements AutoCloseable {
               "kafka.Kafka",
               properties.toString()));
     } else {
-      String classPath =
-          program == Program.TIDELOG
-              ? System.getProperty("java.class.path")
-              : ReleasedBuild.jar(program.name().toLowerCase(Locale.ROOT)).toString();
-      command.addAll(
-          ChildJvm.commandOn(
-              classPath, "-Xmx256m", "io.tidelog.cli.Tidelog", "serve", properties.toString()));
+      command.addAll(List.of(ChildJvm.java().toString(), "-cp", program.classPath()));
+      command.addAll(jvmOptions(program, id));
+      command.addAll(List.of("io.tidelog.cli.Tidelog", "serve", properties.toString()));
     }
     running.put(
         id,
@@ -119,6 +128,13 @@ public class ProcessCluster extends ClusterHarness implements AutoCloseable {
             .redirectErrorStream(true)
             .redirectOutput(ProcessBuilder.Redirect.appendTo(logFile(id).toFile()))
             .start());
+  }
+
+  /** For a node that runs this build or a release. */
+  protected List<String> jvmOptions(Program program, int id) throws IOException {
+    List<String> options = new ArrayList<>(ChildJvm.QUICK_STARTUP);
+    options.add("-Xmx256m");
+    return options;
   }
 
   /** In this JVM, which saves starting another. */

@@ -12,6 +12,7 @@ import io.tidelog.it.cluster.ProcessCluster.Program;
 import io.tidelog.registry.store.Nodes;
 import io.tidelog.schemas.source.Registry;
 import io.tidelog.testkit.Ports;
+import io.tidelog.testkit.Sample;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -47,11 +48,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Eight clients register on three nodes, which are killed or upgraded. */
-@Tag("long")
 @Tag("cluster")
 class RegistryClusterIT {
   private static final int CLIENTS = 8;
-  private static final int KILLS = Integer.getInteger("tidelog.rounds", 4);
+  private static final int KILLS = Integer.getInteger("tidelog.rounds", Sample.isLongRun() ? 4 : 2);
 
   @TempDir Path root;
 
@@ -168,6 +168,7 @@ class RegistryClusterIT {
   }
 
   @Test
+  @Timeout(value = 10, unit = TimeUnit.MINUTES)
   void no_id_is_given_twice_and_no_version_is_lost_through_kills_compaction_and_a_restore()
       throws Exception {
     for (int id = 1; id <= 3; id++) {
@@ -334,6 +335,7 @@ class RegistryClusterIT {
 
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
+  @Tag("long")
   void no_id_changes_or_is_given_twice_while_a_cluster_of_release_04_is_upgraded()
       throws Exception {
     for (int id = 1; id <= 3; id++) {
@@ -341,7 +343,7 @@ class RegistryClusterIT {
     }
     try (ProcessCluster cluster =
         new ProcessCluster(root, 3, Map.of("auto.leader.rebalance.enable", "false"))) {
-      start(Program.CFA99913, cluster, 1, 2, 3);
+      start(Program.RELEASE_0_4, cluster, 1, 2, 3);
       soon().ignoreExceptions().until(() -> partition(cluster).isr().size() == 3);
       List<Integer> replicas = partition(cluster).replicas().stream().map(Node::id).toList();
       ExecutorService threads = Executors.newFixedThreadPool(CLIENTS);
@@ -354,13 +356,13 @@ class RegistryClusterIT {
         restart(Program.TIDELOG, cluster, replicas.get(1));
         awaitRegistrations(clients);
         // The upgraded node leads, also while the last old node is down.
-        restart(Program.CFA99913, cluster, replicas.get(0));
+        restart(Program.RELEASE_0_4, cluster, replicas.get(0));
         assertThat(partition(cluster).leader().id()).isEqualTo(replicas.get(1));
         awaitRegistrations(clients);
         restart(Program.TIDELOG, cluster, replicas.get(2));
         assertThat(cluster.stop(replicas.get(0))).isZero();
         awaitRegistrations(clients);
-        start(Program.CFA99913, cluster, replicas.get(0));
+        start(Program.RELEASE_0_4, cluster, replicas.get(0));
         soon().ignoreExceptions().until(() -> partition(cluster).isr().size() == 3);
         // The old node leads again.
         restart(Program.TIDELOG, cluster, replicas.get(1));

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.it.Queues;
 import io.tidelog.it.cluster.ProcessCluster.Program;
+import io.tidelog.testkit.Sample;
 import io.tidelog.testkit.kafka.TestClients;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -38,10 +39,10 @@ import org.junit.jupiter.api.io.TempDir;
  * SIGKILL for the leader of a share partition, its share coordinator, the group coordinator and the
  * leader of the dead letters in turn, on three nodes under load.
  */
-@Tag("long")
 @Tag("cluster")
 class ShareKillLoopIT {
-  private static final int ROUNDS = Integer.getInteger("tidelog.share.kills", 4);
+  private static final int ROUNDS =
+      Integer.getInteger("tidelog.share.kills", Sample.isLongRun() ? 4 : 2);
   private static final int PARTITIONS = 3;
   private static final int PROGRESS = 60;
 

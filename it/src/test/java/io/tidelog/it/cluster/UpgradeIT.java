@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class UpgradeIT {
   /** The crash at the end makes this build recover from files that the release wrote. */
   @ParameterizedTest
-  @EnumSource(names = {"BF7BE024", "CFA99913"})
+  @EnumSource(names = {"RELEASE_0_3", "RELEASE_0_4"})
   void a_release_is_upgraded_under_all_exactly_once_clients_and_then_survives_a_crash(
       Program release, @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path root) throws Exception {
     try (CrashLoop nodes = new CrashLoop(root, 3, 1)) {
@@ -42,7 +42,11 @@ class UpgradeIT {
 
   /** The nodes are configured by IP address. Only 0.4 needs the reverse name in the certificate. */
   @ParameterizedTest
-  @CsvSource({"BF7BE024, 127.0.0.1", "CFA99913, 127.0.0.1 localhost"})
+  @CsvSource({
+    "RELEASE_0_3, 127.0.0.1",
+    "RELEASE_0_4, 127.0.0.1 localhost",
+    "RELEASE_0_5, 127.0.0.1"
+  })
   void a_release_is_upgraded_with_sasl_ssl_between_the_nodes(
       Program release, String hosts, @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path root)
       throws Exception {
@@ -98,7 +102,7 @@ class UpgradeIT {
   void e6884c6c_is_upgraded_under_load_and_supplies_a_lost_segment(
       @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path root) throws Exception {
     try (ClusterUnderLoad nodes = new ClusterUnderLoad(root, Map.of())) {
-      nodes.start(Program.E6884C6C);
+      nodes.start(Program.RELEASE_0_2);
       eventually().until(() -> nodes.input(0).segmentsOn(1).size() > 3);
       for (int id = 1; id <= 3; id++) {
         assertThat(nodes.cluster().stop(id)).as("the exit code of node %d", id).isZero();

@@ -28,7 +28,7 @@ class PowerCutTrial {
 
   /** Kafka shows that the test is fair, and release 0.4 that it can fail. */
   private static final Map<String, Program> PROGRAMS =
-      Map.of("tidelog", Program.TIDELOG, "kafka", Program.KAFKA, "0.4", Program.CFA99913);
+      Map.of("tidelog", Program.TIDELOG, "kafka", Program.KAFKA, "0.4", Program.RELEASE_0_4);
 
   private static final int MAX_FSYNC_SETUPS = 4;
 

@@ -68,6 +68,7 @@ public abstract class ClusterHarness {
     settings.put("transaction.state.log.min.isr", voters > 2 ? "2" : "1");
     settings.put("transaction.state.log.num.partitions", "3");
     settings.put("group.initial.rebalance.delay.ms", "0");
+    settings.put("num.network.threads", "4"); // The default with eight processors.
     settings.putAll(common);
     return settings;
   }
