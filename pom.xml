@@ -68,6 +68,7 @@
     <test.fork.timeout.seconds>1800</test.fork.timeout.seconds>
     <!-- Runs that overlap need different names for their directories. -->
     <test.run>surefire</test.run>
+    <it.run>failsafe</it.run>
     <!-- Whether a jar contains its provided dependencies, so that its SBOM must list them. -->
     <bundles.provided>false</bundles.provided>
   </properties>
@@ -253,6 +254,7 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
+            <reportsDirectory>${project.build.directory}/${it.run}-reports</reportsDirectory>
             <forkedProcessTimeoutInSeconds>${test.fork.timeout.seconds}</forkedProcessTimeoutInSeconds>
             <environmentVariables><AWS_EC2_METADATA_DISABLED>true</AWS_EC2_METADATA_DISABLED></environmentVariables>
             <runOrder>reversealphabetical</runOrder>

@@ -40,11 +40,15 @@ use_last_build() {
 # report_files PATTERN: the files of the reports that have such a name.
 report_files() { find ./*/target/*-reports -type f -name "$1" 2>/dev/null | grep -E "$reports/" || true; }
 
-# Lists what was skipped, one line each, with the install command. A skip fails the run if CI=true.
+# note_skipped LINES: for the list at the end of the outermost ./dev.
+note_skipped() { [ -z "$1" ] || { mkdir -p target; echo "$1" >>"$TIDELOG_SKIPPED"; }; }
+
+# Lists what was skipped, each with its reason. A skip fails the run if CI=true.
 report_skipped() {
-  [ -n "$1" ] || return 0
+  [ -e "$TIDELOG_SKIPPED" ] || return 0
   say "skipped:"
-  echo "$1" >&2
+  sort -u "$TIDELOG_SKIPPED" | sed 's/^/  /' >&2
+  rm "$TIDELOG_SKIPPED"
   [ -z "${missing:-}" ] || say "install what is missing with: sudo apt-get install$missing (Debian's package names)"
   [ "${CI:-}" != true ] || { say "a skip is a failure when CI=true"; exit 1; }
 }
@@ -57,25 +61,51 @@ skipped_tests() {
                    sub(/.*classname="[a-z.]*/, "", test); sub(/".*/, "", test) }
     /<skipped/ { is_skipped = 1; why = "no reason given" }
     is_skipped && sub(/.*Assumption failed: /, "") { why = $0; sub(/".*/, "", why) }
-    is_skipped && /<\/testcase>/ { print "  " test (name == "" ? "" : "." name) ": " why; is_skipped = 0 }
+    is_skipped && /<\/testcase>/ { print test (name == "" ? "" : "." name) ": " why; is_skipped = 0 }
   ' /dev/null | sort
 }
 
-# Runs the tests that these Maven arguments select, and ends with what was skipped.
+# Runs the tests that these Maven arguments select, and notes what was skipped.
 run_tests() {
   local status=0
   report_files '*' | xargs rm -f
   [ "${goals[0]}" != verify ] || rm -rf it/target/shared-kafka
   maven "${goals[@]}" "$@" || status=$?
-  report_skipped "$(skipped_tests)"
+  note_skipped "$(skipped_tests)"
   return $status
 }
 
 # run_named CLASSES ARGUMENT...: Surefire and Failsafe would each run any class that is named.
-run_named() { run_tests -Dtest="$1,!*IT,!*Trial" -Dit.test="$1,!*Test" -DexcludedGroups= "${@:2}"; }
+run_named() {
+  install_tools_for "$(test_files '' "$1")"
+  run_tests -Dtest="$1,!*IT,!*Trial" -Dit.test="$1,!*Test" -DexcludedGroups= "${@:2}"
+}
 
-# Lists the test classes of a module. Maven would otherwise also test the modules that it needs.
-classes_of() { (cd "$1/src/test/java" && find io -name '*Test.java' | paste -sd, -); }
+# For unit tests: Maven packages nothing, and compiles only the edited files, not their callers.
+compile_only_edits() {
+  local list sources
+  goals=(test -Dmaven.compiler.useIncrementalCompilation=false -Dsurefire.failIfNoSpecifiedTests=false)
+  # With an empty list of its inputs, the next ordinary build compiles the whole module, and those that use it.
+  for list in */target/maven-status/maven-compiler-plugin/*/*/inputFiles.lst; do
+    case $list in */testCompile/*) sources=${list%%/*}/src/test/java ;; *) sources=${list%%/*}/src/main/java ;; esac
+    [ -z "$(find "$sources" -newer "$list" 2>/dev/null)" ] || : >"$list"
+  done
+}
+
+# test_files [MODULE [NAMES]]: the sources of the test classes. NAMES are patterns, as Surefire takes them.
+test_files() {
+  local patterns
+  patterns=$(tr , '\n' <<<"${2:-*}" | sed 's/#.*//; s/[.]java$//; s/^$/*/; s/[*]/.*/g; s|.*|/&[.]java$|')
+  # shellcheck disable=SC2086 # without a module, a pattern
+  find ${1:-*}/src/test/java -name '*Test.java' -o -name '*IT.java' | grep "$patterns" | sort || true
+}
+
+# Each takes test files, and prints a list for Maven.
+modules_of() { cut -d / -f 1 <<<"$1" | sort -u | paste -sd, -; }
+classes_in() { cut -d / -f 5- <<<"$1" | paste -sd, -; }
+
+# Lists the unit tests of a module. Maven would otherwise also test the modules that it needs.
+classes_of() { classes_in "$(test_files "$1" '*Test')"; }
 
 # Prints the end of the log of each test class that failed, or that has no report because its JVM ended.
 print_failed_logs() {
@@ -101,8 +131,10 @@ run_tests_quietly() {
 
 # run_tagged TAG ARGUMENT...: also names the classes, or Surefire would load all and start JVMs in every module.
 run_tagged() {
-  local classes
-  classes=$(grep -rlF "Tag(\"$1\")" ./*/src/test/java | sed 's|.*/java/||' | paste -sd, -)
-  [ -n "$classes" ] || give_up "no test has the tag '$1'"
+  local files classes
+  files=$(test_files | xargs grep -lF "Tag(\"$1\")" || true)
+  [ -n "$files" ] || give_up "no test has the tag '$1'"
+  install_tools_for "$files"
+  classes=$(classes_in "$files")
   run_tests_quietly -Dgroups="$1" -Dtest="$classes,!*IT,!*Trial" -Dit.test="$classes,!*Test,!*Trial" "${@:2}"
 }

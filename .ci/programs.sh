@@ -41,10 +41,45 @@ install_packages() {
   missing="$missing ${absent[*]%:service}"
 }
 
-# The clients that the tests run besides Java's. A test is skipped if its client is missing.
-install_clients() {
+# with_helpers FILES: these test files, and the other test sources of their modules that they name, directly or not.
+with_helpers() {
+  local module
+  for module in $(modules_of "$1" | tr , ' '); do
+    find "$module/src/test/java" -name '*.java' | SELECTED=$1 awk '
+      BEGIN { split(ENVIRON["SELECTED"], files, "\n"); for (i in files) is_selected[files[i]] = 1 }
+      $0 in is_selected { queue[count++] = $0; next }
+      { name = $0; gsub(/.*\/|[.]java$/, "", name); unread[name] = unread[name] " " $0 }
+      END {
+        for (next_file = 0; next_file < count; next_file++) {
+          print (file = queue[next_file])
+          while ((getline line <file) > 0) {
+            if (line ~ /^ *(\/?[*]|\/\/)/) continue
+            for (w = split(line, words, /[^A-Za-z0-9_]+/); w > 0; w--) if (words[w] in unread) {
+              for (i = split(unread[words[w]], files, " "); i > 0; i--) queue[count++] = files[i]
+              delete unread[words[w]]
+            }
+          }
+          close(file)
+        }
+      }'
+  done
+}
+
+# install_tools_for FILES: installs what these test files ask for. A test is skipped if its tool is missing.
+install_tools_for() {
+  local asked
+  asked=$(with_helpers "$1" | xargs grep -ohF -f <(awk '!/^#/ { print $3 }' it/debian-packages) \
+    -e S3Server.isInstalled -e target/python/ /dev/null | sort -u)
+  [ -n "$asked" ] || return 0
+  install_packages < <(grep -F "$asked" it/debian-packages)
+  [[ $asked != *Prerequisite.NODE* ]] || install_node_clients
+  [[ $asked != *S3Server* ]] || install_s3_server
+  [[ $asked != *target/python/* ]] || install_newest_python_client
+}
+
+install_node_clients() {
   local pinned=it/src/test/node installed=it/target/node
-  install_packages <it/debian-packages
+  install_packages <<<'npm npm'
   command -v npm >/dev/null || return 0
   mkdir -p $installed
   cp $pinned/*.mjs $installed/
@@ -76,6 +111,8 @@ install_programs() {
 install_s3_server() { install_programs it/target/seaweedfs seaweedfs=4.18; }
 
 install_helm() { install_programs it/target/helm kubernetes-helm=4.2.0; }
+
+install_ruff() { install_programs it/target/ruff ruff=0.16.9; }
 
 # In a subshell, so that this Python stays off the PATH.
 install_newest_python_client() (

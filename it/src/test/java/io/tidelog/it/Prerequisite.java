@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -11,46 +12,60 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A program that some tests need and that only root can install. Without it these tests are
- * skipped. {@code ./dev test} lists them at its end, and fails if {@code CI=true}.
+ * A program that some tests need; {@code it/debian-packages} has its packages. Without it these
+ * tests are skipped. {@code ./dev test} lists them at its end, and fails if {@code CI=true}.
  */
 public enum Prerequisite {
-  KCAT("kcat", isOnPath("kcat")),
-  CURL("curl", isOnPath("curl")),
-  STRACE("strace", isOnPath("strace")),
-  PROMETHEUS("Prometheus", isOnPath("prometheus") && isOnPath("promtool")),
-  PYTHON_CLIENTS(
-      "the Python clients",
-      Stream.of("confluent_kafka", "kafka", "lz4", "snappy", "zstandard")
-          .allMatch(module -> Files.exists(Path.of("/usr/lib/python3/dist-packages", module)))),
-  PYTEST("pytest", Files.exists(Path.of("/usr/lib/python3/dist-packages/pytest"))),
-  KERBEROS(
-      "the Kerberos modules of librdkafka and Python",
-      Stream.of(
-              "/usr/share/doc/libsasl2-modules-gssapi-mit", "/usr/lib/python3/dist-packages/gssapi")
-          .allMatch(path -> Files.exists(Path.of(path)))),
-  PID_NAMESPACES("permission to run unshare --pid", succeeds(asProcessOne("true"))),
-  NETWORK_NAMESPACES(
-      "iproute2, nftables and permission to run unshare --net",
-      succeeds(
-          inOwnNetwork(
-              "sh",
-              "-ec",
-              "ip link add br0 type bridge; ip link add to1 type veth; nft add table ip t;"
-                  + " tc qdisc add dev to1 root tbf rate 1mbit burst 16k latency 1s"))),
-  NODE("the Node clients", Files.exists(NodeClients.DIRECTORY.resolve("installed.json")));
+  KCAT,
+  CURL,
+  STRACE,
+  PROMETHEUS,
+  PYTHON_CLIENTS,
+  PYTEST,
+  KERBEROS,
+  /** What the Python client needs for Avro, Protobuf and JSON Schema. */
+  SERIALIZERS,
+  PID_NAMESPACES,
+  NETWORK_NAMESPACES,
+  NODE;
 
-  private final String description;
-  private final boolean isInstalled;
-
-  Prerequisite(String description, boolean isInstalled) {
-    this.description = description;
-    this.isInstalled = isInstalled;
+  /** Skips the calling test, with the command that installs what is missing. */
+  public void require() {
+    List<String> missing = missingPackages();
+    assumeTrue(missing.isEmpty(), "needs sudo apt-get install " + String.join(" ", missing));
+    switch (this) {
+      case PID_NAMESPACES ->
+          assumeTrue(succeeds(asProcessOne("true")), "needs permission to run unshare --pid");
+      case NETWORK_NAMESPACES ->
+          assumeTrue(canShapeTraffic(), "needs permission to run unshare --net");
+      case NODE ->
+          assumeTrue(
+              Files.exists(NodeClients.DIRECTORY.resolve("installed.json")),
+              "needs the Node clients, which ./dev test installs");
+      default -> {}
+    }
   }
 
-  /** Skips the calling test if the program is missing. */
-  public void require() {
-    assumeTrue(isInstalled, "needs " + description);
+  private List<String> missingPackages() {
+    try (Stream<String> lines = Files.lines(Path.of("debian-packages"))) {
+      return lines
+          .filter(line -> line.endsWith(" Prerequisite." + name()))
+          .map(line -> line.split(" "))
+          .filter(row -> !Files.exists(Path.of(row[1])) && !isOnPath(row[1]))
+          .map(row -> row[0].replace(":service", ""))
+          .toList();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static boolean canShapeTraffic() {
+    return succeeds(
+        inOwnNetwork(
+            "sh",
+            "-ec",
+            "ip link add br0 type bridge; ip link add to1 type veth; nft add table ip t;"
+                + " tc qdisc add dev to1 root tbf rate 1mbit burst 16k latency 1s"));
   }
 
   /** The command that runs another as process 1 of a new PID namespace. */

@@ -76,7 +76,7 @@ class SchemaRegistryIT {
 
   @BeforeAll
   static void start() throws Exception {
-    assumeTrue(Files.exists(Path.of("/usr/bin/protoc")), "needs protoc");
+    Prerequisite.SERIALIZERS.require();
     try (Stream<Path> files = Files.walk(SCHEMAS)) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {
         try (InputStream in = Files.newInputStream(file)) {
@@ -176,7 +176,7 @@ class SchemaRegistryIT {
     Path newPython = Path.of("target/python/bin/python").toAbsolutePath();
     assumeTrue(
         Files.exists(newPython),
-        "needs the Python client from conda-forge, which ./dev test long installs");
+        "needs the Python client from conda-forge, which ./dev test installs with micromamba");
     Prerequisite.NODE.require();
     Prerequisite.PYTHON_CLIENTS.require();
     String python = Path.of("src/test/python/registry.py").toAbsolutePath().toString();

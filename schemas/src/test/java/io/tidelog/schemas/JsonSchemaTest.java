@@ -101,7 +101,7 @@ class JsonSchemaTest {
   @Test
   void the_public_test_suite_agrees_except_on_remote_references() throws IOException {
     Path suite = Path.of("/usr/share/json-schema-test-suite/tests");
-    assumeTrue(Files.exists(suite), "needs json-schema-test-suite");
+    assumeTrue(Files.exists(suite), "needs sudo apt-get install json-schema-test-suite");
     List<String> wrong = new ArrayList<>();
     int count = 0;
     for (String draft : List.of("4", "6", "7")) {

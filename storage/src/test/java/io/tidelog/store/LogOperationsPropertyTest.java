@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.testkit.Property;
+import io.tidelog.testkit.Sample;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -19,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("simulated")
 class LogOperationsPropertyTest {
-  private static final int RUNS = 150;
+  private static final int RUNS = Sample.isLongRun() ? 2400 : 150;
   private static final int OPERATIONS = 80;
 
   @ParameterizedTest

@@ -27,7 +27,7 @@ public final class S3Server implements AutoCloseable {
 
   /** The reason for skipping a test. */
   public static final String MISSING =
-      "SeaweedFS is missing; ./dev test installs it with micromamba";
+      "needs micromamba create -p ./it/target/seaweedfs -c conda-forge seaweedfs=4.18";
 
   private static final String HOST = "127.0.0.1";
 

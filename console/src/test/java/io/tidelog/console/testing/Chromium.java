@@ -27,7 +27,9 @@ final class Chromium {
   static ChromeDriver start() {
     Optional<Path> browser = onPath("chromium").or(() -> onPath("chromium-browser"));
     Optional<Path> driver = onPath("chromedriver");
-    assumeTrue(browser.isPresent() && driver.isPresent(), "needs chromium and chromium-driver");
+    assumeTrue(
+        browser.isPresent() && driver.isPresent(),
+        "needs sudo apt-get install chromium chromium-driver");
     SELENIUM.setLevel(Level.SEVERE);
     ChromeOptions options = new ChromeOptions();
     options.setBinary(browser.get().toFile());

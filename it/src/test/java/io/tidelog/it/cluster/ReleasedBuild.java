@@ -74,7 +74,7 @@ public final class ReleasedBuild {
     String archive = checkout.resolve("sources.tar").toString();
     assumeTrue(
         succeeds(Path.of(".."), checkout, "git", "archive", "--output", archive, commit),
-        "needs git and a clone whose history has commit " + commit);
+        "needs git and a clone whose history has commit " + commit + ": git fetch --unshallow");
     if (!succeeds(checkout, checkout, "tar", "-xf", archive)
         || !succeeds(
             checkout,

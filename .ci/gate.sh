@@ -1,0 +1,40 @@
+# shellcheck shell=bash disable=SC2154 # the files of ./dev share their variables
+# The gate. ./dev sources this file, in the root of the checkout.
+
+idle_groups=()
+# Such tests can be without a core for minutes, so only the time limit of a whole module applies.
+untimed=-Djunit.jupiter.execution.timeout.mode=disabled
+
+# in_idle_time NICENESS COMMAND...: starts work without deadlines, for the time in which other steps leave a core idle.
+in_idle_time() {
+  set -m
+  nice -n "$@" </dev/null &
+  idle_groups+=("$!")
+  set +m
+}
+
+await_idle_work() {
+  local group status=0
+  for group in "${idle_groups[@]}"; do wait "$group" || status=$?; done
+  idle_groups=()
+  return $status
+}
+
+stop_idle_work() { [ ${#idle_groups[@]} -eq 0 ] || kill -- "${idle_groups[@]/#/-}" 2>/dev/null || true; }
+
+# run_gate -Dkey=value...: the cheapest step comes first.
+run_gate() {
+  install_tools_for "$(test_files | xargs grep -L '^@Tag("long")')"
+  ./dev check quick
+  in_idle_time 10 ./dev lint quick
+  in_idle_time 19 sh -c './dev --built test tag=simulated "$@" && ./dev --built test-rules quick "$@"' sh $untimed "$@"
+  run_tests_quietly -Pbench -DexcludedGroups=long,check,simulated "$@"
+  JAVA_HOME=$users_java_home ./dev --built test-newest quick
+  if conformance/loopback-only true 2>/dev/null; then
+    conformance/run sample
+  else
+    note_skipped "Kafka's own tests: needs Linux, iproute2 and permission to run unshare --net"
+  fi
+  await_idle_work
+  say "no test of the gate has failed, after $SECONDS s"
+}
