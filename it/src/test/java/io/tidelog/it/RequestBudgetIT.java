@@ -25,9 +25,9 @@ class RequestBudgetIT {
   /** The measured counts, with 30 to 40 spare bytes. Lower a budget when its count falls. */
   private static final Map<String, Cost> BUDGETS =
       Map.of(
-          "produce-1k", new Cost(3_820, 4, 12),
-          "five-pipelined-1k", new Cost(17_270, 5, 20),
-          "idempotent-16k", new Cost(3_920, 4, 12),
+          "produce-1k", new Cost(3_800, 4, 12),
+          "five-pipelined-1k", new Cost(17_190, 5, 20),
+          "idempotent-16k", new Cost(3_904, 4, 12),
           "fetch-16k", new Cost(3_540, 4, 9),
           "fetch-64k", new Cost(3_630, 7, 10),
           "session-16k", new Cost(3_310, 4, 9));

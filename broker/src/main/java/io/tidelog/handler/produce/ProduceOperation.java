@@ -52,7 +52,7 @@ final class ProduceOperation implements AppendQueue.Entry {
   private final Transactions transactions;
   private final PeerFaults faults;
   private final ProduceResponseData response = new ProduceResponseData();
-  private final List<PartitionAppend> appends = new ArrayList<>();
+  private final ArrayList<PartitionAppend> appends = new ArrayList<>(0);
   private final AccessControl access;
   private final AppendQueue queue;
   private final MetadataCache cache;
@@ -167,6 +167,7 @@ final class ProduceOperation implements AppendQueue.Entry {
               .setTopicId(topic.topicId())
               .setPartitionResponses(new ArrayList<>(topic.partitionData().size()));
       response.responses().add(topicResponse);
+      appends.ensureCapacity(appends.size() + topic.partitionData().size());
       Boolean mayWrite = null;
       for (PartitionProduceData partition : topic.partitionData()) {
         PartitionLookup found =
