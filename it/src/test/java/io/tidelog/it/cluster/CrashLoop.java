@@ -90,6 +90,10 @@ final class CrashLoop implements AutoCloseable {
 
   /** Starts the nodes and the load. */
   void start(Program program) throws Exception {
+    start(program, NumberProducer.Plan.BUSY);
+  }
+
+  void start(Program program, NumberProducer.Plan plan) throws Exception {
     start(program, ids);
     List<NewTopic> topics = new ArrayList<>();
     for (String topic : NumberLoad.TOPICS) {
@@ -102,7 +106,7 @@ final class CrashLoop implements AutoCloseable {
     }
     cluster.admin().createTopics(topics).all().get();
     health = HealthWatch.start(cluster.bootstrap());
-    load = new NumberLoad(cluster.bootstrap(), root, health);
+    load = new NumberLoad(cluster.bootstrap(), root, health, plan);
     load.awaitProgress();
     note("all clients run; the files are in " + root);
   }

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -47,7 +48,6 @@ final class NumberLoad implements AutoCloseable {
   /** Kafka's defaults, but a thread that Streams replaces does not hold its tasks for 45 s. */
   private static final Map<String, Object> STREAMS_CONFIGS =
       Map.of(
-          "commit.interval.ms", 100,
           "main.consumer.session.timeout.ms", 10_000,
           "main.consumer.heartbeat.interval.ms", 1000,
           "producer.max.block.ms", 60_000,
@@ -67,18 +67,21 @@ final class NumberLoad implements AutoCloseable {
   private final CompletableFuture<AssertionError> failure = new CompletableFuture<>();
   private volatile boolean isFollowing = true;
 
-  NumberLoad(String bootstrap, Path root, HealthWatch health) throws IOException {
+  NumberLoad(String bootstrap, Path root, HealthWatch health, NumberProducer.Plan plan)
+      throws IOException {
     this.bootstrap = bootstrap;
     this.health = health;
-    idempotent = new NumberProducer.Java(bootstrap, JAVA_IDEMPOTENT, false);
-    counted = new NumberProducer.Java(bootstrap, CountingLoad.INPUT, true);
+    idempotent = new NumberProducer.Java(bootstrap, JAVA_IDEMPOTENT, false, plan);
+    counted = new NumberProducer.Java(bootstrap, CountingLoad.INPUT, true, plan);
     producers =
         List.of(
             idempotent,
             counted,
-            new NumberProducer.Librdkafka(bootstrap, LIBRDKAFKA_IDEMPOTENT, false, root),
-            new NumberProducer.Librdkafka(bootstrap, LIBRDKAFKA_TRANSACTIONAL, true, root));
-    streams = new CountingLoad(bootstrap, root, STREAMS_CONFIGS);
+            new NumberProducer.Librdkafka(bootstrap, LIBRDKAFKA_IDEMPOTENT, false, plan, root),
+            new NumberProducer.Librdkafka(bootstrap, LIBRDKAFKA_TRANSACTIONAL, true, plan, root));
+    Map<String, Object> configs = new HashMap<>(STREAMS_CONFIGS);
+    configs.put("commit.interval.ms", 25 * plan.pauseMs());
+    streams = new CountingLoad(bootstrap, root, configs);
     for (NumberProducer producer : producers) {
       String name = "The producer of " + producer.topic;
       Future<?> running = start(name, producer::run);

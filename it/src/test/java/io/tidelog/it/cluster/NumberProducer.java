@@ -40,6 +40,9 @@ public abstract class NumberProducer implements AutoCloseable {
    */
   public record Plan(long first, int pauseMs, int numbersPerTransaction, int abortInterval) {
     static final Plan BUSY = new Plan(0, 4, 10, 5);
+
+    /** Leaves most of two processors to the nodes that start. */
+    static final Plan CALM = new Plan(0, 40, 10, 5);
   }
 
   final String topic;
@@ -72,10 +75,6 @@ public abstract class NumberProducer implements AutoCloseable {
     private final boolean isTransactional;
     private final Plan plan;
     private final KafkaProducer<String, String> producer;
-
-    Java(String bootstrap, String topic, boolean isTransactional) {
-      this(bootstrap, topic, isTransactional, Plan.BUSY);
-    }
 
     public Java(String bootstrap, String topic, boolean isTransactional, Plan plan) {
       super(topic);
@@ -184,11 +183,6 @@ public abstract class NumberProducer implements AutoCloseable {
 
     private final Path log;
     private final Process process;
-
-    Librdkafka(String bootstrap, String topic, boolean isTransactional, Path directory)
-        throws IOException {
-      this(bootstrap, topic, isTransactional, Plan.BUSY, directory);
-    }
 
     public Librdkafka(
         String bootstrap, String topic, boolean isTransactional, Plan plan, Path directory)
