@@ -36,6 +36,8 @@ public final class Candidate {
 
   /** How closely a version's metadata matches the request's, the closest first. */
   private enum Match {
+    /** Release 0.4 also compared the order of lists and the types of values. */
+    AS_SENT,
     EQUAL,
     AGREES,
     INHERITED,
@@ -240,6 +242,8 @@ public final class Candidate {
     JsonNode sent = given.metadata();
     if (given.ruleSet() != null && !given.ruleSet().equals(version.content().ruleSet())) {
       return Match.NONE;
+    } else if (Objects.equals(sentMetadata, stored)) {
+      return Match.AS_SENT;
     } else if (Objects.equals(sent, stored)) {
       return Match.EQUAL;
     } else if (Metadata.hasVersion(sent)
@@ -272,13 +276,13 @@ public final class Candidate {
             search
                 .printedContent()
                 .with(isNumbered ? Metadata.withVersion(metadata, number) : metadata));
-    Optional<Version> twin = search.twinOf(content).filter(this::mayCopy);
+    Optional<Version> twin =
+        twinAsSent(content).or(() -> search.twinOf(content)).filter(this::mayCopy);
     if (twin.isPresent()) {
       return twin.get().copyAs(subject, number);
     }
     int id =
-        view.all()
-            .withContent(content)
+        Stream.concat(view.all().withContent(subject, content), view.all().withContent(content))
             .filter(equal -> equal.guid().equals(content.guid()))
             .mapToInt(Version::id)
             .findFirst()
@@ -286,14 +290,19 @@ public final class Candidate {
     return new Version(subject, number, id, content.guid(), content);
   }
 
-  /**
-   * A version of 0.4 is searched first, so a new copy would take the requests of other versions.
-   */
+  /** Release 0.4 stored metadata as it was sent, and empty metadata as none. */
+  private Optional<Version> twinAsSent(Content content) {
+    return sentMetadata != null && given.metadata().equals(content.metadata())
+        ? search.twinOfRelease04(content.with(sentMetadata.isEmpty() ? null : sentMetadata))
+        : Optional.empty();
+  }
+
+  /** A version of 0.4 is searched first, so a copy would take the requests of similar versions. */
   private boolean mayCopy(Version twin) {
     Collection<Version> own = view.all().versionsOf(subject).values();
     return !twin.isFromRelease04()
-        || own.stream().allMatch(Version::isFromRelease04)
-        || own.stream().anyMatch(version -> version.isFromRelease04() && version.id() == twin.id());
+        || own.stream().anyMatch(version -> version.isFromRelease04() && version.id() == twin.id())
+        || search.differsFrom(own.stream().filter(version -> !version.isFromRelease04()).toList());
   }
 
   private boolean dropsRules() {

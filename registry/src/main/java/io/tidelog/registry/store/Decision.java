@@ -14,6 +14,9 @@ import java.util.stream.Stream;
 final class Decision {
   static final List<String> MODES = List.of("READWRITE", "READONLY", "READONLY_OVERRIDE", "IMPORT");
 
+  /** Earlier releases left any number of deleted copies, and a decision must fit in one batch. */
+  private static final int MAX_REMOVED_COPIES = 100;
+
   /** A null value deletes the key. */
   final List<Map.Entry<String, JsonNode>> records = new ArrayList<>();
 
@@ -109,7 +112,22 @@ final class Decision {
     requireSpace(version.content().weight());
     lastId = Math.max(lastId, version.id());
     write(Key.of(version), version.toValue());
+    removeDeletedCopies(version);
     return candidate.served(version).toJson();
+  }
+
+  /**
+   * As Confluent does. No record loses its schema: the new version is written first and has the
+   * same id, content and GUID, and a version that a reference names stays.
+   */
+  private void removeDeletedCopies(Version added) {
+    view.all()
+        .withContent(subject, added.content())
+        .filter(old -> old.isDeleted() && old.number() < added.number())
+        .filter(old -> old.id() == added.id() && old.guid().equals(added.guid()))
+        .filter(old -> view.all().referrersOf(old).isEmpty())
+        .limit(MAX_REMOVED_COPIES)
+        .forEach(old -> write(Key.of(old), null));
   }
 
   private int newId() {

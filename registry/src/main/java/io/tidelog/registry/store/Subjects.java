@@ -322,6 +322,12 @@ public final class Subjects {
         : versions.stream().filter(version -> version.content().equals(content));
   }
 
+  /** The newest first. Equal content can have another id here than in other subjects. */
+  Stream<Version> withContent(String subject, Content content) {
+    return versionsOf(subject).descendingMap().values().stream()
+        .filter(version -> version.content().equals(content) && !differ(withId(version.id())));
+  }
+
   Stream<Version> versions() {
     return subjects.values().stream().flatMap(versions -> versions.values().stream());
   }

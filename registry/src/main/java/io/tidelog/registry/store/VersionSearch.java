@@ -123,6 +123,10 @@ final class VersionSearch {
 
   /** A version of any subject whose id a new version with this content shares. */
   Optional<Version> twinOf(Content content) {
+    return twinOfRelease04(content).or(() -> all.withContent(content).findFirst());
+  }
+
+  Optional<Version> twinOfRelease04(Content content) {
     return contentOfRelease04()
         .flatMap(
             old ->
@@ -131,8 +135,18 @@ final class VersionSearch {
                         .filter(Version::isFromRelease04)
                         .limit(1)
                         .toList(),
-                    key -> true))
-        .or(() -> all.withContent(content).findFirst());
+                    key -> true));
+  }
+
+  /** Whether even the loosest keys, old and new, show it to be none of these versions. */
+  boolean differsFrom(List<Version> versions) {
+    try {
+      return withKey(ofType(versions), printed(), Schema.Key.EQUIVALENT)
+          .or(() -> withKey(ofType(versions), sent(), Schema.Key.DESCRIPTOR_0_4))
+          .isEmpty();
+    } catch (RegistryException atLimitOnWork) {
+      return false;
+    }
   }
 
   /** The version that release 0.4 would find. */

@@ -54,6 +54,12 @@ class SchemaStoreTest {
         any -> true);
   }
 
+  private static boolean isReplacedBy(Version old, JsonNode added) {
+    return old.isDeleted()
+        && old.subject().equals(added.get("subject").asText())
+        && old.id() == added.get("id").asInt();
+  }
+
   private static List<Version> stateOf(SchemaStore store) {
     Subjects all = store.current(any -> true).all();
     return all.names().stream().flatMap(name -> all.versionsOf(name).values().stream()).toList();
@@ -78,7 +84,7 @@ class SchemaStoreTest {
             JsonNode added = register(stores[index], subject, random.nextInt(40));
             assertThat(stateOf(start()))
                 .as(place)
-                .containsAll(expected)
+                .containsAll(expected.stream().filter(old -> !isReplacedBy(old, added)).toList())
                 .anyMatch(one -> one.toJson().equals(added) && !one.isDeleted());
           } else if (choice < 15) {
             Change change =

@@ -417,6 +417,72 @@ class StoredSchemasTest {
   }
 
   @Test
+  void registering_a_deleted_schema_removes_only_its_own_deleted_version() throws IOException {
+    post("s/versions", avro("a"));
+    post("s/versions", avro("b"));
+    post("other/versions", avro("a"));
+    JsonNode byId = get("/schemas/ids/1");
+    registry.send("DELETE", "/subjects/s", null);
+    registry.send("DELETE", "/subjects/other", null);
+
+    assertThat(post("s/versions", avro("a"))).isEqualTo(1);
+
+    assertThat(get("/subjects/s/versions?deleted=true")).hasToString("[2,3]");
+    assertThat(get("/subjects/other/versions?deleted=true")).hasToString("[1]");
+    assertThat(get("/schemas/ids/1")).isEqualTo(byId);
+  }
+
+  @Test
+  void a_deleted_version_stays_if_records_need_its_id_its_guid_or_a_reference_to_it()
+      throws IOException {
+    ObjectNode deleted = avro("a").put("deleted", true);
+    ObjectNode referrer = schema("AVRO", "['null','A']").put("deleted", true);
+    referrer.putArray("references").add(json("{'name':'A','subject':'s','version':1}"));
+    inherit("s", 1, 1, deleted);
+    inherit("s", 2, 2, deleted);
+    inherit("s", 3, 1, deleted.deepCopy().put("guid", "2a23ba0c-c2c6-04c1-aca2-9bf60c96b3b1"));
+    inherit("s", 4, 1, deleted);
+    inherit("referrer", 1, 3, referrer);
+
+    assertThat(post("s/versions", avro("a"))).isEqualTo(1);
+
+    assertThat(get("/subjects/s/versions?deleted=true")).hasToString("[1,2,3,5]");
+  }
+
+  @Test
+  void one_registration_removes_at_most_100_deleted_versions() throws IOException {
+    for (int version = 1; version <= 101; version++) {
+      inherit("s", version, 1, avro("a").put("deleted", true));
+    }
+    post("s/versions", avro("a"));
+    assertThat(get("/subjects/s/versions?deleted=true")).hasToString("[1,102]");
+  }
+
+  @Test
+  void an_import_removes_neither_a_live_nor_a_later_version_of_its_id() throws IOException {
+    inherit("s", 1, 1, avro("a"));
+    inherit("s", 2, 1, avro("a").put("deleted", true));
+    inherit("s", 4, 1, avro("a").put("deleted", true));
+    registry.send("PUT", "/mode/s?force=true", json("{'mode':'IMPORT'}"));
+
+    assertThat(post("s/versions", avro("a").put("id", 1).put("version", 3))).isEqualTo(1);
+
+    assertThat(get("/subjects/s/versions?deleted=true")).hasToString("[1,3,4]");
+  }
+
+  @Test
+  void metadata_of_release_04_gets_a_new_id_where_its_old_id_would_take_other_requests()
+      throws IOException {
+    storeAsRelease04(1, owned(avro("a"), "ann"));
+    assertThat(post("new/versions", avro("a"))).isEqualTo(2);
+
+    assertThat(post("new/versions", owned(avro("a"), "ann"))).isEqualTo(3);
+    assertFinds("new", avro("a"), 2);
+    registry.send("DELETE", "/subjects/new", null);
+    assertThat(post("new/versions", owned(avro("a"), "ann"))).isEqualTo(3);
+  }
+
+  @Test
   void a_reordered_text_is_found_but_registers_as_new_unless_it_is_normalized() throws IOException {
     ObjectNode reordered = schema("PROTOBUF", MESSAGE.formatted("bool b = 2;" + FIELD));
     post("s/versions", schema("PROTOBUF", MESSAGE.formatted(FIELD + "bool b = 2;")));
