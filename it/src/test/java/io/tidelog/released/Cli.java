@@ -136,7 +136,9 @@ final class Cli {
   /** Runs a command that must succeed. */
   static String run(String... arguments) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    assertThat(Tidelog.run(streams(out), NEVER, arguments)).as("%s", List.of(arguments)).isZero();
+    assertThat(Tidelog.run(streams(out), NEVER, arguments))
+        .as("%s: %s", List.of(arguments), out)
+        .isZero();
     return out.toString(UTF_8);
   }
 

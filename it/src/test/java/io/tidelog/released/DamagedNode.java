@@ -14,7 +14,11 @@ import org.apache.kafka.common.TopicPartition;
 /** The recorded single node that has lost records. Each topic is named after its kind of loss. */
 record DamagedNode(Path root) {
   static final List<String> COMMANDS =
-      List.of("health", "cluster give-up missing --partition 0", "transactions list");
+      List.of(
+          "health",
+          "cluster give-up missing --partition 0",
+          "cluster accept-reused",
+          "transactions list");
 
   Path data() {
     return root.resolve("data");
@@ -26,6 +30,10 @@ record DamagedNode(Path root) {
 
   /** Starts the node, with a backup if that directory exists. */
   Node start() throws IOException {
+    return start(Map.of());
+  }
+
+  Node start(Map<String, String> more) throws IOException {
     Map<String, String> settings = new HashMap<>(Release.settings(data()).explicit());
     settings.put("transaction.state.log.num.partitions", "1");
     settings.put("log.cleaner.min.compaction.lag.ms", SecuredNode.CENTURY_MS);
@@ -34,6 +42,7 @@ record DamagedNode(Path root) {
       settings.put("tidelog.backup.interval.ms", "200");
       settings.put("tidelog.backup.retention.ms", SecuredNode.CENTURY_MS);
     }
+    settings.putAll(more);
     return new Node(settings, Map.of());
   }
 

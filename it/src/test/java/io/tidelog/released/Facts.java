@@ -2,7 +2,6 @@ package io.tidelog.released;
 
 import java.io.IOException;
 import java.util.Collection;
-import java.util.List;
 import java.util.concurrent.Callable;
 
 /** Receives the facts of a running node, to record them or to compare them with a recording. */
@@ -14,12 +13,10 @@ interface Facts {
 
   /** Fails if a fact is gone that this release or a later one has. */
   static Facts keptSince(Release first) {
-    List<Release> all = Release.all();
-    List<Release> releases = all.subList(all.indexOf(first), all.size());
     return new Facts() {
       @Override
       public void once(String file, Collection<String> lines) throws IOException {
-        for (Release release : releases) {
+        for (Release release : first.andLater()) {
           release.assertKept(file, lines);
         }
       }

@@ -116,6 +116,14 @@ final class PublicApi {
                   .map(Method::getName)
                   .sorted()
                   .toList());
+      for (Method element : type.getDeclaredMethods()) {
+        if (element.getDefaultValue() != null) {
+          facts.add(
+              element.getName()
+                  + " defaults to "
+                  + Arrays.deepToString(new Object[] {element.getDefaultValue()}));
+        }
+      }
     } else if (!Modifier.isFinal(type.getModifiers()) && !type.isSealed() && !type.isEnum()) {
       // One line for all of them, so that a new abstract method is a change too.
       facts.add("can be extended by implementing " + abstractMethods(type));

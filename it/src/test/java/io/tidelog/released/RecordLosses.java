@@ -12,8 +12,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.FeatureUpdate;
 import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.utils.Utils;
 
@@ -74,7 +76,8 @@ final class RecordLosses {
   /** Returns a copy of the running node that lacks some of what was not flushed. */
   private static DamagedNode cutPower(Release release, DamagedNode files) throws Exception {
     Map<String, Long> keptBytes = new HashMap<>();
-    try (Node node = files.start();
+    // By default, a power cut cannot take an abort.
+    try (Node node = files.start(Map.of("tidelog.transaction.sync.enable", "false"));
         var producer = RecordRelease.producer(node.client(), Map.of());
         var writer = RecordRelease.producer(node.client(), Map.of("transactional.id", "writer"));
         Admin admin = Admin.create(node.client())) {
@@ -104,16 +107,56 @@ final class RecordLosses {
       awaitState(admin, TransactionState.COMPLETE_ABORT);
       release.compress(files.root(), "power-cut.zip");
     }
-    DamagedNode copy =
-        new DamagedNode(release.extract("power-cut.zip", Files.createTempDirectory("release")));
+    DamagedNode copy = truncatedCopy(release, "power-cut.zip", keptBytes);
+    Files.deleteIfExists(copy.data().resolve("undecided-0/00000000000000000000.txnindex"));
+    Utils.delete(copy.data().resolve("restarted-0").toFile());
+    return copy;
+  }
+
+  /**
+   * A power cut takes a COMMIT marker. With transaction version 1 and a producer whose clock is
+   * ahead, only the file {@code synced-decisions} proves that the marker was not an abort.
+   */
+  static void recordLostCommit(Release release, Facts facts, Path root) throws Exception {
+    DamagedNode files = new DamagedNode(root);
+    try (Node node = files.start();
+        Admin admin = Admin.create(node.client())) {
+      var downgrade = new FeatureUpdate((short) 1, FeatureUpdate.UpgradeType.SAFE_DOWNGRADE);
+      admin.updateFeatures(Map.of("transaction.version", downgrade)).all().get();
+      node.run("topics create decided");
+    }
+    Map<String, Long> keptBytes = new HashMap<>();
+    try (Node node = files.start();
+        var writer = RecordRelease.producer(node.client(), Map.of("transactional.id", "writer"));
+        Admin admin = Admin.create(node.client())) {
+      writer.initTransactions();
+      writer.beginTransaction();
+      writer.send(new ProducerRecord<>("decided", "key", "aborted")).get();
+      writer.abortTransaction();
+      writer.beginTransaction();
+      long aheadMs = System.currentTimeMillis() + 10_000;
+      writer.send(new ProducerRecord<>("decided", 0, aheadMs, "key", "committed")).get();
+      keep(files, "decided-0", keptBytes);
+      writer.commitTransaction();
+      awaitState(admin, TransactionState.COMPLETE_COMMIT);
+      release.compress(root, "synced-decisions.zip");
+    }
+    DamagedNode copy = truncatedCopy(release, "synced-decisions.zip", keptBytes);
+    release.compress(copy.root(), "synced-decisions.zip");
+    try (Node node = copy.start()) {
+      facts.soon("synced-decisions-served.txt", () -> ClientView.data(node.client()));
+    }
+  }
+
+  private static DamagedNode truncatedCopy(Release release, String zip, Map<String, Long> keptBytes)
+      throws IOException {
+    DamagedNode copy = new DamagedNode(release.extract(zip, Files.createTempDirectory("release")));
     for (var log : keptBytes.entrySet()) {
       Path segment = copy.data().resolve(log.getKey()).resolve(FIRST_SEGMENT);
       try (FileChannel file = FileChannel.open(segment, StandardOpenOption.WRITE)) {
         file.truncate(log.getValue());
       }
     }
-    Files.deleteIfExists(copy.data().resolve("undecided-0/00000000000000000000.txnindex"));
-    Utils.delete(copy.data().resolve("restarted-0").toFile());
     return copy;
   }
 

@@ -109,7 +109,7 @@ final class RecordRegistry {
     registrations.add(registry.send(request).get("id") + " " + request);
   }
 
-  private static ObjectNode schema(String type, String text) {
+  static ObjectNode schema(String type, String text) {
     return new ObjectMapper().createObjectNode().put("schemaType", type).put("schema", text);
   }
 }

@@ -38,7 +38,8 @@ import org.apache.kafka.common.TopicPartition;
 /**
  * Records a release. Run it in the directory {@code it} of the release's sources, with the
  * release's {@code cli/target/tidelog.jar} ahead of the test classes and their libraries on the
- * class path.
+ * class path. A new release needs all parts of {@link #main} but {@code given-up}, whose state only
+ * 0.2 produces.
  */
 public final class RecordRelease implements Facts {
   /** Longer than the console's interval between two samples of the traffic. */
@@ -65,6 +66,10 @@ public final class RecordRelease implements Facts {
         case "features" -> RecordFeatures.record(recorder.release, recorder, data);
         case "losses" -> RecordLosses.record(recorder.release, recorder, data);
         case "registry" -> RecordRegistry.record(recorder.release, recorder, data);
+        case "metadata" -> RecordSchemaMetadata.record(recorder.release, recorder, data);
+        case "decisions" -> RecordLosses.recordLostCommit(recorder.release, recorder, data);
+        case "copy" -> new CopiedNode(data).record(recorder.release, recorder);
+        case "test-api" -> TestApiNode.record(recorder.release, recorder, data);
         case "container" -> recorder.once("container.txt", Names.ofImageAndChart());
         default -> throw new IllegalArgumentException("Unknown part: " + part);
       }

@@ -1,5 +1,7 @@
 package io.tidelog.released;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tidelog.testkit.Ports;
 import java.io.IOException;
@@ -20,6 +22,7 @@ final class RegistryNode implements AutoCloseable {
       List.of(
           "GET /",
           "GET /contexts",
+          "GET /v1/metadata/id",
           "GET /schemas",
           "GET /schemas/types",
           "GET /schemas/ids/1",
@@ -78,6 +81,22 @@ final class RegistryNode implements AutoCloseable {
     return api.json(request);
   }
 
+  /** Registers and looks up a schema. The line has the expected id, and then the request. */
+  void assertRegisters(String line) throws IOException, InterruptedException {
+    assertId(line);
+    assertFinds(line);
+  }
+
+  /** Only looks up the schema of such a line. */
+  void assertFinds(String line) throws IOException, InterruptedException {
+    assertId(line.replaceFirst("/versions", ""));
+  }
+
+  private void assertId(String line) throws IOException, InterruptedException {
+    String[] idAndRequest = line.split(" ", 2);
+    assertThat(send(idAndRequest[1]).get("id").asText()).as("%s", line).isEqualTo(idAndRequest[0]);
+  }
+
   /** Each version as its subject, id and GUID return it, and the configs and modes. */
   SortedSet<String> stored() throws IOException, InterruptedException {
     List<String> paths =
@@ -127,11 +146,9 @@ final class RegistryNode implements AutoCloseable {
     Files.writeString(data.resolveSibling("note.avsc"), "\"string\"");
     String options = " --registry " + url + " --bootstrap-server " + node.address();
     List<String> commands = COMMANDS.stream().map(verb -> "schemas " + verb + options).toList();
-    facts.once(
-        "registry-output.txt",
-        Cli.output(commands, data.getParent()).stream()
-            .map(line -> line.replace(options, ""))
-            .toList());
+    SortedSet<String> output = Cli.output(List.of("schemas inspect"), node);
+    Cli.output(commands, data.getParent()).forEach(line -> output.add(line.replace(options, "")));
+    facts.once("registry-output.txt", output);
 
     ConsoleApi console = new ConsoleApi(node, "");
     facts.once(

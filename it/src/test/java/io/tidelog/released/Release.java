@@ -33,6 +33,9 @@ record Release(String commit) {
   /** The first one with a schema registry, owned stores, an image and a chart. */
   static final Release CFA99913 = new Release("cfa99913");
 
+  /** The first one with synced decisions, backups of other clusters and the test API. */
+  static final Release V0_5 = new Release("88343cd8");
+
   /** The stored offsets and transactional ids must not expire as the recording gets older. */
   private static final String FOREVER = Integer.toString(Integer.MAX_VALUE);
 
@@ -40,12 +43,21 @@ record Release(String commit) {
   private static final String ANY_ROOT = "/ROOT";
 
   static List<Release> all() {
-    return List.of(new Release("10820a4"), E6884C6C, BF7BE024, CFA99913);
+    return List.of(new Release("10820a4"), E6884C6C, BF7BE024, CFA99913, V0_5);
+  }
+
+  /** This release and the later ones. */
+  List<Release> andLater() {
+    return all().subList(all().indexOf(this), all().size());
+  }
+
+  static Release latest() {
+    return all().get(all().size() - 1);
   }
 
   /** All but the first, which had no security, console or cluster. */
   static List<Release> withConsole() {
-    return all().subList(1, all().size());
+    return E6884C6C.andLater();
   }
 
   /** Polls patiently, and treats an exception as "not yet". */

@@ -23,7 +23,9 @@ class ReleasedDirectoryIT {
     "bf7be024, clean-shutdown.zip",
     "bf7be024, killed.zip",
     "cfa99913, clean-shutdown.zip",
-    "cfa99913, killed.zip"
+    "cfa99913, killed.zip",
+    "88343cd8, clean-shutdown.zip",
+    "88343cd8, killed.zip"
   })
   void clients_see_what_the_release_served_and_can_append(String commit, String recorded)
       throws Exception {

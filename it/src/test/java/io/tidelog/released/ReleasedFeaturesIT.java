@@ -6,8 +6,6 @@ import io.tidelog.testkit.Sample;
 import java.nio.file.Path;
 import java.util.List;
 import org.apache.kafka.common.TopicPartition;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -94,11 +92,12 @@ class ReleasedFeaturesIT {
         .contains("retention.ms is -1");
   }
 
-  @Test
-  @Tag("long")
-  void a_copy_of_the_owner_is_rejected_until_it_takes_the_stores_over() throws Exception {
-    Facts facts = Facts.keptSince(Release.CFA99913);
-    FeatureNode files = FeatureNode.extract(Release.CFA99913, directory);
+  @ParameterizedTest
+  @MethodSource("sampledOwners")
+  void a_copy_of_the_owner_is_rejected_until_it_takes_the_stores_over(Release release)
+      throws Exception {
+    Facts facts = Facts.keptSince(release);
+    FeatureNode files = FeatureNode.extract(release, directory);
     List<Long> recorded = files.points();
     files.becomeCopy();
     try (Node node = files.start()) {
@@ -115,11 +114,15 @@ class ReleasedFeaturesIT {
   }
 
   static List<Release> releases() {
-    return List.of(Release.BF7BE024, Release.CFA99913);
+    return Release.BF7BE024.andLater();
   }
 
   static List<Release> sampledReleases() {
-    return Sample.isLongRun() ? releases() : List.of(Release.CFA99913);
+    return Sample.isLongRun() ? releases() : List.of(Release.latest());
+  }
+
+  static List<Release> sampledOwners() {
+    return Sample.isLongRun() ? Release.CFA99913.andLater() : List.of(Release.latest());
   }
 
   private static long last(List<Long> points) {

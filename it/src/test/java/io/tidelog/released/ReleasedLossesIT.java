@@ -2,46 +2,81 @@ package io.tidelog.released;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** What a release has recorded about lost records keeps its meaning. */
 class ReleasedLossesIT {
-  private static final Release RELEASE = Release.CFA99913;
-
   @TempDir Path directory;
 
+  static List<Release> releases() {
+    return Release.CFA99913.andLater();
+  }
+
   @ParameterizedTest
-  @ValueSource(strings = {"losses", "losses-with-backup"})
-  void the_same_losses_are_reported_and_the_same_records_served_also_after_a_restart(String name)
-      throws Exception {
-    DamagedNode files = new DamagedNode(RELEASE.extract(name + ".zip", directory));
-    List<String> losses = RELEASE.lines(name + "-findings.txt");
+  @CsvSource({
+    "cfa99913, losses",
+    "cfa99913, losses-with-backup",
+    "88343cd8, losses",
+    "88343cd8, losses-with-backup"
+  })
+  void the_same_losses_are_reported_and_the_same_records_served_also_after_a_restart(
+      Release release, String name) throws Exception {
+    DamagedNode files = new DamagedNode(release.extract(name + ".zip", directory));
+    List<String> losses = release.lines(name + "-findings.txt");
     for (int startup = 0; startup < 2; startup++) {
       try (Node node = files.start()) {
         Release.eventually()
             .untilAsserted(() -> assertThat(DamagedNode.losses(node)).isEqualTo(losses));
-        assertThat(DamagedNode.served(node)).isEqualTo(RELEASE.lines(name + "-served.txt"));
-        RELEASE.assertKept(name + "-output.txt", Cli.output(DamagedNode.COMMANDS, node));
+        assertThat(DamagedNode.served(node)).isEqualTo(release.lines(name + "-served.txt"));
+        release.assertKept(name + "-output.txt", Cli.output(DamagedNode.COMMANDS, node));
       }
     }
   }
 
   /** The release synced neither the decision to abort offsets 4 to 6 nor their marker. */
-  @Test
-  void a_transaction_whose_abort_the_release_lost_in_a_power_cut_is_not_committed()
+  @ParameterizedTest
+  @MethodSource("releases")
+  void a_transaction_whose_abort_the_release_lost_in_a_power_cut_is_not_committed(Release release)
       throws Exception {
-    try (Node node = new DamagedNode(RELEASE.extract("power-cut.zip", directory)).start()) {
+    try (Node node = new DamagedNode(release.extract("power-cut.zip", directory)).start()) {
       Release.eventually()
           .untilAsserted(
               () ->
                   assertThat(DamagedNode.losses(node))
                       .contains("hanging-transaction in undecided"));
       assertThat(DamagedNode.served(node)).contains("undecided-0 read_committed from 0 to 4");
+    }
+  }
+
+  @Test
+  void a_commit_that_lost_its_marker_is_completed_if_the_release_synced_its_decisions()
+      throws Exception {
+    List<String> served = Release.V0_5.lines("synced-decisions-served.txt");
+    assertThat(String.join("\n", served))
+        .containsPattern("read_committed from 0 to 4\n  2 \\d+ key committed");
+    try (Node node =
+        new DamagedNode(Release.V0_5.extract("synced-decisions.zip", directory)).start()) {
+      Release.eventually()
+          .untilAsserted(() -> assertThat(ClientView.data(node.client())).isEqualTo(served));
+    }
+  }
+
+  @Test
+  void a_commit_that_lost_its_marker_hangs_without_the_file_synced_decisions() throws Exception {
+    DamagedNode files = new DamagedNode(Release.V0_5.extract("synced-decisions.zip", directory));
+    Files.delete(files.data().resolve("synced-decisions"));
+    try (Node node = files.start()) {
+      ConsoleApi console = new ConsoleApi(node, "");
+      Release.eventually()
+          .untilAsserted(
+              () -> assertThat(console.findings()).contains("hanging-transaction in decided"));
     }
   }
 }
