@@ -23,6 +23,11 @@ class ReleasedClusterIT {
     assertHeals(RELEASE);
   }
 
+  @Test
+  void a_replica_that_the_latest_release_was_healing_ends_whole() throws Exception {
+    assertHeals(Release.latest());
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"bf7be024", "cfa99913"})
   @Tag("long")

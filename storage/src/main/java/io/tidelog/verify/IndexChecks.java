@@ -27,6 +27,8 @@ final class IndexChecks implements AutoCloseable {
     REBUILT
   }
 
+  private static final int RAFT_INDEX_BYTES = 10 << 20;
+
   private final PartitionContext context;
   private final long baseOffset;
   private final Trust trust;
@@ -42,8 +44,18 @@ final class IndexChecks implements AutoCloseable {
     this.sink = sink;
     this.context = context;
     this.baseOffset = baseOffset;
-    this.trust = trust;
     this.isActive = context.files().nextBase(baseOffset).isEmpty();
+    this.trust = trust == Trust.WHOLE && isUntrimmedMetadata() ? Trust.REBUILT : trust;
+  }
+
+  /**
+   * Kafka's Raft log closes its indexes at their full size, so entries from before a truncation can
+   * follow the valid ones. It rebuilds them at each startup.
+   */
+  private boolean isUntrimmedMetadata() {
+    return isActive
+        && context.isMetadata()
+        && context.files().sizeBytes(baseOffset, SegmentFiles.OFFSET_INDEX) == RAFT_INDEX_BYTES;
   }
 
   /**
