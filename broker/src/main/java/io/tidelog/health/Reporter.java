@@ -170,7 +170,7 @@ public final class Reporter {
                     name.topic(),
                     "%s cannot be flushed, so acknowledgements wait: %s"
                         .formatted(name, failure.getMessage()),
-                    "Check the disk, the file's permissions and the limit of open files. The broker keeps retrying."));
+                    "Check the disk, the permissions in the partition's directory and the limit of open files. The broker keeps retrying."));
   }
 
   private static void addLosses(Partition replica, List<Problem> all) {
@@ -183,13 +183,7 @@ public final class Reporter {
     }
     OptionalLong restartedAt = replica.log().losses().restartedAt();
     if (restartedAt.isPresent() && !replica.log().healing().awaitsEnd()) {
-      long at = restartedAt.getAsLong();
-      String detail =
-          at == 0 && replica.log().healing().isSole()
-              ? name + " has lost its directory with all records, and restarts at offset 0"
-              : "%s has lost the end of its log, and continues at offset %d. Any records that it had from there on are lost"
-                  .formatted(name, at);
-      all.add(new Problem(Kind.OFFSETS_LOST, name.topic(), detail, Healer.advice(name, List.of())));
+      all.add(restartOf(replica, restartedAt.getAsLong()));
     }
     List<OffsetRange> reused = replica.log().losses().reused();
     if (!reused.isEmpty()) {
@@ -201,6 +195,25 @@ public final class Reporter {
                   .formatted(name, Healer.describe(reused)),
               "The broker's log names the groups. Set their offsets back with `tidelog groups reset`, and then run `tidelog cluster accept-reused`."));
     }
+  }
+
+  private static Problem restartOf(Partition replica, long at) {
+    TopicPartition name = replica.topicPartition();
+    if (!replica.log().healing().isSole()) {
+      return new Problem(
+          Kind.OFFSETS_LOST,
+          name.topic(),
+          "%s has lost committed records from offset %d on, in an unclean election or through damage. Other records take their offsets"
+              .formatted(name, at),
+          "Check the applications that use the topic, and then accept the loss with `tidelog cluster give-up %s --partition %d`."
+              .formatted(name.topic(), name.partition()));
+    }
+    String detail =
+        at == 0
+            ? name + " has lost its directory with all records, and restarts at offset 0"
+            : "%s has lost the end of its log, and continues at offset %d. Any records that it had from there on are lost"
+                .formatted(name, at);
+    return new Problem(Kind.OFFSETS_LOST, name.topic(), detail, Healer.advice(name, List.of()));
   }
 
   /** The broker decides if an internal topic exists, because a user may not be able to see it. */
