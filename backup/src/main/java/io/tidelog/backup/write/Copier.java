@@ -311,11 +311,8 @@ final class Copier {
   /** The pauses keep one table that is never copied in time from taking the others' bandwidth. */
   private boolean restart(Source.Log log, List<Run> runs, long cutMs, boolean mayWait)
       throws IOException {
-    long beganMs = clock.millis();
-    if (mayWait
-        && !isClient()
-        && beganMs < nextRestartMs
-        && nextRestartMs - beganMs <= MAX_PAUSE_MS) {
+    long beganMs = source.elapsedMs(clock);
+    if (mayWait && !isClient() && beganMs < nextRestartMs) {
       throw new Unreadable(
           "%s is compacted faster than it is copied. Raise its delete.retention.ms above twice the time of a copy (%d s) and of the backup's interval."
               .formatted(log.id(), copyMs / 1000 + 1),
@@ -326,9 +323,9 @@ final class Copier {
     boolean isWhole = readOn(log, runs, cutMs);
     // A tombstone or a marker leaves the log only after the records that it hides.
     needsProof = needsProof && !runs.stream().allMatch(run -> isUnchanged(run, log));
-    copyMs = Math.max(0, clock.millis() - beganMs);
+    copyMs = Math.max(0, source.elapsedMs(clock) - beganMs);
     nextRestartMs =
-        clock.millis()
+        source.elapsedMs(clock)
             + Math.min(MAX_PAUSE_MS, (PAUSE_FACTOR * copyMs) << Math.min(restarts++, 10));
     return isWhole;
   }

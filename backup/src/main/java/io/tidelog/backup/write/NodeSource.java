@@ -16,6 +16,7 @@ import io.tidelog.store.Platform;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -291,5 +292,10 @@ final class NodeSource implements Source {
     return node.cache()
         .find(log.id().topicId())
         .orElseThrow(Errors.UNKNOWN_TOPIC_OR_PARTITION::exception);
+  }
+
+  @Override
+  public long elapsedMs(InstantSource wallClock) {
+    return TimeUnit.NANOSECONDS.toMillis(platform.nanoTime());
   }
 }

@@ -10,6 +10,7 @@ import io.tidelog.objectstore.owner.Claim;
 import io.tidelog.replica.Partition;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -134,5 +135,10 @@ interface Source {
                     .sorted()
                     .map(index -> new LogId(topic.name(), topic.id(), index)))
         .toList();
+  }
+
+  /** The time on which pauses are measured. Only the backup of a running node pauses. */
+  default long elapsedMs(InstantSource wallClock) {
+    return wallClock.millis();
   }
 }
