@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154 # the files of ./dev share their variables
 # The gate. ./dev sources this file, in the root of the checkout.
 
-idle_groups=()
+idle_groups=() idle_commands=()
 # Such tests can be without a core for minutes, so only the time limit of a whole module applies.
 untimed=-Djunit.jupiter.execution.timeout.mode=disabled
 
@@ -9,13 +9,15 @@ untimed=-Djunit.jupiter.execution.timeout.mode=disabled
 in_idle_time() {
   set -m
   nice -n "$@" </dev/null &
-  idle_groups+=("$!")
+  idle_groups+=("$!") idle_commands+=("${*:2:3}")
   set +m
 }
 
 await_idle_work() {
-  local group status=0
-  for group in "${idle_groups[@]}"; do wait "$group" || status=$?; done
+  local i status=0
+  for i in "${!idle_groups[@]}"; do
+    wait "${idle_groups[i]}" || { status=$?; say "this step has failed, and its output is further up: ${idle_commands[i]}"; }
+  done
   idle_groups=()
   return $status
 }

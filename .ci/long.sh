@@ -5,6 +5,16 @@
 long_results=target/long/results.tsv
 # While reports may be unrecorded, this file has the commit that they are from.
 long_running=target/long/running
+# The ids of the run's two processes. The second has a group of its own, and survives a SIGKILL of the first.
+long_processes=target/long/processes
+
+require_no_long_run() {
+  local id
+  [ -e $long_processes ] || return 0
+  while read -r id; do
+    [[ $id == "$$" || $(ps -o args= -p "$id") != *dev*long* ]] || give_up "a long run is still active. Wait for it, or end it with: kill -- -$id"
+  done <$long_processes
+}
 
 # The commit, with a checksum of any uncommitted changes.
 current_commit() {
@@ -52,6 +62,8 @@ run_long_lane() {
 run_long() {
   local left simulated status=0
   mkdir -p target/long
+  require_no_long_run
+  echo $$ >$long_processes
   touch $long_results
   record_long_results
   left=$(long_states "$1" | while read -r file result commit; do
@@ -68,6 +80,7 @@ run_long() {
     classes_in "$left" | tr /, '.\n' | awk -v commit="$(cat $long_running)" '{ sub(/[.]java$/, ""); print $0 "\tunfinished\t" commit "\t0" }' >>$long_results
     simulated=$(xargs grep -l '^@Tag("simulated")' <<<"$left" || true)
     in_idle_time 19 ./dev --built long-simulated "$simulated" "$untimed" -Dtest.fork.timeout.seconds=21600
+    echo "${idle_groups[0]}" >>$long_processes
     reports='.*/target/long(-it)?-reports'
     run_long_lane "$(xargs grep -L '^@Tag("simulated")' <<<"$left")" -Dtest.run=long -Dit.run=long-it || status=$?
     await_idle_work || status=$?

@@ -72,6 +72,7 @@ run_tests() {
   [ "${goals[0]}" != verify ] || rm -rf it/target/shared-kafka
   maven "${goals[@]}" "$@" || status=$?
   note_skipped "$(skipped_tests)"
+  [ $status != 0 ] || [ -n "$(report_files 'TEST-*.xml' | xargs grep -l '<testcase ' /dev/null)" ] || give_up "no test matches this selection"
   return $status
 }
 
@@ -129,11 +130,14 @@ run_tests_quietly() {
   return $status
 }
 
-# run_tagged TAG ARGUMENT...: also names the classes, or Surefire would load all and start JVMs in every module.
-run_tagged() {
+run_tagged() { run_tagged_among "$(test_files)" "$@"; }
+
+# run_tagged_among FILES TAG ARGUMENT...: also names the classes, or Surefire would load all and start JVMs in every module.
+run_tagged_among() {
   local files classes
-  files=$(test_files | xargs grep -lF "Tag(\"$1\")" || true)
-  [ -n "$files" ] || give_up "no test has the tag '$1'"
+  files=$(xargs grep -lF "Tag(\"$2\")" <<<"$1" || true)
+  shift
+  [ -n "$files" ] || give_up "no selected test has the tag '$1'"
   install_tools_for "$files"
   classes=$(classes_in "$files")
   run_tests_quietly -Dgroups="$1" -Dtest="$classes,!*IT,!*Trial" -Dit.test="$classes,!*Test,!*Trial" "${@:2}"
