@@ -29,7 +29,8 @@ run_gate() {
   install_tools_for "$(test_files | xargs grep -L '^@Tag("long")')"
   ./dev check quick
   in_idle_time 10 ./dev lint quick
-  in_idle_time 19 sh -c './dev --built test tag=simulated "$@" && ./dev --built test-rules quick "$@"' sh $untimed "$@"
+  in_idle_time 19 sh -c './dev --built test tag=simulated "$@" && ./dev --built test-rules quick "$@"' sh \
+    $untimed -Dtest.fork.timeout.seconds=3600 "$@"
   run_tests_quietly -Pbench -DexcludedGroups=long,check,simulated "$@"
   JAVA_HOME=$users_java_home ./dev --built test-newest quick
   if conformance/loopback-only true 2>/dev/null; then

@@ -13,7 +13,7 @@ maven() {
 }
 
 # Every file of this commit passes ./dev check. Move it forward after a full check, to keep the gate short.
-checked_commit=1c9689586e56
+checked_commit=31ad16001bde
 
 # files_to_check [quick]: a regular expression for the paths of all Java files, or of those that differ from that commit.
 files_to_check() {
