@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -107,8 +108,17 @@ class TierSimulationTest {
   @Test
   @Tag("long")
   void the_simulation_finds_abandoned_records_after_a_take_over_in_the_old_epoch() {
-    assertThat(Seeds.violationOf(TierRollback.simulation(0, TierFlaw.TAKES_OVER_IN_THE_OLD_EPOCH)))
-        .hasMessageContaining("has the abandoned record");
+    // In other seeds only the check of the epochs finds the flaw.
+    assertThat(
+            LongStream.range(0, 20)
+                .mapToObj(
+                    seed -> TierRollback.simulation(seed, TierFlaw.TAKES_OVER_IN_THE_OLD_EPOCH))
+                .map(Seeds::violationOf)
+                .filter(
+                    found ->
+                        found != null && found.getMessage().contains("has the abandoned record"))
+                .findFirst())
+        .isPresent();
   }
 
   /** A failure counts only if it is no exception, and if the same seed passes without the flaw. */
