@@ -406,7 +406,7 @@ class ImageTrial {
       String before = addressOf(ids.get(node));
       containers.engine("kill", ids.get(node));
       containers.engine("rm", "--force", ids.get(node));
-      // Longer than a session, so that only a failover ends the pause early.
+      // The address is gone and refuses nothing, so the failover comes when the session times out.
       int sent = containers.engine("logs", load).size();
       await()
           .atMost(Containers.PATIENCE)

@@ -4,7 +4,6 @@ import io.tidelog.cluster.net.NodeContext;
 import java.io.Closeable;
 import java.util.Collections;
 import java.util.Locale;
-import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -36,7 +35,7 @@ final class BrokerSessions implements Closeable {
   private static final Logger LOG = LoggerFactory.getLogger(BrokerSessions.class);
   private static final long CHECK_INTERVAL_MS = 100;
 
-  /** Long enough for the kernel to repeat a lost SYN. */
+  /** Long enough for the kernel to repeat a lost SYN, and too short for it to give up. */
   private static final int CONNECT_TIMEOUT_MS = 2000;
 
   private final NodeContext context;
@@ -44,7 +43,6 @@ final class BrokerSessions implements Closeable {
   private final ControllerImage image;
   private final Clock clock;
   private final LongSupplier ownBrokerEpoch;
-  private final PortProbe ports;
   private final FailureDetector detector;
 
   /** At most one thread for each broker. It drops probes after shutdown. */
@@ -62,13 +60,14 @@ final class BrokerSessions implements Closeable {
     this.image = image;
     this.clock = clock;
     String name = context.settings().text("inter.broker.listener.name");
-    ports =
+    PortProbe ports =
         new PortProbe(
             (name == null || name.isEmpty()
                     ? context.settings().text("security.inter.broker.protocol")
                     : name)
                 .toUpperCase(Locale.ROOT),
-            CONNECT_TIMEOUT_MS);
+            CONNECT_TIMEOUT_MS,
+            context.time()::hiResClockMs);
     probes =
         new ThreadPoolExecutor(
             0,
@@ -89,9 +88,7 @@ final class BrokerSessions implements Closeable {
 
   private void check() {
     if (!probes.isShutdown()) {
-      Map<Integer, BrokerRegistration> brokers = image.current().cluster().brokers();
-      ports.retain(brokers.keySet());
-      detector.check(brokers, controller.curClaimEpoch());
+      detector.check(image.current().cluster().brokers(), controller.curClaimEpoch());
       context.after(CHECK_INTERVAL_MS, this::check);
     }
   }
@@ -157,7 +154,6 @@ final class BrokerSessions implements Closeable {
   @Override
   public void close() {
     probes.shutdown();
-    ports.close();
   }
 
   /** The controller's clock. It dates a heartbeat on the thread that passes it in. */

@@ -11,27 +11,23 @@ import org.apache.kafka.metadata.BrokerRegistration;
 
 /**
  * Finds dead brokers before their session times out. A broker is dead if its heartbeat is overdue
- * and {@link PortProbe} no longer finds its port. The kernel responds for a process that is slow or
- * paused, so load does not cause a failover. Thread-safe.
+ * and its port refuses a connection. A slow or paused process and a silent host may still return,
+ * so they get the whole session timeout. Thread-safe.
  */
 final class FailureDetector {
   private static final long MIN_OVERDUE_MS = 1000;
   private static final long MAX_OVERDUE_MS = 3000;
   private static final long PROBE_INTERVAL_MS = 500;
   private static final long MAX_PROBE_INTERVAL_MS = 30_000;
-
-  /** Replaces the probe's connection before a broker would close it as an unfinished login. */
-  private static final long RENEWAL_MS = 10_000;
-
   private static final long NEVER = Long.MIN_VALUE;
   private static final int STANDBY = -1;
 
   /** The result of an attempt to connect to a broker. */
   enum Port {
     OPEN,
-    /** The connection was refused, or the host did not respond. */
-    GONE,
-    /** The attempt failed for a local reason, or the accept queue may be full. */
+    /** The host responded, and no process listens on the port. */
+    REFUSED,
+    /** The host did not respond, or the attempt failed for a local reason. */
     UNKNOWN
   }
 
@@ -46,7 +42,7 @@ final class FailureDetector {
   private static final class Watched {
     BrokerRegistration registration;
 
-    /** Without this, a failed connection may only mean that this controller has no route. */
+    /** Without this, a refusal may come from a firewall, or from another host at that address. */
     boolean trustsProbe;
 
     boolean isProbing;
@@ -123,10 +119,7 @@ final class FailureDetector {
         broker.heardMs = NEVER;
         broker.isReported = false;
       }
-      boolean needsConnection = !broker.trustsProbe || nowMs >= broker.nextProbeMs + RENEWAL_MS;
-      boolean isDue =
-          (broker.trustsProbe && isSuspect(broker, nowMs))
-              || (needsConnection && !registration.fenced());
+      boolean isDue = broker.trustsProbe ? isSuspect(broker, nowMs) : !registration.fenced();
       if (isDue && !broker.isProbing && nowMs >= broker.nextProbeMs) {
         startProbe(broker);
       }
@@ -160,7 +153,7 @@ final class FailureDetector {
     broker.trustsProbe |= port == Port.OPEN;
     long backoffMs = broker.backoff.nextMs(MAX_PROBE_INTERVAL_MS);
     broker.nextProbeMs = nowMs + (broker.trustsProbe ? PROBE_INTERVAL_MS : backoffMs);
-    if (port == Port.GONE
+    if (port == Port.REFUSED
         && isTrusted
         && broker.heartbeats == heartbeats
         && isSuspect(broker, nowMs)) {

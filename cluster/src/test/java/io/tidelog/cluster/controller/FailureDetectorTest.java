@@ -54,7 +54,7 @@ class FailureDetectorTest {
   }
 
   private void closePort() {
-    port = CompletableFuture.completedFuture(Port.GONE);
+    port = CompletableFuture.completedFuture(Port.REFUSED);
   }
 
   @Test
@@ -76,13 +76,24 @@ class FailureDetectorTest {
   }
 
   @Test
-  void a_kafka_broker_is_probed_only_to_renew_the_connection() {
+  void a_silent_host_is_left_to_the_session_timeout_also_by_a_new_active_controller() {
+    beat(10, 500);
+    port = CompletableFuture.completedFuture(Port.UNKNOWN);
+    pass(4000);
+    controllerEpoch = 2;
+    pass(20_000);
+
+    assertThat(deaths).isEmpty();
+  }
+
+  @Test
+  void a_kafka_broker_is_not_probed_while_its_heartbeats_arrive() {
     beat(3, 2000);
     probes = 0;
     closePort();
     beat(20, 2000);
 
-    assertThat(probes).isEqualTo(4);
+    assertThat(probes).isZero();
     assertThat(deaths).isEmpty();
   }
 
@@ -113,7 +124,7 @@ class FailureDetectorTest {
     pass(1500);
     detector.heard(1, broker.epoch());
     pass(2500);
-    port.complete(Port.GONE);
+    port.complete(Port.REFUSED);
 
     assertThat(deaths).isEmpty();
   }

@@ -20,27 +20,35 @@ import org.junit.jupiter.api.Test;
 
 /** The listener accepts nothing, like that of a paused broker. */
 class PortProbeTest {
+  private static final int TIMEOUT_MS = 200;
+
   private final Parts parts = new Parts();
-  private final PortProbe probe = parts.add(new PortProbe("PLAINTEXT", 200));
+  private long nowMs;
+  private long msBetweenClockReads;
+  private final PortProbe probe = new PortProbe("PLAINTEXT", TIMEOUT_MS, this::readClock);
   private ServerSocket listener;
   private BrokerRegistration broker;
+
+  private long readClock() {
+    nowMs += msBetweenClockReads;
+    return nowMs;
+  }
 
   @BeforeEach
   void listen() throws IOException {
     listener = parts.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-    Endpoint endpoint =
-        new Endpoint(
-            "PLAINTEXT",
-            SecurityProtocol.PLAINTEXT,
-            listener.getInetAddress().getHostAddress(),
-            listener.getLocalPort());
-    broker =
-        new BrokerRegistration.Builder()
-            .setId(1)
-            .setIncarnationId(Uuid.ONE_UUID)
-            .setListeners(List.of(endpoint))
-            .build();
+    broker = brokerAt(listener.getInetAddress().getHostAddress());
     assertThat(probe.probe(broker)).isEqualTo(Port.OPEN);
+  }
+
+  private BrokerRegistration brokerAt(String host) {
+    Endpoint endpoint =
+        new Endpoint("PLAINTEXT", SecurityProtocol.PLAINTEXT, host, listener.getLocalPort());
+    return new BrokerRegistration.Builder()
+        .setId(1)
+        .setIncarnationId(Uuid.ONE_UUID)
+        .setListeners(List.of(endpoint))
+        .build();
   }
 
   @AfterEach
@@ -54,79 +62,46 @@ class PortProbeTest {
         parts.add(new Socket()).connect(listener.getLocalSocketAddress(), 200);
       }
     } catch (SocketTimeoutException full) {
-      // The kernel now drops every SYN.
+      // The kernel now drops every SYN, as a frozen host does.
     }
   }
 
   @Test
-  void a_full_accept_queue_is_not_a_lost_host() throws IOException {
+  void a_silent_host_is_not_a_process_that_has_ended() throws IOException {
     fillAcceptQueue();
 
     assertThat(probe.probe(broker)).isEqualTo(Port.UNKNOWN);
   }
 
   @Test
-  void a_timeout_is_a_lost_host_once_the_kept_connection_has_failed() throws IOException {
-    try (Socket kept = listener.accept()) {
-      kept.setSoLinger(true, 0);
+  void a_silent_host_that_has_reset_an_earlier_connection_may_return() throws IOException {
+    try (Socket earlier = listener.accept()) {
+      earlier.setSoLinger(true, 0);
     }
     fillAcceptQueue();
 
-    assertThat(probe.probe(broker)).isEqualTo(Port.GONE);
-    assertThat(probe.probe(broker)).isEqualTo(Port.GONE);
-  }
-
-  @Test
-  void a_host_that_has_closed_the_kept_connection_is_not_lost() throws IOException {
-    listener.accept().close();
-    fillAcceptQueue();
-
-    assertThat(probe.probe(broker)).isEqualTo(Port.UNKNOWN);
     assertThat(probe.probe(broker)).isEqualTo(Port.UNKNOWN);
   }
 
-  /** A standby controller finds it so, if it probes seconds after a container was killed. */
   @Test
-  void a_connection_that_failed_after_its_end_is_a_lost_host() throws IOException {
-    try (Socket accepted = listener.accept()) {
-      accepted.shutdownOutput();
-      accepted.setSoLinger(true, 0);
-    }
-    fillAcceptQueue();
+  void a_failure_after_the_timeout_is_not_taken_for_a_refusal() throws IOException {
+    listener.close();
+    msBetweenClockReads = TIMEOUT_MS;
 
-    assertThat(probe.probe(broker)).isEqualTo(Port.GONE);
-    assertThat(probe.probe(broker)).isEqualTo(Port.GONE);
-  }
-
-  /** A socket that only stops writing does not reject the byte either. */
-  @Test
-  void silence_after_the_kept_connection_has_ended_is_a_lost_host() throws IOException {
-    parts.add(listener.accept()).shutdownOutput();
-    fillAcceptQueue();
-
-    assertThat(probe.probe(broker)).isEqualTo(Port.GONE);
+    assertThat(probe.probe(broker)).isEqualTo(Port.UNKNOWN);
   }
 
   @Test
-  void a_name_that_has_disappeared_is_probed_at_its_last_address() throws IOException {
-    Endpoint unnamed =
-        new Endpoint("PLAINTEXT", SecurityProtocol.PLAINTEXT, "[no name]", listener.getLocalPort());
-    BrokerRegistration same =
-        new BrokerRegistration.Builder()
-            .setId(1)
-            .setIncarnationId(Uuid.ONE_UUID)
-            .setListeners(List.of(unnamed))
-            .build();
-    assertThat(probe.probe(same)).isEqualTo(Port.OPEN);
+  void a_name_that_has_disappeared_proves_nothing() throws IOException {
     listener.close();
 
-    assertThat(probe.probe(same)).isEqualTo(Port.GONE);
+    assertThat(probe.probe(brokerAt("[no name]"))).isEqualTo(Port.UNKNOWN);
   }
 
   @Test
   void a_refused_connection_is_a_process_that_has_ended() throws IOException {
     listener.close();
 
-    assertThat(probe.probe(broker)).isEqualTo(Port.GONE);
+    assertThat(probe.probe(broker)).isEqualTo(Port.REFUSED);
   }
 }

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -27,14 +28,18 @@ import org.apache.kafka.common.utils.Utils;
  * its clients into one. It prints how long failovers take, and asserts nothing about that.
  */
 final class NetworkFaults {
-  /** The only timeout that is not the default. */
+  /** The only timeout that is not the default, except for a silent host. */
   private static final int LAG_MS = 5000;
 
   private static final int BRIEF_MS = 500;
 
+  /** Much longer than the failover after a kill. */
+  private static final int SILENCE_MS = 4500;
+
   enum Fault {
     ISOLATED_LEADER,
     LOST_HOST,
+    SILENT_HOST,
     MINORITY,
     NO_MAJORITY,
     ONE_LINK,
@@ -64,8 +69,12 @@ final class NetworkFaults {
       Fault fault = Fault.valueOf(arguments[2]);
       int nodes = fault == Fault.MINORITY ? 4 : 3;
       Network network = new Network(arguments[0], nodes);
-      Map<String, String> settings =
-          Map.of("min.insync.replicas", "2", "replica.lag.time.max.ms", Integer.toString(LAG_MS));
+      Map<String, String> settings = new HashMap<>(Map.of("min.insync.replicas", "2"));
+      settings.put("replica.lag.time.max.ms", Integer.toString(LAG_MS));
+      if (fault == Fault.SILENT_HOST) { // A slow machine must not reach either timeout.
+        settings.put("replica.lag.time.max.ms", "600000");
+        settings.put("broker.session.timeout.ms", "600000");
+      }
       ProcessCluster cluster = new ProcessCluster(Path.of(arguments[1]), 3, settings, network);
       cluster.start(Program.TIDELOG, IntStream.rangeClosed(1, nodes).toArray());
       new NetworkFaults(network, cluster).run(fault);
@@ -92,6 +101,7 @@ final class NetworkFaults {
       case ISOLATED_LEADER -> isolateLeader();
       case LOST_HOST ->
           underLoad(() -> loseHost(standby()), () -> loseHost(cluster.activeController()));
+      case SILENT_HOST -> silenceLeader();
       case MINORITY -> underLoad(this::isolateMinority);
       case NO_MAJORITY -> underLoad(this::isolateAll);
       case ONE_LINK -> underLoad(this::cutOneLink);
@@ -114,6 +124,21 @@ final class NetworkFaults {
     }
     try (HealthWatch health = HealthWatch.start(cluster.bootstrap())) {
       health.awaitWell();
+    }
+  }
+
+  /** The leader accepts acks=1 while the other nodes hear nothing of it. */
+  private void silenceLeader() throws Exception {
+    int leader = standby();
+    try (WatchedPartition watched = ledBy(leader, "silent");
+        NodeConnection node = new NodeConnection(watched.partition(), leader)) {
+      network.split(List.of(leader), others(leader));
+      assertThat(node.produce(1, PATIENT_MS, "acknowledged")).isEqualTo(Errors.NONE);
+      watched.expect("acknowledged");
+      assertThat(node.produce(ACKS_ALL, SILENCE_MS, "waits")).isEqualTo(Errors.REQUEST_TIMED_OUT);
+      watched.expect("waits");
+      heal(watched);
+      assertThat(watched.stateOn(leader).leaderEpoch()).isZero();
     }
   }
 

@@ -32,6 +32,12 @@ class NetworkFaultsIT {
 
   @Test
   @Tag("long")
+  void a_host_that_is_silent_within_its_session_loses_no_record_of_acks_1() throws Exception {
+    run(Fault.SILENT_HOST);
+  }
+
+  @Test
+  @Tag("long")
   void a_producer_finds_the_new_leader_after_a_host_is_lost() throws Exception {
     run(Fault.LOST_HOST);
   }
