@@ -16,6 +16,7 @@ import io.tidelog.handler.BrokerApis;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.metrics.BrokerMetrics;
 import io.tidelog.metrics.QuorumMetrics;
+import io.tidelog.net.NetEvents;
 import io.tidelog.net.Server;
 import io.tidelog.protocol.Dispatcher;
 import io.tidelog.protocol.Request;
@@ -38,6 +39,7 @@ import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -235,7 +237,8 @@ public final class Broker implements AutoCloseable {
     if (topics != null && node.cluster().isEmpty()) {
       StartupTopics.create(topics, node, around.platform(), hooks);
     }
-    List<InetSocketAddress> addresses = listen(settings, listeners, quotas, metrics, hooks, parts);
+    List<InetSocketAddress> addresses =
+        listen(settings, listeners, quotas, components, hooks, parts);
     startup.listening(node, apis);
     transactions.resume();
     if (topics != null && node.cluster().isPresent()) {
@@ -299,13 +302,16 @@ public final class Broker implements AutoCloseable {
       BrokerSettings settings,
       Listeners listeners,
       Quotas quotas,
-      BrokerMetrics metrics,
+      BrokerHooks.Components components,
       BrokerHooks hooks,
       Parts parts)
       throws IOException {
+    BrokerMetrics metrics = components.metrics();
+    Function<String, NetEvents> events =
+        name -> metrics.newListener(name, components.node().stalls());
     List<InetSocketAddress> addresses = new ArrayList<>();
     for (Map.Entry<String, Server> listener :
-        listeners.open(quotas, metrics::newListener, metrics.nanoClock(), parts).entrySet()) {
+        listeners.open(quotas, events, metrics.nanoClock(), parts).entrySet()) {
       Server server = listener.getValue();
       metrics.listening(listener.getKey(), server);
       hooks.listening(server);

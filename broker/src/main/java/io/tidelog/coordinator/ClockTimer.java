@@ -6,6 +6,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.PriorityQueue;
+import java.util.function.LongSupplier;
 import org.apache.kafka.server.util.timer.Timer;
 import org.apache.kafka.server.util.timer.TimerTask;
 import org.apache.kafka.server.util.timer.TimerTaskEntry;
@@ -30,6 +31,7 @@ public final class ClockTimer implements Timer {
 
   private final InstantSource clock;
   private final Scheduler scheduler;
+  private final LongSupplier pausedMs;
   private final PriorityQueue<TimerTaskEntry> waiting =
       new PriorityQueue<>((a, b) -> Long.compare(a.expirationMs, b.expirationMs));
   private int sweepAbove = SMALLEST_SWEEP;
@@ -38,6 +40,14 @@ public final class ClockTimer implements Timer {
   private boolean closed;
 
   public ClockTimer(ClockTime time, Scheduler scheduler) {
+    this(time, scheduler, () -> 0);
+  }
+
+  /**
+   * @param pausedMs the total time so far that counts towards no delay
+   */
+  public ClockTimer(ClockTime time, Scheduler scheduler, LongSupplier pausedMs) {
+    this.pausedMs = pausedMs;
     this.clock = time.clock();
     this.scheduler = scheduler.lane(Lane.TIMERS);
   }
@@ -59,10 +69,10 @@ public final class ClockTimer implements Timer {
     wakeForNext();
   }
 
-  /** The monotonic time, in milliseconds from any origin. */
+  /** The monotonic time without the pauses, in milliseconds from any origin. */
   public synchronized long nowMs() {
     latestMs = Math.max(latestMs, scheduler.elapsedMs(clock));
-    return latestMs;
+    return latestMs - pausedMs.getAsLong();
   }
 
   private void wakeForNext() {
@@ -70,12 +80,14 @@ public final class ClockTimer implements Timer {
     if (next != null && next.expirationMs < nextWakeMs) {
       long wakeMs = next.expirationMs;
       nextWakeMs = wakeMs;
-      scheduler.after(Math.max(0, wakeMs - nowMs()), () -> wake(wakeMs));
+      long delayMs = Math.max(0, wakeMs - nowMs());
+      long elapsedAtWakeMs = latestMs + delayMs;
+      scheduler.after(delayMs, () -> wake(wakeMs, elapsedAtWakeMs));
     }
   }
 
-  private void wake(long wakeMs) {
-    for (TimerTask task : takeDue(wakeMs)) {
+  private void wake(long wakeMs, long elapsedAtWakeMs) {
+    for (TimerTask task : takeDue(wakeMs, elapsedAtWakeMs)) {
       try {
         task.run();
       } catch (RuntimeException e) {
@@ -84,8 +96,8 @@ public final class ClockTimer implements Timer {
     }
   }
 
-  private synchronized List<TimerTask> takeDue(long wakeMs) {
-    latestMs = Math.max(latestMs, wakeMs);
+  private synchronized List<TimerTask> takeDue(long wakeMs, long elapsedAtWakeMs) {
+    latestMs = Math.max(latestMs, elapsedAtWakeMs);
     if (nextWakeMs == wakeMs) {
       nextWakeMs = Long.MAX_VALUE;
     }

@@ -14,6 +14,7 @@ import io.tidelog.health.NodeReport.OpenTransaction;
 import io.tidelog.log.LogHealing;
 import io.tidelog.log.SegmentInfo;
 import io.tidelog.log.SourceId;
+import io.tidelog.metrics.LoopStalls;
 import io.tidelog.metrics.snapshot.DirectoryStats;
 import io.tidelog.producer.ActiveProducer;
 import io.tidelog.producer.OffsetRange;
@@ -120,6 +121,7 @@ public final class Reporter {
   private List<Problem> problems() {
     List<Problem> all = new ArrayList<>();
     node.cluster().flatMap(this::loneBootstrapServer).ifPresent(all::add);
+    node.stalls().recentLongRound().map(Reporter::blockedLoop).ifPresent(all::add);
     for (String why : node.cache().whyRetentionWaits()) {
       String advice =
           "Give the node its earlier settings, or choose a value with `tidelog configs set --broker-defaults NAME=VALUE`.";
@@ -128,6 +130,14 @@ public final class Reporter {
     replicas().forEach(replica -> flushProblem(replica).ifPresent(all::add));
     replicas().forEach(replica -> addLosses(replica, all));
     return all.stream().limit(MAX_ENTRIES).toList();
+  }
+
+  private static Problem blockedLoop(LoopStalls.LongRound round) {
+    return new Problem(
+        Kind.LOOP_BLOCKED,
+        "",
+        "an event loop read no requests for %d s, until %d s ago"
+            .formatted(round.lengthSeconds(), round.secondsAgo()));
   }
 
   /** A controller with an empty disk starts a quorum if it has no other address to ask. */

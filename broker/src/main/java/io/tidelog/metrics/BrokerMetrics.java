@@ -58,8 +58,8 @@ public final class BrokerMetrics implements Closeable {
   }
 
   /** The events for a new listener. */
-  public NetEvents newListener(String name) {
-    ListenerMetrics listener = new ListenerMetrics(name, nanoClock);
+  public NetEvents newListener(String name, LoopStalls stalls) {
+    ListenerMetrics listener = new ListenerMetrics(name, nanoClock, stalls);
     listeners.add(listener);
     return listener;
   }

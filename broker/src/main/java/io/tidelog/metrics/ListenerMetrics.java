@@ -9,16 +9,19 @@ import java.util.function.LongSupplier;
 final class ListenerMetrics implements NetEvents {
   private final String name;
   private final LongSupplier nanoClock;
+  private final LoopStalls stalls;
   private final List<LoopMetrics> loops = new CopyOnWriteArrayList<>();
 
-  ListenerMetrics(String name, LongSupplier nanoClock) {
+  ListenerMetrics(String name, LongSupplier nanoClock, LoopStalls stalls) {
     this.name = name;
     this.nanoClock = nanoClock;
+    this.stalls = stalls;
   }
 
   @Override
   public NetEvents onLoop(int number) {
-    LoopMetrics loop = new LoopMetrics(number, nanoClock);
+    LoopMetrics loop = new LoopMetrics(number, nanoClock, stalls);
+    stalls.watch(loop);
     loops.add(loop);
     return loop;
   }

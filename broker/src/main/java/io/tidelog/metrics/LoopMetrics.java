@@ -33,13 +33,15 @@ final class LoopMetrics implements NetEvents {
 
   private final int number;
   private final LongSupplier nanoClock;
+  private final LoopStalls stalls;
   private final long createdNanos;
   private final AtomicLongArray cells = new AtomicLongArray(CELLS);
   private final AtomicReferenceArray<ApiCounters> apis = new AtomicReferenceArray<>(API_KEYS);
 
-  LoopMetrics(int number, LongSupplier nanoClock) {
+  LoopMetrics(int number, LongSupplier nanoClock, LoopStalls stalls) {
     this.number = number;
     this.nanoClock = nanoClock;
+    this.stalls = stalls;
     this.createdNanos = nanoClock.getAsLong();
   }
 
@@ -47,8 +49,10 @@ final class LoopMetrics implements NetEvents {
   public void selecting(long nowNanos) {
     long since = cells.get(BUSY_SINCE);
     if (since != IDLE) {
+      long roundNanos = nowNanos - createdNanos - since;
+      stalls.roundEnds(roundNanos);
       cells.lazySet(BUSY_SINCE, IDLE);
-      Histogram.add(cells, BUSY_NANOS, nowNanos - createdNanos - since);
+      Histogram.add(cells, BUSY_NANOS, roundNanos);
     }
   }
 
@@ -125,6 +129,12 @@ final class LoopMetrics implements NetEvents {
 
   long get(int cell) {
     return cells.get(cell);
+  }
+
+  /** How long the current round has lasted; 0 between rounds. */
+  long roundNanos(long nowNanos) {
+    long since = cells.get(BUSY_SINCE);
+    return since == IDLE ? 0 : nowNanos - createdNanos - since;
   }
 
   /** The busy time counts completed rounds only, so that it never decreases. */

@@ -7,6 +7,7 @@ import io.tidelog.controller.ControlPlane;
 import io.tidelog.controller.Controller;
 import io.tidelog.metadata.MetadataLog;
 import io.tidelog.metadata.NodeIdentity;
+import io.tidelog.metrics.LoopStalls;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.Surroundings;
@@ -33,6 +34,7 @@ public final class CombinedNode implements Closeable {
   private final LogDirAssignments logDirs;
   private final AccessControl access;
   private final Features features = new Features();
+  private final LoopStalls stalls;
 
   /** Null on a single node. */
   private final ReplicaManager replicas;
@@ -60,6 +62,7 @@ public final class CombinedNode implements Closeable {
     this.logDirs = logDirs;
     this.access = access;
     this.replicas = replicas;
+    this.stalls = new LoopStalls(around.platform()::nanoTime);
   }
 
   /**
@@ -192,6 +195,11 @@ public final class CombinedNode implements Closeable {
   /** The features that have started. */
   public Features features() {
     return features;
+  }
+
+  /** The time in which this broker could not read requests. */
+  public LoopStalls stalls() {
+    return stalls;
   }
 
   /** What restores lost offsets, or gives them up. */

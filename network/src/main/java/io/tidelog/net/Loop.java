@@ -366,6 +366,7 @@ final class Loop implements EventLoop, Runnable {
     for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
       guard(task);
     }
+    service.events().selecting(nanoTime()); // Otherwise its last round would count as a stall.
     try {
       selector.close();
     } catch (IOException e) {

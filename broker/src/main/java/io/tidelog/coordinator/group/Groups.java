@@ -104,14 +104,7 @@ public final class Groups implements TopicsListener, Closeable {
             around.platform(),
             (offsets, executor) ->
                 RunningGroups.start(
-                    offsets,
-                    topics,
-                    node.access(),
-                    settings,
-                    admission,
-                    shares.groupSide(),
-                    around,
-                    executor));
+                    offsets, node, settings, admission, shares.groupSide(), around, executor));
   }
 
   /**

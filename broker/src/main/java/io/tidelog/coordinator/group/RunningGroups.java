@@ -13,6 +13,7 @@ import io.tidelog.coordinator.StateLoader;
 import io.tidelog.coordinator.StateWriter;
 import io.tidelog.coordinator.TransactionAdmission;
 import io.tidelog.coordinator.share.GroupSide;
+import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
@@ -58,18 +59,19 @@ final class RunningGroups implements LazyCoordinator.Hosted {
 
   private RunningGroups(
       int partitionCount,
-      MetadataCache topics,
-      AccessControl access,
+      CombinedNode node,
       GroupSettings settings,
       TransactionAdmission admission,
       GroupSide shares,
       Surroundings around,
       Executor executor) {
-    this.topics = topics;
+    topics = node.cache();
+    AccessControl access = node.access();
     missed = topics.settings().isCluster() ? null : new MissedDeletions();
     GroupCoordinatorConfig config = settings.config();
     ClockTime time = new ClockTime(around.clock(), around.platform());
-    timer = new ClockTimer(time, around.scheduler());
+    // A member's heartbeats may be waiting on any loop.
+    timer = new ClockTimer(time, around.scheduler(), node.stalls()::totalMs);
     limits = new GroupLimits(topics.limits(), led, partitionCount, timer::nowMs);
     EventQueues events =
         new EventQueues(around.platform(), "tidelog-group-events-", config.numThreads());
@@ -99,8 +101,7 @@ final class RunningGroups implements LazyCoordinator.Hosted {
   /** Starts a coordinator that leads no partition yet and knows no topic. */
   static RunningGroups start(
       Topic offsets,
-      MetadataCache topics,
-      AccessControl access,
+      CombinedNode node,
       GroupSettings settings,
       TransactionAdmission admission,
       GroupSide shares,
@@ -108,14 +109,7 @@ final class RunningGroups implements LazyCoordinator.Hosted {
       Executor executor) {
     RunningGroups groups =
         new RunningGroups(
-            offsets.partitionCount(),
-            topics,
-            access,
-            settings,
-            admission,
-            shares,
-            around,
-            executor);
+            offsets.partitionCount(), node, settings, admission, shares, around, executor);
     groups.coordinator.startup(offsets::partitionCount);
     groups.expireMembersLater();
     return groups;

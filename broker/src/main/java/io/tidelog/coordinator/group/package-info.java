@@ -7,7 +7,7 @@
  * <p>Start reading at: {@link io.tidelog.coordinator.group.Groups}, then {@code RunningGroups}.
  *
  * <p>Uses: limit, config, controller, coordinator, coordinator.share, coordinator.txn, metadata,
- * producer, protocol, replica, security.acl, store, Kafka's group classes, slf4j.
+ * metrics, producer, protocol, replica, security.acl, store, Kafka's group classes, slf4j.
  *
  * <p>Threads: every call returns a future at once. {@code EventQueues} gives the state of a
  * partition to one thread at a time: one of its pool, or the event loop of a small offset commit.

@@ -11,6 +11,7 @@ import io.tidelog.coordinator.StateWriter;
 import io.tidelog.coordinator.TransactionErrors;
 import io.tidelog.coordinator.txn.Inquiry.Verdict;
 import io.tidelog.log.DoubtedTransaction.LostMarker;
+import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
@@ -22,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.CoordinatorLoadInProgressException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
@@ -61,7 +63,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
 
   private RunningTransactions(
       Topic topic,
-      MetadataCache topics,
+      CombinedNode node,
       TransactionSettings settings,
       SpareProducerIds ids,
       TransactionCompleter.Markers markers,
@@ -73,11 +75,11 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
     this.gate = gate;
     this.settings = settings;
     this.executor = executor;
-    this.topics = topics;
+    this.topics = node.cache();
     expiry = new TransactionExpiry(this::transactionVersion, ids::take, settings.idExpirationMs());
     time = new ClockTime(around.clock(), around.platform());
     timer = new ClockTimer(time, around.scheduler());
-    runtime = runtime(settings.loadBufferBytes());
+    runtime = runtime(settings.loadBufferBytes(), node.stalls()::totalMs);
   }
 
   private TransactionCompleter completerOf(TopicPartition partition) {
@@ -85,7 +87,8 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
         markers, gate, timer, led.require(partition).leaderEpoch(), this::complete);
   }
 
-  private CoordinatorRuntime<TransactionShard, TransactionRecord> runtime(int loadBufferBytes) {
+  private CoordinatorRuntime<TransactionShard, TransactionRecord> runtime(
+      int loadBufferBytes, LongSupplier stalledMs) {
     TransactionRecordFormat format = new TransactionRecordFormat(this::transactionVersion);
     NoRuntimeMetrics runtimeMetrics = new NoRuntimeMetrics();
     LogContext context = new LogContext("[transactions] ");
@@ -106,7 +109,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
         .withCoordinatorShardBuilderSupplier(
             () ->
                 new TransactionShard.Builder(
-                    topics.limits(), timer::nowMs, this::completerOf, this::resume))
+                    topics.limits(), timer::nowMs, stalledMs, this::completerOf, this::resume))
         .withCoordinatorRuntimeMetrics(runtimeMetrics)
         .withCoordinatorMetrics(new NoShardMetrics())
         .withSerializer(format)
@@ -118,7 +121,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
   /** Starts a coordinator that leads no partition yet. */
   static RunningTransactions start(
       Topic topic,
-      MetadataCache topics,
+      CombinedNode node,
       TransactionSettings settings,
       SpareProducerIds ids,
       TransactionCompleter.Markers markers,
@@ -126,7 +129,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
       Surroundings around,
       Executor executor) {
     RunningTransactions transactions =
-        new RunningTransactions(topic, topics, settings, ids, markers, gate, around, executor);
+        new RunningTransactions(topic, node, settings, ids, markers, gate, around, executor);
     transactions.repeat(settings.timeoutCheckMs(), transactions::abortTimedOut);
     transactions.repeat(settings.expiryCheckMs(), transactions::forgetExpired);
     return transactions;

@@ -96,7 +96,7 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
             around.platform(),
             (topic, executor) ->
                 RunningTransactions.start(
-                    topic, topics, settings, ids, this::writeMarkers, gate, around, executor));
+                    topic, node, settings, ids, this::writeMarkers, gate, around, executor));
     this.resolver = new TransactionResolver(node, markers, this::inquire, around);
   }
 

@@ -8,8 +8,8 @@
  * <p>Start reading at: {@link io.tidelog.coordinator.txn.Transactions}, then {@code
  * RunningTransactions}.
  *
- * <p>Uses: checkpoint, limit, config, controller, coordinator, log, metadata, pace, producer,
- * replica, store, verify, Kafka's runtime and transaction classes, slf4j.
+ * <p>Uses: checkpoint, limit, config, controller, coordinator, log, metadata, metrics, pace,
+ * producer, replica, store, verify, Kafka's runtime and transaction classes, slf4j.
  *
  * <p>Threads: every call returns a future at once. One thread of the runtime owns the shards and
  * completes the futures.

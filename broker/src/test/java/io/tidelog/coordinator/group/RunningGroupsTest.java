@@ -18,7 +18,6 @@ import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.SoleReplica;
 import io.tidelog.replica.Topic;
-import io.tidelog.security.acl.AccessControl;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.StoreEvents;
 import io.tidelog.store.StoreSettings;
@@ -90,8 +89,7 @@ class RunningGroupsTest {
     groups =
         RunningGroups.start(
             offsets,
-            topics.cache(),
-            AccessControl.OPEN,
+            topics,
             GroupSettings.of(Map.of()),
             OffsetsLog.ADMITS_ALL,
             ShareCoordination.over(topics, () -> new ShareSettings(Map.of()), around).groupSide(),
