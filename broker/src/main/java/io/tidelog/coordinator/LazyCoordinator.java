@@ -77,8 +77,8 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
   private volatile C running;
   private volatile boolean closed;
 
-  /** Null or failed if the next call must start a coordinator. */
-  private CompletableFuture<C> started;
+  /** Null or failed if the next call must start a coordinator. Written under this. */
+  private volatile CompletableFuture<C> started;
 
   /** Of the running coordinator, else null. Guarded by this, like the next field. */
   private Elections elections;
@@ -113,7 +113,12 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
    * CoordinatorNotAvailableException, or in a cluster that lacks the topic with
    * NotCoordinatorException.
    */
-  public synchronized CompletableFuture<C> started() {
+  public CompletableFuture<C> started() {
+    CompletableFuture<C> known = started; // Every event loop calls this, so it avoids the lock.
+    return known == null || known.isCompletedExceptionally() ? startIfNecessary() : known;
+  }
+
+  private synchronized CompletableFuture<C> startIfNecessary() {
     if (closed) {
       return CompletableFuture.failedFuture(
           new CoordinatorNotAvailableException("The broker is shutting down."));

@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.apache.kafka.common.protocol.Errors;
@@ -18,13 +19,16 @@ import org.apache.kafka.common.protocol.Errors;
  * fetches. The same happens while the sessions together hold too many partitions.
  *
  * <p>A follower's new session evicts any consumer's, and is itself evicted only when it is idle.
- * Thread-safe.
+ *
+ * <p>Thread-safe. All event loops share the lock, so a session that keeps its size takes it only
+ * once a second.
  */
 final class FetchSessions {
   /** The session id of a fetch without a session. */
   static final int NONE = 0;
 
   private static final long EVICTION_AGE_MS = 120_000;
+  private static final long USE_PRECISION_MS = 1000;
 
   /** Kafka divides session ids among this many cache shards, and rejects ids outside of them. */
   private static final int SHARDS = 8;
@@ -37,6 +41,10 @@ final class FetchSessions {
   private final LongSupplier elapsedMs;
   private final RandomGenerator random;
   private final Map<Integer, Slot> byLastUse = new LinkedHashMap<>(16, 0.75f, true);
+
+  /** The same slots, for reads without the lock. */
+  private final Map<Integer, Slot> byId = new ConcurrentHashMap<>();
+
   private final TreeSet<Slot> evictable =
       new TreeSet<>(
           (a, b) ->
@@ -61,8 +69,8 @@ final class FetchSessions {
     private final FetchSession session;
     private final long openedMs;
     private final boolean isFollower;
-    private long usedMs;
-    private int size;
+    private volatile long usedMs;
+    private volatile int size;
 
     Slot(FetchSession session, int size, long nowMs, boolean isFollower) {
       this.isFollower = isFollower;
@@ -94,8 +102,8 @@ final class FetchSessions {
   }
 
   /** The session of this id; null if there is none. */
-  synchronized FetchSession find(int id) {
-    Slot slot = byLastUse.get(id);
+  FetchSession find(int id) {
+    Slot slot = byId.get(id);
     return slot == null ? null : slot.session;
   }
 
@@ -111,8 +119,9 @@ final class FetchSessions {
       long nowMs = elapsedMs.getAsLong();
       if (makeRoom(size, nowMs, isFollower, evicted)) {
         id = unusedId();
-        byLastUse.put(
-            id, new Slot(new FetchSession(id, naming, partitions), size, nowMs, isFollower));
+        Slot slot = new Slot(new FetchSession(id, naming, partitions), size, nowMs, isFollower);
+        byLastUse.put(id, slot);
+        byId.put(id, slot);
         sessionLimit.add(1);
         partitionLimit.add(size);
       }
@@ -176,6 +185,12 @@ final class FetchSessions {
    * @param size its current number of partitions
    */
   void used(FetchSession session, int size) {
+    Slot slot = byId.get(session.id());
+    if (slot != null
+        && slot.size == size
+        && elapsedMs.getAsLong() - slot.usedMs < USE_PRECISION_MS) {
+      return;
+    }
     if (!resize(session, size)) {
       partitionLimit.reject("the growth of a fetch session to " + size + " partition(s)");
       close(session.id());
@@ -218,6 +233,7 @@ final class FetchSessions {
     sessionLimit.add(-1);
     partitionLimit.add(-slot.size);
     byLastUse.remove(slot.id());
+    byId.remove(slot.id());
     evictable.remove(slot);
   }
 

@@ -6,9 +6,11 @@ import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.store.Platform;
 import io.tidelog.testkit.SimClock;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -42,6 +44,27 @@ class FetchSessionsTest {
     clock.advanceMs(TWO_MINUTES_MS + 1);
     assertThat(open(1000)).as("it replaces an idle one").isNotEqualTo(FetchSessions.NONE);
     assertThat(limits.fetchSessions().used()).isEqualTo(1);
+  }
+
+  @Test
+  void a_fetch_in_a_busy_session_does_not_wait_for_the_lock_that_all_loops_share() {
+    int id = open(5);
+    synchronized (sessions) {
+      assertThat(CompletableFuture.runAsync(() -> use(id, 5)))
+          .succeedsWithin(Duration.ofMinutes(1));
+    }
+  }
+
+  @Test
+  void a_session_that_is_used_more_than_once_a_second_never_counts_as_idle() {
+    int first = open(5);
+    int second = open(5);
+    for (long ms = 0; ms < 2 * TWO_MINUTES_MS; ms += 100) {
+      clock.advanceMs(100);
+      use(first, 5);
+      use(second, 5);
+    }
+    assertThat(open(1)).isEqualTo(FetchSessions.NONE);
   }
 
   @Test
