@@ -16,6 +16,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
 import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsPartition;
 import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsTopic;
@@ -178,6 +179,30 @@ class PartitionLeaderTest {
     cluster.dispatch(() -> second.name(topic, at(1)).send());
     fetch(third, 1);
     assertThat(receive(second).highWatermark()).isEqualTo(1);
+  }
+
+  /** A follower that learns it later is away when the next record of a distant producer arrives. */
+  @Test
+  void a_follower_learns_a_new_high_watermark_with_the_next_append_or_after_a_millisecond()
+      throws Exception {
+    cluster.close();
+    cluster = new ScriptedCluster(Map.of()); // No consumer reads from a follower.
+    topic = cluster.create("orders", 1, 2);
+    client = cluster.client().acks(1);
+    second = cluster.follower(2);
+    produce("a");
+    fetch(second, 0);
+    AtomicLong nanos = cluster.stopLoopClock();
+
+    cluster.dispatch(() -> second.waiting(FOREVER_MS, 1).name(topic, at(1)).send());
+    produce("b");
+    PartitionData withAppend = receive(second);
+    assertThat(withAppend.highWatermark()).isEqualTo(1);
+    assertThat(Batches.values(withAppend)).containsExactly("b");
+
+    cluster.dispatch(() -> second.name(topic, at(2)).send());
+    nanos.addAndGet(1_000_000);
+    assertThat(receive(second).highWatermark()).isEqualTo(2);
   }
 
   @Test

@@ -49,6 +49,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.apache.kafka.common.DirectoryId;
 import org.apache.kafka.common.Uuid;
@@ -95,6 +97,7 @@ final class ScriptedCluster implements AutoCloseable {
   private MetadataImage image = MetadataImage.EMPTY;
   private volatile Permission denied;
   private Supplier<Scheduler> schedulers = Background::new;
+  private volatile LongSupplier loopClock = System::nanoTime;
   private Parts parts;
   private CombinedNode node;
   private Server server;
@@ -166,7 +169,7 @@ final class ScriptedCluster implements AutoCloseable {
             NetSettings.listeningOn(loopback).withLoops(2),
             new RequestDispatcher(facts, List.of(handlers)),
             NetEvents.NONE,
-            System::nanoTime,
+            () -> loopClock.getAsLong(),
             TestGates.open());
     parts.add(server::close);
     parts.add(fetch);
@@ -318,6 +321,15 @@ final class ScriptedCluster implements AutoCloseable {
     dispatched.drainPermits();
     send.run();
     assertThat(dispatched.tryAcquire(RawClient.TIMEOUT_MS, TimeUnit.MILLISECONDS)).isTrue();
+  }
+
+  /**
+   * From now on, the event loops' time passes only when the test adds nanoseconds to the result.
+   */
+  AtomicLong stopLoopClock() {
+    AtomicLong nanos = new AtomicLong(System.nanoTime());
+    loopClock = nanos::get;
+    return nanos;
   }
 
   SimDisk disk() {

@@ -29,6 +29,14 @@ final class DelayedFetch implements FetchedPartitions.Waiter {
     }
   }
 
+  /**
+   * A follower's fetch with a new high watermark but no records waits this long for an append.
+   * Responding at once would double the fetches of a producer that waits for each response. After
+   * an empty response the follower is away for a round trip, so a longer wait would delay records
+   * that arrive later.
+   */
+  private static final int OFFSETS_DELAY_MS = 1;
+
   private final FetchContext context;
   private final FetchParams params;
   private final LogErrors errors;
@@ -87,7 +95,9 @@ final class DelayedFetch implements FetchedPartitions.Waiter {
   void start(FetchPass first) {
     isExpired = params.maxWaitMs() <= 0;
     isHurried = first.hasNewOffsetsForFollower();
-    timeout = loop.schedule(this::completeNow, isHurried ? hurriedMs() : params.maxWaitMs());
+    timeout =
+        loop.schedule(
+            this::completeNow, isHurried && !isExpired ? OFFSETS_DELAY_MS : params.maxWaitMs());
     purgatory.fetches.add(this);
     responder.whenAbandoned(this::abandon);
     context.partitions().setWaiter(this);
@@ -156,7 +166,7 @@ final class DelayedFetch implements FetchedPartitions.Waiter {
       if (!isHurried && pass.hasNewOffsetsForFollower()) {
         isHurried = true;
         timeout.cancel();
-        timeout = loop.schedule(this::completeNow, hurriedMs());
+        timeout = loop.schedule(this::completeNow, OFFSETS_DELAY_MS);
       }
       if (mayHaveMissedAppend) {
         tryComplete();
@@ -178,10 +188,6 @@ final class DelayedFetch implements FetchedPartitions.Waiter {
               params.cache().settings().number("remote.fetch.max.wait.ms"));
     }
     return true;
-  }
-
-  private int hurriedMs() {
-    return Math.min(params.maxWaitMs(), params.replicas().offsetsDelayMs());
   }
 
   private void returnToLoop(FetchPass pass, Throwable failure) {

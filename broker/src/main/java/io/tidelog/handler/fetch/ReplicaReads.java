@@ -30,19 +30,10 @@ import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.metadata.Replicas;
 
 /**
- * The policies of Fetch that concern other replicas: the leader's throttle, how soon followers
- * learn new offsets, and which replica a consumer should read (KIP-392). Thread-safe.
+ * The policies of Fetch that concern other replicas: the leader's throttle, how often followers
+ * report progress, and which replica a consumer should read (KIP-392). Thread-safe.
  */
 final class ReplicaReads implements Closeable {
-  /**
-   * A follower's fetch with a new high watermark but no records waits this long for an append.
-   * Responding at once would double the fetches of a producer that waits for each response.
-   */
-  private static final int OFFSETS_DELAY_MS = 50;
-
-  /** Consumers that read from a follower wait for its high watermark. */
-  private static final int OFFSETS_DELAY_WITH_READERS_MS = 1;
-
   private static final long MAX_PROGRESS_INTERVAL_MS = 100;
 
   private final MetadataCache cache;
@@ -92,10 +83,6 @@ final class ReplicaReads implements Closeable {
   /** How often the leaders of a session's idle partitions learn that their follower is alive. */
   long progressIntervalMs() {
     return progressIntervalMs;
-  }
-
-  int offsetsDelayMs() {
-    return selector == null ? OFFSETS_DELAY_MS : OFFSETS_DELAY_WITH_READERS_MS;
   }
 
   /** Whether a follower gets no records for now. One that is in sync always gets them. */
