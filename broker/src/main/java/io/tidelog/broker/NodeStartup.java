@@ -25,6 +25,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -77,7 +78,10 @@ abstract class NodeStartup {
     LogStore store =
         parts.add(
             LogStore.open(settings.dataDirectories(), storeSettings.withFileLimits(files), around));
-    store.syncDecisions(settings.server().syncsDecisions());
+    store.syncDecisions(
+        settings.server().syncsDecisions()
+            ? Optional.of(SyncedTopics::decisionsIn)
+            : Optional.empty());
     store.expireProducersEvery(settings.server().producerExpiryIntervalMs());
     store.scrub(settings.server().number("tidelog.scrub.bytes.per.second"));
     return store;

@@ -22,7 +22,6 @@ import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.function.ObjIntConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.KafkaStorageException;
@@ -57,7 +56,6 @@ public final class StateWriter implements PartitionWriter {
   private final LedPartitions led;
   private final TransactionAdmission admission;
   private final ObjIntConsumer<MemoryRecords> written;
-  private final Executor pruner;
   private final Set<TopicPartition> unwritable = ConcurrentHashMap.newKeySet();
 
   /** Keyed by max.message.bytes, the only config that the coordinator reads. */
@@ -81,28 +79,15 @@ public final class StateWriter implements PartitionWriter {
    */
   public StateWriter(
       LedPartitions led, TransactionAdmission admission, ObjIntConsumer<MemoryRecords> written) {
-    this(led, admission, written, Runnable::run);
-  }
-
-  private StateWriter(
-      LedPartitions led,
-      TransactionAdmission admission,
-      ObjIntConsumer<MemoryRecords> written,
-      Executor pruner) {
     this.written = written;
     this.led = led;
     this.admission = admission;
-    this.pruner = pruner;
   }
 
-  /**
-   * For a coordinator that writes no transactional batch.
-   *
-   * @param pruner runs {@link #deleteRecords}, which waits for the disk
-   */
+  /** For a coordinator that writes no transactional batch. */
   public static StateWriter withoutTransactions(
-      LedPartitions led, ObjIntConsumer<MemoryRecords> written, Executor pruner) {
-    return new StateWriter(led, null, written, pruner);
+      LedPartitions led, ObjIntConsumer<MemoryRecords> written) {
+    return new StateWriter(led, null, written);
   }
 
   /**
@@ -262,19 +247,13 @@ public final class StateWriter implements PartitionWriter {
   /** The share coordinator deletes the records that later snapshots have replaced. */
   @Override
   public CompletableFuture<Void> deleteRecords(TopicPartition partition, long beforeOffset) {
-    return CompletableFuture.runAsync(
-        () -> {
-          // After a change of leader the new one prunes.
-          Partition target = led.find(partition).map(Led::partition).orElse(null);
-          try {
-            if (target != null) {
-              Pruning.prune(target, beforeOffset);
-            }
-          } catch (IOException e) {
-            throw new KafkaStorageException(e.getMessage(), e);
-          }
-        },
-        pruner);
+    return led.find(partition)
+        .map(found -> Pruning.prune(found.partition(), beforeOffset))
+        .orElse(CompletableFuture.completedFuture(null)) // The next leader prunes.
+        .exceptionally(
+            failure -> {
+              throw new KafkaStorageException(failure.getMessage(), failure);
+            });
   }
 
   /** Reports each increase of the high watermark once and in order, although the callers race. */

@@ -68,7 +68,7 @@ public final class ClockScheduler implements Scheduler {
       long nowMs = clock.elapsedMs();
       long dueMs = nowMs + Math.min(Math.max(0, delayMs), Long.MAX_VALUE - nowMs);
       queue.add(new Task(dueMs, nextNumber++, work));
-      if (threads.size() < maxThreads) {
+      if (threads.size() < Math.min(maxThreads, running + queue.size())) {
         Thread thread = new Thread(this::work, threadPrefix + (threads.size() + 1));
         thread.setDaemon(true);
         threads.add(thread);

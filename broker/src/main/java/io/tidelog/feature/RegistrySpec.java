@@ -12,6 +12,7 @@ import io.tidelog.health.FeatureReport.Problem;
 import io.tidelog.health.Finding.Check;
 import io.tidelog.health.Finding.Kind;
 import io.tidelog.health.HealthRules;
+import io.tidelog.log.Decisions;
 import io.tidelog.log.LogSettings.SchemaValidation;
 import io.tidelog.replica.Partition;
 import java.util.List;
@@ -23,6 +24,9 @@ public final class RegistrySpec implements FeatureSpec, HealthRules {
   public static final String NAME = "the schema registry";
   public static final String ADDRESS = "tidelog.registry.address";
   public static final String TOPIC = "_schemas";
+
+  /** Clients remember the ids of schemas. */
+  public static final Decisions DECISIONS = Decisions.ALL;
 
   public static final Check CHECK = new Check("REGISTRY");
   public static final Kind REGISTRY_UNAVAILABLE = CHECK.failure("REGISTRY_UNAVAILABLE");

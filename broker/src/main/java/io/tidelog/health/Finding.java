@@ -116,6 +116,7 @@ public record Finding(
     public static final Kind DISK_FAILED = Check.DISK.failure("DISK_FAILED");
     public static final Kind DISK_FULL = Check.DISK.failure("DISK_FULL");
     public static final Kind FLUSH_FAILING = Check.DISK.failure("FLUSH_FAILING");
+    public static final Kind SYNC_STALLED = Check.DISK.failure("SYNC_STALLED");
     public static final Kind DISK_NEARLY_FULL = Check.DISK.warning("DISK_NEARLY_FULL");
     public static final Kind RETENTION_WAITS = Check.DISK.warning("RETENTION_WAITS");
     public static final Kind LOOP_BLOCKED =

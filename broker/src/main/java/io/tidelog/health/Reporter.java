@@ -22,6 +22,7 @@ import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.Healer;
 import io.tidelog.replica.Partition;
 import io.tidelog.store.Surroundings;
+import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -46,6 +47,9 @@ import org.apache.kafka.common.utils.Utils;
 public final class Reporter {
   /** A transaction whose last record is more recent than this is not suspected of hanging. */
   private static final long IDLE_TRANSACTION_MS = 60_000;
+
+  /** A sync that has been pending for this long is reported. */
+  private static final long STALLED_SYNC_MS = 10_000;
 
   /** Of the damaged replicas, and of the open transactions. */
   static final int MAX_ENTRIES = 1_000;
@@ -127,6 +131,9 @@ public final class Reporter {
           "Give the node its earlier settings, or choose a value with `tidelog configs set --broker-defaults NAME=VALUE`.";
       all.add(new Problem(Kind.RETENTION_WAITS, "", "retention waits: " + why, advice));
     }
+    node.store()
+        .pendingSyncsMs()
+        .forEach((directory, waitMs) -> syncProblem(directory, waitMs).ifPresent(all::add));
     replicas().forEach(replica -> flushProblem(replica).ifPresent(all::add));
     replicas().forEach(replica -> addLosses(replica, all));
     return all.stream().limit(MAX_ENTRIES).toList();
@@ -166,6 +173,18 @@ public final class Reporter {
                 .formatted(BOOTSTRAP_SERVERS, servers.get(0), cluster.voters().size()),
             "If that controller has the same setting and loses its disk, it starts a second, empty quorum. List all controllers in %s on every node, and restart the nodes one at a time."
                 .formatted(BOOTSTRAP_SERVERS)));
+  }
+
+  private static Optional<Problem> syncProblem(Path directory, long waitMs) {
+    return waitMs < STALLED_SYNC_MS
+        ? Optional.empty()
+        : Optional.of(
+            new Problem(
+                Kind.SYNC_STALLED,
+                "",
+                "a sync in %s has been pending for %d s"
+                    .formatted(directory.toAbsolutePath(), waitMs / 1000),
+                "The disk hangs or is saturated. Check the kernel's log and the limits of the volume. Nothing is lost, and what waits for the sync continues when it ends."));
   }
 
   private static Optional<Problem> flushProblem(Partition replica) {

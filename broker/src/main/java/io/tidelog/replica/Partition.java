@@ -9,6 +9,7 @@ import io.tidelog.log.CommitStatus;
 import io.tidelog.log.EpochEnd;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.LogSlice;
+import io.tidelog.log.LogSyncs;
 import io.tidelog.log.LogView;
 import io.tidelog.log.OffsetAtTime;
 import io.tidelog.log.PartitionLog;
@@ -287,8 +288,13 @@ public sealed interface Partition
   }
 
   /** Makes this replica's records durable. */
-  default void flush() throws IOException {
-    log().flush();
+  default CompletableFuture<Void> flush() {
+    return log().syncs().flush();
+  }
+
+  /** Runs work that syncs on another thread, so that no other partition waits for it. */
+  default <T> CompletableFuture<T> submit(LogSyncs.Job<T> job) {
+    return log().syncs().submit(job);
   }
 
   /** See {@link io.tidelog.log.LogLosses#hasDamageFrom}. */

@@ -1,6 +1,7 @@
 package io.tidelog.replication;
 
 import io.tidelog.disk.DiskFullException;
+import io.tidelog.disk.WouldBlockException;
 import io.tidelog.log.CompactedCopy;
 import io.tidelog.log.EpochEnd;
 import io.tidelog.log.FencedLogException;
@@ -26,9 +27,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A follower of a partition in one leader epoch: decides what to fetch, and applies the responses
- * to the log. It has no network code. One fetcher thread calls it, and that may wait for the disk;
- * {@link #begin}, {@link #close}, {@link #setInIsr}, {@link #lag} and {@link #isOutOfSpace} may be
- * called from any thread.
+ * to the log. It has no network code. One thread at a time calls it: a fetcher, or for the steps
+ * that may sync, a job of the log. {@link #begin}, {@link #close}, {@link #setInIsr}, {@link #lag}
+ * and {@link #isOutOfSpace} may be called from any thread.
  *
  * <p>The leader assumes that a follower has everything below its fetch offset. So a follower does
  * not fetch past a lost range that the leader could supply, and with fsync durability its fetch
@@ -48,6 +49,9 @@ public final class Follower {
    * the log is not stale. The log may have their last valid copy, so it is deleted only afterwards.
    */
   private long checkedTo = -1;
+
+  /** Whether the log has reached the leader's end, which {@link #sync} has yet to record. */
+  private boolean hasFoundEnd;
 
   private String problem;
   private volatile long leaderHighWatermark = -1;
@@ -101,13 +105,6 @@ public final class Follower {
 
   /** The offset to fetch. It can change without a response, when a read finds a corrupt range. */
   public long fetchOffset() {
-    if (log.durableEnd() < log.view().end()) {
-      try {
-        run(this::prepare);
-      } catch (IOException thrownAgainWithTheResponse) {
-        // The position claims nothing that the log lacks.
-      }
-    }
     requestedOffset = position();
     return requestedOffset;
   }
@@ -157,26 +154,36 @@ public final class Follower {
     return log.view().start();
   }
 
-  /**
-   * Saves a new log start offset, and with fsync durability the fetched records. Call it after all
-   * partitions of a response, so that they share a write of the checkpoint.
-   */
-  public void sync() throws IOException {
-    if (log.durableEnd() < log.view().end()) {
-      run(this::prepare);
-    }
-    if (isInIsr) {
-      log.applyPlannedStartSoon(); // DeleteRecords waits for this replica, but producers must not.
-    } else {
-      log.applyPlannedStart(); // It may have missed a DeleteRecords, and is about to be electable.
-    }
+  /** Whether {@link #sync} must come before the next fetch. */
+  public boolean mustSync() {
+    return log.awaitsSync() || log.isFlushDue() || hasFoundEnd || mustSaveStart();
   }
 
-  private Next prepare() throws IOException {
-    if (log.durableEnd() < log.view().end()) {
-      log.flush();
-    }
-    return Next.FETCH;
+  /** It may have missed a DeleteRecords, and is about to be electable. */
+  private boolean mustSaveStart() {
+    return !isInIsr && log.hasPlannedStart();
+  }
+
+  /**
+   * Makes durable what the next fetch will claim. Call it after all partitions of a response, so
+   * that they share a write of the checkpoint.
+   */
+  public Next sync() throws IOException {
+    return run(
+        () -> {
+          boolean isAtEnd = hasFoundEnd;
+          hasFoundEnd = false;
+          if (log.awaitsSync() || log.isFlushDue()) {
+            log.flush();
+          }
+          if (isAtEnd) {
+            log.healing().endIsKnown();
+          }
+          if (mustSaveStart()) {
+            log.applyPlannedStart();
+          }
+          return Next.FETCH;
+        });
   }
 
   // ---- The response
@@ -189,8 +196,38 @@ public final class Follower {
    */
   public Next onFetch(long fetchOffset, FetchResponseData.PartitionData response)
       throws IOException {
+    return onFetch(fetchOffset, response, true);
+  }
+
+  /**
+   * Like {@link #onFetch}, for a response that needs no sync: plain records, or an error. A
+   * response that leads to {@link Next#LIST_OFFSETS} or {@link Next#ASK_REMOTE} is rejected once at
+   * most.
+   *
+   * @throws WouldBlockException for any other response; nothing was changed
+   */
+  public Next tryOnFetch(long fetchOffset, FetchResponseData.PartitionData response)
+      throws IOException {
+    boolean maySync =
+        switch (Errors.forCode(response.errorCode())) {
+          case NONE ->
+              checkedTo >= 0
+                  || isOutOfSpace
+                  || fetchOffset != log.view().end()
+                  || response.divergingEpoch().epoch() >= 0;
+          case CORRUPT_MESSAGE -> true;
+          default -> false;
+        };
+    if (maySync || log.healing().hasOpenEnd()) {
+      throw new WouldBlockException();
+    }
+    return onFetch(fetchOffset, response, false);
+  }
+
+  private Next onFetch(long fetchOffset, FetchResponseData.PartitionData response, boolean mayBlock)
+      throws IOException {
     try {
-      return run(() -> apply(fetchOffset, response));
+      return run(() -> apply(fetchOffset, response, mayBlock));
     } catch (CorruptLogException e) {
       if (log.isClosed() || log.lostRanges().isEmpty()) {
         throw e;
@@ -199,10 +236,9 @@ public final class Follower {
     }
   }
 
-  private Next apply(long fetchOffset, FetchResponseData.PartitionData response)
+  private Next apply(long fetchOffset, FetchResponseData.PartitionData response, boolean mayBlock)
       throws IOException {
-    prepare();
-    if (fetchOffset != position()) {
+    if (log.awaitsSync() || fetchOffset != position()) {
       return Next.FETCH;
     }
     Errors error = Errors.forCode(response.errorCode());
@@ -256,13 +292,16 @@ public final class Follower {
         return Next.FETCH;
       }
       if (divergedBelow(response.logStartOffset(), records)) {
+        if (!mayBlock) {
+          throw new WouldBlockException();
+        }
         return restartAt(response.logStartOffset(), "the leader's first batch overlaps it");
       }
       if (isOutOfSpace) {
         log.replica().compactedCopy().forgetRestarts();
         followStart(response.logStartOffset()); // That may free the space.
       }
-      log.replica().appendAsFollower(leaderEpoch, records);
+      log.replica().appendAsFollower(leaderEpoch, records, mayBlock);
       if (log.view().end() == fetchOffset) {
         return noBatchAt(fetchOffset);
       }
@@ -273,10 +312,8 @@ public final class Follower {
         log.replica().compactedCopy().forgetRestarts();
       }
       // A new leader's high watermark may be below records that are committed.
-      if (log.healing().end() != End.KNOWN && (isInIsr || log.latestEpoch() == leaderEpoch)) {
-        prepare();
-        log.healing().endIsKnown();
-      }
+      hasFoundEnd =
+          log.healing().end() != End.KNOWN && (isInIsr || log.latestEpoch() == leaderEpoch);
     }
     log.replica().raiseHighWatermark(leaderEpoch, response.highWatermark());
     log.planStart(Math.min(response.logStartOffset(), log.view().highWatermark()));

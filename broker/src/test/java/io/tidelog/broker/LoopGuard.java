@@ -3,6 +3,7 @@ package io.tidelog.broker;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.store.Surroundings;
+import io.tidelog.testkit.SyncGuard;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -16,7 +17,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
  * Records every disk call that an event loop must not make. It does not throw, because the broker
- * would turn that into an error response that some tests expect.
+ * would turn that into an error response that some tests expect. It includes a {@link SyncGuard}.
  *
  * <p>Its model of the page cache starts empty, and holds the pages of {@code .log} files that any
  * thread has written or that a thread other than a loop has read.
@@ -41,6 +42,7 @@ final class LoopGuard implements DiskCalls.Observer {
   private static final int PAGE_BYTES = 4096;
 
   private final Queue<AssertionError> violations = new ConcurrentLinkedQueue<>();
+  private final SyncGuard syncs = new SyncGuard();
   private final Map<Path, BitSet> cachedPages = new HashMap<>();
 
   private Disk watch(Disk disk) {
@@ -58,6 +60,7 @@ final class LoopGuard implements DiskCalls.Observer {
     if (first != null) {
       throw new AssertionError("An event loop made a blocking call: " + first.getMessage(), first);
     }
+    syncs.requireNoViolation();
   }
 
   static boolean isOnLoop() {
@@ -68,6 +71,9 @@ final class LoopGuard implements DiskCalls.Observer {
   public void before(String call, Path path, Object[] arguments) {
     if (isOnLoop() && !ALLOWED.contains(call)) {
       report(call + " of " + path);
+    }
+    if (call.startsWith("sync")) {
+      syncs.beforeSync(path);
     }
     if (call.equals("rename")) {
       renamed(path, (Path) arguments[1]);

@@ -51,7 +51,7 @@ final class SimBroker {
     private final List<Runnable> held = new ArrayList<>();
     private boolean holds;
 
-    /** Waits for the work that has begun: a run of syncs would take on later appends too. */
+    /** Waits for the work that has begun. */
     void hold() {
       synchronized (this) {
         holds = true;

@@ -173,6 +173,45 @@ class SyncedDecisionsTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {KEEPS_EPOCH, BUMPS_EPOCH})
+  void a_commit_takes_two_syncs_and_a_lost_completion_is_repeated(int version) throws IOException {
+    try (Run run = new Run(version).withNewProducer()) {
+      run.write("a").commit();
+      AtomicInteger count = new AtomicInteger();
+      failing = call -> call.kind() == DiskCall.Kind.SYNC && count.incrementAndGet() < 0;
+
+      run.write("b").commit().writeBack(ORDERS);
+
+      assertThat(count).hasValue(2);
+      assertThat(run.log(STATES).recoveryPoint()).isEqualTo(run.log(STATES).view().end() - 1);
+      run.cutPower();
+    }
+    try (Run run = new Run(version)) {
+      run.completed(Errors.NONE).write("aborted").abort().write("c").commit();
+      assertThat(run.committed()).containsExactly("a", "b", "c");
+    }
+  }
+
+  @Test
+  void health_names_the_directory_of_a_sync_that_hangs() throws IOException {
+    SimBroker.HeldScheduler scheduler = new SimBroker.HeldScheduler();
+    try (Run run = new Run(BUMPS_EPOCH, scheduler).withNewProducer()) {
+      run.write("a");
+      scheduler.hold();
+      CompletableFuture<Void> flush = run.log(ORDERS).syncs().flush();
+      clock.advanceMs(9_000);
+      assertThat(run.problems()).isEmpty();
+      clock.advanceMs(1_000);
+      assertThat(run.problems()).containsExactly(Finding.Kind.SYNC_STALLED);
+
+      scheduler.release();
+      flush.join();
+
+      await(() -> run.problems().isEmpty());
+    }
+  }
+
   @Test
   void a_directory_claims_synced_decisions_only_while_such_a_broker_has_it() throws IOException {
     SyncedDecisions afterShutdown = new SyncedDecisions(disk, SimBroker.DIRECTORY);

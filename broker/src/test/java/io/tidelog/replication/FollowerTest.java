@@ -106,6 +106,7 @@ class FollowerTest {
     log.healing().doubtEnd();
 
     follower.onFetch(END, response(MemoryRecords.EMPTY));
+    follower.sync();
     assertThat(log.healing().isEndUnknown()).isTrue();
 
     respond(END, 2);
@@ -327,6 +328,7 @@ class FollowerTest {
     assertThat(follower.fetchOffset()).isEqualTo(offset);
     assertThat(follower.onFetch(offset, response(batch(offset, epoch))))
         .isEqualTo(Follower.Next.FETCH);
+    assertThat(follower.sync()).isEqualTo(Follower.Next.FETCH);
   }
 
   private static FetchResponseData.PartitionData response(MemoryRecords records) {

@@ -1,16 +1,25 @@
 package io.tidelog.cluster;
 
 import io.tidelog.broker.Broker;
+import io.tidelog.broker.BrokerHooks;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.broker.Parts;
+import io.tidelog.disk.Disk;
+import io.tidelog.disk.NioDisk;
+import io.tidelog.store.Surroundings;
+import io.tidelog.store.ThreadScheduler;
+import io.tidelog.testkit.SyncGuard;
+import io.tidelog.testkit.WatchedSyncs;
 import io.tidelog.testkit.kafka.ClusterHarness;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionService;
 import java.util.concurrent.ConcurrentHashMap;
@@ -19,12 +28,14 @@ import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
+import org.slf4j.LoggerFactory;
 
 /** A cluster whose nodes run in this JVM, on loopback. Not thread-safe. */
 public final class TestCluster extends ClusterHarness implements AutoCloseable {
 
   private final Map<Integer, Broker> running = new ConcurrentHashMap<>();
-  private final Map<Integer, SplitDisk> disks = new ConcurrentHashMap<>();
+  private final Map<Integer, Disk> disks = new ConcurrentHashMap<>();
+  private final SyncGuard guard = new SyncGuard();
 
   /** Starts no node. */
   public TestCluster(Path root, int voters, Map<String, String> settings) {
@@ -85,12 +96,19 @@ public final class TestCluster extends ClusterHarness implements AutoCloseable {
   }
 
   private Broker launch(int id, BrokerSettings settings) throws IOException {
-    SplitDisk disk = disks.remove(id);
-    return disk == null ? Broker.start(settings) : Broker.start(settings, disk.surroundings());
+    Disk disk = Objects.requireNonNullElseGet(disks.remove(id), NioDisk::new);
+    return Broker.start(
+        settings,
+        new Surroundings(
+            new WatchedSyncs(disk, guard::beforeSync),
+            InstantSource.system(),
+            new SplittableRandom(),
+            ThreadScheduler.start(3, LoggerFactory.getLogger(TestCluster.class)::error),
+            BrokerHooks.loggedEvents()));
   }
 
   /** Makes the next run of a node use this disk. */
-  void useDisk(int id, SplitDisk disk) {
+  void useDisk(int id, Disk disk) {
     disks.put(id, disk);
   }
 
@@ -120,5 +138,6 @@ public final class TestCluster extends ClusterHarness implements AutoCloseable {
     try (Parts all = new Parts()) {
       ids().forEach(id -> all.add(running.remove(id)::closeWithoutHandover));
     }
+    guard.requireNoViolation();
   }
 }

@@ -50,6 +50,22 @@ enum BrokerFlaw implements Flaw {
     }
   },
 
+  /** A replica counts as a copy of records whose sync has not ended. */
+  ACKNOWLEDGES_BEFORE_THE_SYNC(Fault.POWER_CUT) {
+    @Override
+    public void afterEvent(Simulation sim, Machine machine) {
+      for (Partition partition : machine.replicas()) {
+        PartitionLog log = partition.log();
+        Fields.set(Fields.get(log, "flusher"), "syncedEnd", log.view().end());
+      }
+    }
+
+    @Override
+    Scenario scenario(long seed) {
+      return new Scenario(seed, 3, true, 200, false, false, -1, 900, Set.of(Fault.POWER_CUT));
+    }
+  },
+
   /** A range that no reachable replica has is given up, although one that is down has it. */
   GIVES_UP_WITHOUT_AN_OPERATOR(Fault.DAMAGE, Fault.ISOLATION) {
     @Override

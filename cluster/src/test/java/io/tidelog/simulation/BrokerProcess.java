@@ -54,7 +54,7 @@ final class BrokerProcess implements Scheduler, Platform, Time {
     }
   }
 
-  /** How long a task waits for its thread. A background fsync can be slower than the followers. */
+  /** How long a task waits for its thread. */
   long threadDelayMs() {
     return events.fault(4) ? events.random.nextInt(300) : events.random.nextInt(2);
   }
@@ -68,9 +68,13 @@ final class BrokerProcess implements Scheduler, Platform, Time {
 
   @Override
   public void after(long delayMs, Runnable work) {
+    afterExactly(delayMs + threadDelayMs(), work);
+  }
+
+  private void afterExactly(long delayMs, Runnable work) {
     events.after(
         this,
-        delayMs + threadDelayMs(),
+        delayMs,
         () -> {
           if (!isSchedulerClosed) {
             work.run();
@@ -86,6 +90,36 @@ final class BrokerProcess implements Scheduler, Platform, Time {
           work.run();
           every(periodMs, work);
         });
+  }
+
+  @Override
+  public Scheduler lane(Lane lane) {
+    return lane == Lane.SYNCS ? new Syncs() : this;
+  }
+
+  /** Each sync takes its own time, so they end out of order, and some outlast a whole fault. */
+  private final class Syncs implements Scheduler {
+    @Override
+    public void execute(Runnable work) {
+      boolean isLate = events.fault(4);
+      if (isLate) {
+        events.count("late sync");
+      }
+      afterExactly(events.random.nextInt(isLate ? 1500 : events.percent(20) ? 20 : 3), work);
+    }
+
+    @Override
+    public void after(long delayMs, Runnable work) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void every(long periodMs, Runnable work) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void close() {}
   }
 
   @Override

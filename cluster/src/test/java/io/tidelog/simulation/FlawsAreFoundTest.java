@@ -76,7 +76,7 @@ class FlawsAreFoundTest {
     requireFound(flaw, flaw, flaw::scenario, message -> message.contains(flaw.symptom));
   }
 
-  private static void requireFound(Enum<?> name, Flaw flaw, LongFunction<Scenario> scenarios) {
+  static void requireFound(Enum<?> name, Flaw flaw, LongFunction<Scenario> scenarios) {
     requireFound(name, flaw, scenarios, message -> true);
   }
 

@@ -108,7 +108,7 @@ enum PowerCutFlaw implements Flaw {
   private static void stopSyncs(Machine machine, Predicate<String> isChosenTopic) {
     for (Partition partition : machine.replicas()) {
       if (isChosenTopic.test(partition.topicPartition().topic())) {
-        Fields.set(partition.log(), "decisionSync", Optional.empty());
+        Fields.set(partition.log(), "decisions", Optional.empty());
         Fields.set(Fields.get(partition.log(), "flusher"), "decidedEnd", 0L);
       }
     }

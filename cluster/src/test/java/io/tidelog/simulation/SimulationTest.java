@@ -52,6 +52,7 @@ class SimulationTest {
             "kill of all brokers",
             "five batches in flight",
             "epoch bump",
+            "late sync",
             "lost marker",
             "lost tail",
             "power cut of all brokers",
@@ -116,6 +117,12 @@ class SimulationTest {
 
       assertThat(Seeds.violationOf(new Simulation(scenario, slowInquiries))).isNull();
     }
+  }
+
+  @Test
+  void an_acknowledgement_before_its_sync_is_found() {
+    BrokerFlaw flaw = BrokerFlaw.ACKNOWLEDGES_BEFORE_THE_SYNC;
+    FlawsAreFoundTest.requireFound(flaw, flaw, flaw::scenario);
   }
 
   @Test

@@ -1,7 +1,7 @@
 package io.tidelog.log;
 
 /**
- * What moves the high watermark of a single node: the append itself, or a group fsync. The high
+ * What moves the high watermark of a single node: the append itself, or a later flush. The high
  * watermark of a replica is set from outside, by {@link LogReplica#raiseHighWatermark}.
  */
 public interface Commitment {

@@ -1,55 +1,51 @@
 package io.tidelog.log;
 
-import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.disk.Internal;
 import io.tidelog.record.Codecs;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.record.RecordCursor;
 import io.tidelog.record.UnpackLimits;
 import io.tidelog.record.compress.KafkaCodecs;
+import java.nio.ByteBuffer;
+import java.util.function.BiPredicate;
 
 /**
  * Which batches of a log are decisions. Another log or a client remembers a decision, so a power
- * cut must not take it back.
+ * cut must not take it back. The owner of a topic declares them.
  */
-enum Decisions {
-  /** The states of transactions, and the ids of schemas. */
-  ALL,
-  /** A snapshot may initialize or reset a share partition, and nobody repeats that. */
-  SHARE_SNAPSHOTS,
-  ABORT_MARKERS;
+@Internal
+@FunctionalInterface
+public interface Decisions {
+  Decisions ALL = batch -> true;
 
-  /** A key begins with its record type. */
-  private static final short SNAPSHOT_TYPE = 0;
+  /** For a topic whose records belong to its users. */
+  Decisions ABORT_MARKERS =
+      batch -> batch.isControl() && batch.hasProducerId() && !TransactionReplay.isCommit(batch);
 
-  static Decisions in(TopicPartition partition) {
-    if (partition.isTransactionState() || partition.topic().equals("_schemas")) {
-      return ALL;
-    }
-    return partition.topic().equals("__share_group_state") ? SHARE_SNAPSHOTS : ABORT_MARKERS;
-  }
+  /** Runs under the log's lock, on leaders and followers. It must not throw. */
+  boolean include(RecordBatch batch);
 
-  boolean include(RecordBatch batch) {
-    return switch (this) {
-      case ALL -> true;
-      case SHARE_SNAPSHOTS -> hasSnapshot(batch);
-      case ABORT_MARKERS ->
-          batch.isControl() && batch.hasProducerId() && !TransactionReplay.isCommit(batch);
-    };
-  }
-
-  private static boolean hasSnapshot(RecordBatch batch) {
-    try (Codecs codecs = KafkaCodecs.create()) {
-      RecordCursor record = new RecordCursor(codecs);
-      record.open(batch, UnpackLimits.DEFAULT);
-      while (record.next()) {
-        if (record.keySizeBytes() >= Short.BYTES && record.key().getShort() == SNAPSHOT_TYPE) {
-          return true;
+  /**
+   * The batches with a record whose key and value pass a test, and those that cannot be read. A
+   * null key or value is passed as an empty one.
+   */
+  static Decisions ofRecords(BiPredicate<ByteBuffer, ByteBuffer> isDecision) {
+    return batch -> {
+      try (Codecs codecs = KafkaCodecs.create()) {
+        RecordCursor record = new RecordCursor(codecs);
+        record.open(batch, UnpackLimits.DEFAULT);
+        while (record.next()) {
+          if (isDecision.test(
+              record.keySizeBytes() > 0 ? record.key() : ByteBuffer.allocate(0),
+              record.valueSizeBytes() > 0 ? record.value() : ByteBuffer.allocate(0))) {
+            return true;
+          }
         }
+        return false;
+      } catch (InvalidBatchException unreadable) {
+        return true;
       }
-      return false;
-    } catch (InvalidBatchException unreadable) {
-      return false;
-    }
+    };
   }
 }

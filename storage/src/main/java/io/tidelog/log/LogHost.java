@@ -95,6 +95,12 @@ public interface LogHost {
     return false;
   }
 
+  /** Runs the syncs of the logs. The default uses the threads of {@link #later}. */
+  @Internal
+  default SyncService syncService() {
+    return new SyncService(work -> later(0, work), () -> 0, () -> 0);
+  }
+
   /** What moves the high watermark of logs with this durability. */
   Commitment commitment(Durability durability);
 }

@@ -2,6 +2,7 @@ package io.tidelog.log;
 
 import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.disk.Internal;
+import io.tidelog.disk.WouldBlockException;
 import io.tidelog.log.ReplicaRole.Kind;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.record.RecordBatch;
@@ -219,9 +220,21 @@ public final class LogReplica {
    * @throws NoRoomException the batches would use the disk reserve
    */
   public void appendAsFollower(int leaderEpoch, ByteBuffer records) throws IOException {
+    appendAsFollower(leaderEpoch, records, true);
+  }
+
+  /**
+   * @param mayBlock whether the append may sync or wait for a sync, as at a roll or a gap
+   * @throws WouldBlockException it would have to; nothing was appended
+   */
+  public void appendAsFollower(int leaderEpoch, ByteBuffer records, boolean mayBlock)
+      throws IOException {
     List<RecordBatch> batches = FetchedBatches.of(records, leaderEpoch);
     if (batches.isEmpty()) {
       return;
+    }
+    if (!mayBlock && !log.canAppendAtOnce(batches)) {
+      throw new WouldBlockException();
     }
     RecordBatch first = batches.get(0);
     LogView before = log.view();
@@ -244,7 +257,6 @@ public final class LogReplica {
         }
         next = log.appendFetched(Kind.FOLLOWER, leaderEpoch, batches, next);
       }
-      log.flushIfDue();
     } finally {
       log.notifyListeners();
     }

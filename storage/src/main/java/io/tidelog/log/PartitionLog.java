@@ -58,7 +58,6 @@ import java.util.stream.Collectors;
  * no lock held.
  */
 public final class PartitionLog implements Appender {
-  private static final long RETRY_MS = 1000;
   private static final long START_RETRY_MS = 10_000;
   private static final long NO_PENDING_START = -1;
   private static final long TRUNCATION_SPACE_BYTES = 64 << 10;
@@ -70,12 +69,11 @@ public final class PartitionLog implements Appender {
   private final LogSurroundings around;
   private final LogHost host;
   private final LeaderEpochs epochs;
-  private final Decisions decisions;
   private final LogProducers producers;
   private final Flusher flusher;
   private final SegmentBudget segmentBudget = new SegmentBudget();
   private final RollRule rollRule;
-  private final RollFlush rollFlush;
+  private final LogSyncs syncs;
   private final SegmentDisposal disposal;
   private final AbortedSearch abortedSearch;
   private final LogReader reader;
@@ -117,8 +115,8 @@ public final class PartitionLog implements Appender {
   /** See {@link LogTier#hold}. */
   private volatile boolean isHeld;
 
-  /** See {@link #syncDecisionsWith}. */
-  private volatile Optional<Commitment> decisionSync = Optional.empty();
+  /** See {@link #syncDecisions}. */
+  private volatile Optional<Decisions> decisions = Optional.empty();
 
   /** See {@link #fenceEpochsBelow}. */
   private volatile int fencedBelowEpoch = Integer.MIN_VALUE;
@@ -151,13 +149,12 @@ public final class PartitionLog implements Appender {
     this.losses = lost == null ? null : new LogLosses(this, lost);
     this.replica = replicaHost == null ? null : new LogReplica(this, around, replicaHost);
     this.settings = effective(settings);
-    this.decisions = Decisions.in(identity.topicPartition);
     this.inheritedEnd = contents.end();
     this.epochs = contents.epochs();
     this.producers = contents.producers();
     this.flusher = new Flusher(around, contents);
     this.rollRule = new RollRule(around.clock(), around.random(), segmentBudget);
-    this.rollFlush = new RollFlush(this, host);
+    this.syncs = new LogSyncs(this, host);
     this.disposal = new SegmentDisposal(around.disk(), host::later, host::noticed);
     this.abortedSearch = new AbortedSearch(this::checkTxnIndex);
     this.reader = new LogReader(identity.topicPartition.toString(), abortedSearch);
@@ -730,7 +727,8 @@ public final class PartitionLog implements Appender {
       }
     }
     long end = batch.nextOffset();
-    if (decisionSync.isPresent() && decisions.include(batch)) {
+    boolean isDecision = decisions.isPresent() && decisions.get().include(batch);
+    if (isDecision) {
       flusher.decided(end);
     }
     long highWatermark =
@@ -739,6 +737,9 @@ public final class PartitionLog implements Appender {
             : before.highWatermark();
     long stable = lastStableOffset(before.start(), highWatermark);
     publish(before.withEnd(end, before.active().sizeBytes(), highWatermark, stable));
+    if (isDecision && (replica == null || replica.ledEpoch() >= 0)) {
+      syncs.flushSoon(); // A follower asks for that after its whole response.
+    }
     return Appended.now(batch, before.start());
   }
 
@@ -752,7 +753,7 @@ public final class PartitionLog implements Appender {
       return;
     }
     try {
-      commitSoon(written);
+      commitment().written(this, written);
       if (mayBlock) { // Otherwise write() has found that these offers need no flush.
         flushIfDue();
       }
@@ -768,17 +769,6 @@ public final class PartitionLog implements Appender {
 
   private Commitment commitment() {
     return host.commitment(settings.durability());
-  }
-
-  private void commitSoon(int batches) {
-    LogView now = view;
-    // Another flush may have synced a decision, but only a group sync commits it.
-    boolean awaitsDecision =
-        settings.durability() == Durability.PAGE_CACHE
-            && decisionSync.isPresent()
-            && (flusher.hasUnsyncedDecision()
-                || (replica == null && now.highWatermark() < now.end()));
-    (awaitsDecision ? decisionSync.get() : commitment()).written(this, batches);
   }
 
   /** Seals the active segment and starts a new one at the end offset. Requires the lock. */
@@ -797,7 +787,7 @@ public final class PartitionLog implements Appender {
     producers.takeSnapshot(before.end());
     publish(before.withActive(Segment.create(segmentSetting(directory()), before.end())));
     rollRule.drawJitter(settings);
-    rollFlush.rolled(sealed.sizeBytes());
+    syncs.rolled(sealed.sizeBytes());
   }
 
   /** Rolls unless the active segment is empty. */
@@ -999,15 +989,20 @@ public final class PartitionLog implements Appender {
    * in-sync replica has synced it.</b> Until then the log behaves as with fsync durability.
    */
   @Internal
-  public void syncDecisionsWith(Commitment sync) {
+  public void syncDecisions(Decisions declared) {
     betweenAppends(
         true,
         () -> {
-          decisionSync = Optional.of(sync);
-          if (decisions != Decisions.ABORT_MARKERS || hasMarkers()) {
+          decisions = Optional.of(declared);
+          if (hasOwnDecisions() || hasMarkers()) {
             flusher.decided(view.end()); // The last run may have been killed before its sync.
           }
         });
+  }
+
+  /** Whether the topic's owner has declared decisions. */
+  private boolean hasOwnDecisions() {
+    return decisions.orElse(Decisions.ABORT_MARKERS) != Decisions.ABORT_MARKERS;
   }
 
   /** This elected replica now ends where another one did after a crash. */
@@ -1018,7 +1013,7 @@ public final class PartitionLog implements Appender {
 
   /** Whether the log continues after a crash of brokers that synced their decisions. */
   boolean followsSyncedCrash() {
-    return host.hadSyncedDecisions(directory()) || (hasInheritedTail && decisionSync.isPresent());
+    return host.hadSyncedDecisions(directory()) || (hasInheritedTail && decisions.isPresent());
   }
 
   /** Whether a transaction from before this startup is still open. */
@@ -1175,7 +1170,7 @@ public final class PartitionLog implements Appender {
   @Internal
   public void applyPlannedStart() throws IOException {
     if (hasPlannedStart()) {
-      host.saveStart(this); // Outside the lock, for which group fsync may wait.
+      host.saveStart(this); // Outside the lock, for which a flush may wait.
       holding(flushLock, () -> saveAndPublishStart(plannedStart));
       notifyListeners();
     }
@@ -1185,8 +1180,12 @@ public final class PartitionLog implements Appender {
   @Internal
   public void applyPlannedStartSoon() {
     if (hasPlannedStart() && !isPlannedStartQueued.getAndSet(true)) {
-      host.later(0, this::applyQueuedStart);
+      queuePlannedStart();
     }
+  }
+
+  private void queuePlannedStart() {
+    syncs.add(this::applyQueuedStart);
   }
 
   private void applyQueuedStart() {
@@ -1201,7 +1200,7 @@ public final class PartitionLog implements Appender {
           topicPartition()
               + ": saving the log start offset failed and will be retried: "
               + e.getMessage());
-      host.later(START_RETRY_MS, this::applyQueuedStart);
+      host.later(START_RETRY_MS, this::queuePlannedStart);
     }
   }
 
@@ -1476,9 +1475,16 @@ public final class PartitionLog implements Appender {
         : end;
   }
 
+  /** Whether the log has records that count only after a sync. */
+  @Internal
+  public boolean awaitsSync() {
+    long end = view.end(); // Read first, or a later append would count as unsynced.
+    return durableEnd() < end;
+  }
+
   void syncSoon() {
-    if (closed == null && durableEnd() < view.end()) {
-      commitSoon(1);
+    if (closed == null && awaitsSync()) {
+      syncs.flushSoon();
     }
   }
 
@@ -1503,6 +1509,30 @@ public final class PartitionLog implements Appender {
 
   LeaderEpochs epochs() {
     return epochs;
+  }
+
+  /** Whether fetched batches need no roll and leave no gap, and the lock is free. */
+  boolean canAppendAtOnce(List<RecordBatch> batches) throws IOException {
+    if (!tryLock()) {
+      return false;
+    }
+    try {
+      requireOpen();
+      long next = view.end();
+      int bytes = 0;
+      for (int i = 0; i < batches.size(); i++) {
+        RecordBatch batch = batches.get(i);
+        if (batch.baseOffset() != next
+            || !rollRule.allowsFetched(view.active(), batch, settings, bytes, i)) {
+          return false;
+        }
+        next = batch.nextOffset();
+        bytes += batch.sizeBytes();
+      }
+      return true;
+    } finally {
+      lock.unlock();
+    }
   }
 
   /** Appends the batches from an index on that share one write, and returns the next index. */
@@ -2085,6 +2115,23 @@ public final class PartitionLog implements Appender {
 
   // ---- Flush
 
+  /** Flushes the log, and runs other work that syncs, for callers that must not wait. */
+  @Internal
+  public LogSyncs syncs() {
+    return syncs;
+  }
+
+  /** Whether most appends are synced, so that a flush has little to write. */
+  boolean syncsFrequently() {
+    return settings.durability() == Durability.FSYNC || hasOwnDecisions();
+  }
+
+  /** Whether flush.messages or flush.ms require a flush. */
+  @Internal
+  public boolean isFlushDue() {
+    return flusher.isDue(view, settings);
+  }
+
   /** Makes all appends so far durable and advances the recovery point. Does not block appends. */
   public void flush() throws IOException {
     try {
@@ -2098,7 +2145,7 @@ public final class PartitionLog implements Appender {
 
   /** Flushes if flush.messages or flush.ms require it. */
   public void flushIfDue() throws IOException {
-    if (flusher.isDue(view, settings)) {
+    if (isFlushDue()) {
       flush();
     }
   }
@@ -2128,29 +2175,13 @@ public final class PartitionLog implements Appender {
   /** Why the last flush failed, if acknowledgements wait for its retry. */
   @Internal
   public Optional<IOException> blockingFlushFailure() {
-    return durableEnd() < view.end() ? flushFailure : Optional.empty();
+    return awaitsSync() ? flushFailure : Optional.empty();
   }
 
-  /** Flushes and advances the high watermark, or schedules a retry. The caller notifies. */
+  /** Flushes, and on a single node advances the high watermark. The caller notifies. */
   @Internal
-  public void syncAndCommit() {
-    try {
-      commitSynced(sync());
-    } catch (LogClosedException closedMeanwhile) {
-      // There is nothing to commit.
-    } catch (IOException e) {
-      retryCommit(e);
-    }
-  }
-
-  /** Schedules another group fsync after one that failed without closing the log. */
-  void retryCommit(Throwable failure) {
-    if (!isClosed()) {
-      host.noticed(
-          "%s: flush failed and will be retried; acknowledgements are delayed: %s"
-              .formatted(topicPartition(), failure.getMessage()));
-      host.later(RETRY_MS, () -> commitSoon(1));
-    }
+  public void syncAndCommit() throws IOException {
+    commitSynced(sync());
   }
 
   /** On a single node, what is durable is committed. */

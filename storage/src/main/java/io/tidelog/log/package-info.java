@@ -8,6 +8,7 @@
  *
  * <p>Threads: only {@code PartitionLog} takes a log's locks and publishes its view. Appends, rolls,
  * truncation and deletion exclude each other. Reads take no lock and work on one {@link
- * io.tidelog.log.LogView}. A flush does not block appends.
+ * io.tidelog.log.LogView}. A flush does not block appends. {@link io.tidelog.log.LogSyncs} runs it
+ * on a thread of the {@link io.tidelog.log.SyncService}.
  */
 package io.tidelog.log;

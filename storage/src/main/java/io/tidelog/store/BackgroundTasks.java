@@ -45,8 +45,7 @@ final class BackgroundTasks {
   void start(StoreSettings settings) {
     Scheduler scheduler = around.scheduler();
     scheduler.every(settings.retentionCheckIntervalMs(), () -> retention.run(due(Task.RETENTION)));
-    scheduler.every(
-        settings.flushCheckIntervalMs(), () -> onEachLog(Task.FLUSH, PartitionLog::flushIfDue));
+    scheduler.every(settings.flushCheckIntervalMs(), this::flushDue);
     scheduler.every(settings.checkpointIntervalMs(), this::checkpoint);
     expireProducersEvery(PRODUCER_EXPIRY_INTERVAL_MS);
   }
@@ -66,6 +65,16 @@ final class BackgroundTasks {
   /** Runs retention on one log, after its compaction has finished. */
   void enforceRetentionOf(PartitionLog log) {
     retention.run(List.of(log));
+  }
+
+  private void flushDue() {
+    for (PartitionLog log : due(Task.FLUSH)) {
+      if (!log.isFlushDue()) {
+        failures.clear(Task.FLUSH, log.topicPartition());
+      } else if (log.syncs().isIdle()) { // Jobs must not pile up behind a sync that hangs.
+        log.syncs().add(() -> failures.attempt(Task.FLUSH, log, PartitionLog::flushIfDue));
+      }
+    }
   }
 
   private void checkpoint() {

@@ -6,8 +6,10 @@ import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFullException;
 import io.tidelog.disk.Internal;
 import io.tidelog.disk.NioDisk;
+import io.tidelog.log.Decisions;
 import io.tidelog.log.DoubtedTransaction;
 import io.tidelog.log.FinalFlush;
+import io.tidelog.log.LogClosedException;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.LogSurroundings;
 import io.tidelog.log.PartitionLog;
@@ -32,6 +34,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
@@ -69,7 +72,7 @@ public final class LogStore implements Closeable {
   private final FileCache fileCache;
   private final TaskFailures failures;
   private volatile long previousBrokerEpoch = -1;
-  private Optional<DecisionSync> decisionSync = Optional.empty();
+  private Optional<Function<String, Decisions>> decisions = Optional.empty();
   private boolean closed;
 
   private LogStore(
@@ -380,7 +383,7 @@ public final class LogStore implements Closeable {
   }
 
   private void serve(PartitionLog log) {
-    decisionSync.ifPresent(sync -> log.syncDecisionsWith(sync.of(log.topicPartition())));
+    decisions.ifPresent(ofTopic -> log.syncDecisions(ofTopic.apply(log.topicPartition().topic())));
     logs.put(log.topicPartition(), log);
   }
 
@@ -413,24 +416,44 @@ public final class LogStore implements Closeable {
   }
 
   /**
-   * Sets whether the logs {@linkplain PartitionLog#syncDecisionsWith sync the decisions} of
-   * transactions. A broker calls it once, before the first append.
+   * Makes the logs {@linkplain PartitionLog#syncDecisions sync their decisions}. A broker calls it
+   * once, before the first append.
+   *
+   * @param ofTopic the decisions in a topic of this name; empty to sync none
    */
   @Internal
-  public synchronized void syncDecisions(boolean syncs) throws IOException {
-    if (syncs) {
-      decisionSync = Optional.of(new DecisionSync(around));
-      partitions().forEach(this::serve);
-    }
-    for (PartitionLog log : partitions()) {
-      // A killed process leaves records in the page cache, and a single node has committed them.
-      if (!log.isClosed() && !log.isReplica() && log.durableEnd() < log.view().end()) {
-        log.syncAndCommit();
+  public synchronized void syncDecisions(Optional<Function<String, Decisions>> ofTopic)
+      throws IOException {
+    decisions = ofTopic;
+    partitions().forEach(this::serve);
+    // A killed process leaves records in the page cache, and a single node has committed them.
+    List<PartitionLog> unsynced =
+        partitions().stream()
+            .filter(log -> !log.isClosed() && !log.isReplica() && log.awaitsSync())
+            .toList();
+    try (ParallelWork work =
+        ParallelWork.start(around.platform(), waitingThreads(unsynced.size()))) {
+      for (PartitionLog log : unsynced) {
+        work.add(() -> syncAtStartup(log));
       }
     }
     for (DataDirectory directory : online()) {
-      directory.markDecisions(syncs);
+      directory.markDecisions(ofTopic.isPresent());
     }
+  }
+
+  private static void syncAtStartup(PartitionLog log) {
+    try {
+      log.syncAndCommit();
+    } catch (IOException | LogClosedException e) {
+      log.syncs().retryAfter(e);
+    }
+  }
+
+  /** How long the oldest pending sync of each data directory has waited, if it has one. */
+  @Internal
+  public Map<Path, Long> pendingSyncsMs() {
+    return logSurroundings.host().syncService().pendingMs();
   }
 
   /** Starts checking sealed segments in the background at this rate; 0 disables it. */
@@ -628,7 +651,6 @@ public final class LogStore implements Closeable {
     for (PartitionLog log : partitions()) {
       log.abandon();
     }
-    decisionSync.ifPresent(DecisionSync::close);
     validations.close();
     for (DataDirectory directory : directories) {
       directory.close();

@@ -13,8 +13,8 @@ public interface Scheduler extends Closeable {
   /** Work that must not wait behind retention, checkpoints and other slow work on the disk. */
   @Internal
   enum Lane {
-    /** The fsyncs that producers wait for. */
-    GROUP_SYNC("tidelog-group-sync-", 1),
+    /** The syncs of logs. {@code SyncService} limits how many run at once. */
+    SYNCS("tidelog-sync-", Integer.MAX_VALUE),
     /** Timeouts and retries, such as those of the coordinators. */
     TIMERS("tidelog-timer-", 2),
     /** The search for lagging followers, which never waits for the disk. */

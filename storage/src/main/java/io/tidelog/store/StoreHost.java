@@ -4,12 +4,13 @@ import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.log.Commitment;
 import io.tidelog.log.DoubtedTransaction;
 import io.tidelog.log.Durability;
-import io.tidelog.log.GroupSync;
 import io.tidelog.log.LogHost;
 import io.tidelog.log.LogSettings;
+import io.tidelog.log.LogSyncs;
 import io.tidelog.log.NoRoomException;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReplicaHost;
+import io.tidelog.log.SyncService;
 import io.tidelog.segment.FileCache;
 import io.tidelog.store.Scheduler.Lane;
 import java.io.IOException;
@@ -27,7 +28,7 @@ final class StoreHost implements LogHost {
   private final DiskSpace space;
   private final Map<TopicPartition, PartitionLog> served;
   private final CleanOffsets cleanOffsets;
-  private final GroupSync groupSync;
+  private final SyncService syncService;
   private final FileCache fileCache;
   private final Optional<ReplicaHost> replicaHost;
   private final BiPredicate<TopicPartition, LogSettings> hasCopy;
@@ -55,8 +56,11 @@ final class StoreHost implements LogHost {
     this.space = space;
     this.served = served;
     this.cleanOffsets = cleanOffsets;
-    this.groupSync =
-        new GroupSync(around.scheduler().lane(Lane.GROUP_SYNC)::execute, around.clock());
+    this.syncService =
+        new SyncService(
+            around.scheduler().lane(Lane.SYNCS)::execute,
+            around::elapsedMs,
+            around.platform()::nanoTime);
   }
 
   @Override
@@ -121,6 +125,11 @@ final class StoreHost implements LogHost {
   @Override
   public void noticed(String sentence) {
     around.events().happened(StoreEvents.Kind.FAILED, sentence);
+  }
+
+  @Override
+  public SyncService syncService() {
+    return syncService;
   }
 
   @Override
@@ -194,7 +203,7 @@ final class StoreHost implements LogHost {
   public Commitment commitment(Durability durability) {
     return switch (durability) {
       case PAGE_CACHE -> Commitment.AT_ONCE;
-      case FSYNC -> groupSync;
+      case FSYNC -> LogSyncs.AFTER_FLUSH;
     };
   }
 }

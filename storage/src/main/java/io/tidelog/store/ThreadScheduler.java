@@ -6,6 +6,8 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -13,13 +15,22 @@ import java.util.function.BiConsumer;
 
 /** A small pool of named daemon threads. */
 public final class ThreadScheduler implements Scheduler {
+  private static final long IDLE_SECONDS = 30;
+
   private final ScheduledThreadPoolExecutor pool;
   private final BiConsumer<String, Throwable> failures;
+
+  /** Runs the work that has no delay. */
+  private final ThreadPoolExecutor atOnce;
+
   private final Map<Lane, ThreadScheduler> lanes = new EnumMap<>(Lane.class);
 
   private ThreadScheduler(
-      ScheduledThreadPoolExecutor pool, BiConsumer<String, Throwable> failures) {
+      ScheduledThreadPoolExecutor pool,
+      ThreadPoolExecutor atOnce,
+      BiConsumer<String, Throwable> failures) {
     this.pool = pool;
+    this.atOnce = atOnce;
     this.failures = failures;
   }
 
@@ -30,28 +41,48 @@ public final class ThreadScheduler implements Scheduler {
    * @param failures called when a task throws
    */
   public static ThreadScheduler start(int threads, BiConsumer<String, Throwable> failures) {
-    ThreadScheduler scheduler = start("tidelog-background-", threads, failures);
+    ScheduledThreadPoolExecutor pool = timedPool(daemons("tidelog-background-"), threads);
+    ThreadScheduler scheduler = new ThreadScheduler(pool, pool, failures);
     for (Lane lane : Lane.values()) {
-      scheduler.lanes.put(lane, start(lane.threadPrefix, lane.threads, failures));
+      scheduler.lanes.put(lane, start(lane, failures));
     }
     return scheduler;
   }
 
-  private static ThreadScheduler start(
-      String prefix, int threads, BiConsumer<String, Throwable> failures) {
+  private static ThreadScheduler start(Lane lane, BiConsumer<String, Throwable> failures) {
+    ThreadFactory daemons = daemons(lane.threadPrefix);
+    if (lane != Lane.SYNCS) {
+      ScheduledThreadPoolExecutor pool = timedPool(daemons, lane.threads);
+      return new ThreadScheduler(pool, pool, failures);
+    }
+    // A timed pool starts a thread for each task until it has all of them, and keeps them.
+    ThreadPoolExecutor onDemand =
+        new ThreadPoolExecutor(
+            0,
+            lane.threads,
+            IDLE_SECONDS,
+            TimeUnit.SECONDS,
+            new SynchronousQueue<>(),
+            daemons,
+            new ThreadPoolExecutor.DiscardPolicy());
+    return new ThreadScheduler(timedPool(daemons, 1), onDemand, failures);
+  }
+
+  private static ThreadFactory daemons(String prefix) {
     AtomicInteger number = new AtomicInteger();
-    ScheduledThreadPoolExecutor pool =
-        new ScheduledThreadPoolExecutor(
-            threads,
-            work -> {
-              Thread thread = new Thread(work, prefix + number.incrementAndGet());
-              thread.setDaemon(true);
-              return thread;
-            });
+    return work -> {
+      Thread thread = new Thread(work, prefix + number.incrementAndGet());
+      thread.setDaemon(true);
+      return thread;
+    };
+  }
+
+  private static ScheduledThreadPoolExecutor timedPool(ThreadFactory daemons, int threads) {
+    ScheduledThreadPoolExecutor pool = new ScheduledThreadPoolExecutor(threads, daemons);
     pool.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     pool.setRemoveOnCancelPolicy(true);
     pool.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
-    return new ThreadScheduler(pool, failures);
+    return pool;
   }
 
   @Internal
@@ -62,7 +93,7 @@ public final class ThreadScheduler implements Scheduler {
 
   @Override
   public void execute(Runnable work) {
-    pool.execute(guarded(work));
+    atOnce.execute(guarded(work));
   }
 
   @Override
@@ -93,6 +124,12 @@ public final class ThreadScheduler implements Scheduler {
 
   @Override
   public void close() {
+    end(pool);
+    end(atOnce);
+    lanes.values().forEach(ThreadScheduler::close);
+  }
+
+  private static void end(ThreadPoolExecutor pool) {
     pool.shutdown();
     boolean interrupted = false;
     while (true) {
@@ -105,7 +142,6 @@ public final class ThreadScheduler implements Scheduler {
         interrupted = true;
       }
     }
-    lanes.values().forEach(ThreadScheduler::close);
     if (interrupted) {
       Thread.currentThread().interrupt();
     }

@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tidelog.disk.DiskFullException;
 import io.tidelog.log.AppendSource;
 import io.tidelog.log.CommitStatus;
+import io.tidelog.log.Decisions;
 import io.tidelog.log.EpochEnd;
 import io.tidelog.log.FencedLogException;
-import io.tidelog.log.GroupSync;
 import io.tidelog.log.NoRoomException;
 import io.tidelog.log.Offer;
 import io.tidelog.producer.EndTransactionMarker;
@@ -20,7 +20,6 @@ import io.tidelog.record.InvalidBatchException;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.testkit.CrashSweep;
 import io.tidelog.testkit.Sample;
-import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
 import io.tidelog.verify.FindingKind;
 import io.tidelog.verify.ReplicaComparison;
@@ -31,6 +30,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -349,9 +349,8 @@ class ReplicaLogTest {
       throws IOException {
     try (Replica leader = leader(Map.of(), 0);
         Replica follower = follower(Map.of())) {
-      GroupSync sync = new GroupSync(leader.scheduler::execute, new SimClock());
-      leader.log.syncDecisionsWith(sync);
-      follower.log.syncDecisionsWith(sync);
+      leader.log.syncDecisions(Decisions.ABORT_MARKERS);
+      follower.log.syncDecisions(Decisions.ABORT_MARKERS);
       leader.log.appendMarker(
           new EndTransactionMarker(7, (short) 0, 0, outcome, TransactionProtocol.V1), 1);
       Lab.append(leader.log, START_MS, "a");
@@ -360,7 +359,7 @@ class ReplicaLogTest {
       assertThat(leader.log.durableEnd()).isEqualTo(counted);
       assertThat(follower.log.durableEnd()).isEqualTo(counted);
       try (Replica killed = Replica.open(disk.snapshot(), TWO, Map.of())) {
-        killed.store.syncDecisions(true);
+        killed.store.syncDecisions(Optional.of(topic -> Decisions.ABORT_MARKERS));
         assertThat(killed.log.durableEnd()).isZero();
       }
 

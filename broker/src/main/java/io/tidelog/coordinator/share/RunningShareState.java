@@ -9,12 +9,10 @@ import io.tidelog.coordinator.MetadataFeed;
 import io.tidelog.coordinator.NoRuntimeMetrics;
 import io.tidelog.coordinator.StateLoader;
 import io.tidelog.coordinator.StateWriter;
-import io.tidelog.log.LogClosedException;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
 import io.tidelog.store.Surroundings;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +23,6 @@ import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
-import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
 import org.apache.kafka.common.message.DeleteShareGroupStateRequestData;
 import org.apache.kafka.common.message.InitializeShareGroupStateRequestData;
 import org.apache.kafka.common.message.InitializeShareGroupStateResponseData;
@@ -98,7 +95,7 @@ final class RunningShareState implements LazyCoordinator.Hosted {
     String name = "ShareCoordinator id=" + topics.node().nodeId();
     LogContext logging = new LogContext("[" + name + "] ");
     ShareCoordinatorMetrics counters = new ShareCoordinatorMetrics(metrics);
-    StateWriter writer = StateWriter.withoutTransactions(led, ledger::written, executor);
+    StateWriter writer = StateWriter.withoutTransactions(led, ledger::written);
     runtime =
         new CoordinatorRuntime.Builder<ShareCoordinatorShard, CoordinatorRecord>()
             .withLogPrefix(name)
@@ -254,8 +251,8 @@ final class RunningShareState implements LazyCoordinator.Hosted {
               int leaderEpoch = topic.partitions().get(0).leaderEpoch();
               var read = coordinator.readState(null, request);
               return stored.stream().anyMatch(found -> found.leaderEpoch() < leaderEpoch)
-                  ? read.thenApplyAsync(
-                      state -> synced(state, request.groupId(), topic.topicId(), index), executor)
+                  ? read.thenCompose(
+                      state -> synced(state, request.groupId(), topic.topicId(), index))
                   : read;
             });
   }
@@ -264,15 +261,17 @@ final class RunningShareState implements LazyCoordinator.Hosted {
    * Only a read stores its leader epoch. If a power cut took that record while the leader kept
    * running, {@link TruncatedState} would later drop all acknowledgements of that epoch.
    */
-  private ReadShareGroupStateResponseData synced(
+  private CompletableFuture<ReadShareGroupStateResponseData> synced(
       ReadShareGroupStateResponseData response, String group, Uuid topicId, int index) {
-    try {
-      led.require(new TopicPartition(stateTopic, partitionFor(group, topicId, index))).flush();
-      return response;
-    } catch (IOException | LogClosedException | NotLeaderOrFollowerException e) {
-      return ReadShareGroupStateResponse.toErrorResponseData(
-          topicId, index, Errors.NOT_COORDINATOR, Errors.NOT_COORDINATOR.message());
-    }
+    TopicPartition name = new TopicPartition(stateTopic, partitionFor(group, topicId, index));
+    return CompletableFuture.completedFuture(name)
+        .thenCompose(stored -> led.require(stored).flush())
+        .handle(
+            (done, failure) ->
+                failure == null
+                    ? response
+                    : ReadShareGroupStateResponse.toErrorResponseData(
+                        topicId, index, Errors.NOT_COORDINATOR, Errors.NOT_COORDINATOR.message()));
   }
 
   /** Each acknowledgement is a small write, and two hand-offs would cost more than the write. */

@@ -63,7 +63,7 @@ final class TransactionRecordFormat
     return MessageUtil.toVersionPrefixedBytes(version, value);
   }
 
-  private static TransactionLogValue parse(ByteBuffer value) {
+  static TransactionLogValue parse(ByteBuffer value) {
     short version = value.getShort();
     return new TransactionLogValue(new ByteBufferAccessor(value), version);
   }

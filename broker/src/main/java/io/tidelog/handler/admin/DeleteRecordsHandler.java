@@ -16,6 +16,7 @@ import io.tidelog.security.acl.Permission;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
@@ -42,7 +43,7 @@ final class DeleteRecordsHandler implements RequestHandler {
   private record Deletion(PartitionLookup found, long start, DeleteRecordsPartitionResult result) {}
 
   /**
-   * @param diskWork runs what waits for a disk
+   * @param diskWork runs what may wait for a log's lock
    */
   DeleteRecordsHandler(MetadataCache cache, Executor diskWork, AccessControl access) {
     this.cache = cache;
@@ -68,15 +69,38 @@ final class DeleteRecordsHandler implements RequestHandler {
         results.partitions().add(plan(topic.name(), partition, isAllowed, deletions));
       }
     }
+    CompletableFuture<?>[] saves =
+        deletions.stream().map(this::save).toArray(CompletableFuture<?>[]::new);
+    CompletableFuture<?> unused =
+        CompletableFuture.allOf(saves)
+            .thenRun(() -> awaitFollowers(deletions, response, request, responder))
+            .exceptionally(
+                failure -> {
+                  responder.fail(failure.getCause());
+                  return null;
+                });
+  }
+
+  private void awaitFollowers(
+      List<Deletion> deletions,
+      DeleteRecordsResponseData response,
+      Request request,
+      Responder responder) {
     List<Pending> pending = new ArrayList<>();
-    deletions.forEach(deletion -> apply(deletion, pending));
+    for (Deletion deletion : deletions) {
+      Pending advanced = new Pending(deletion.found.partition(), deletion.start, deletion.result);
+      if (deletion.result.errorCode() == Errors.NONE.code()
+          && !advanced.isFinished(cache.image())) {
+        pending.add(advanced);
+      }
+    }
     if (pending.isEmpty()) {
       responder.complete(response);
       return;
     }
+    int timeoutMs = request.body(DeleteRecordsRequest.class).data().timeoutMs();
     DelayedDeleteRecords delayed =
-        new DelayedDeleteRecords(
-            cache, pending, response, request.loop(), responder, requested.timeoutMs());
+        new DelayedDeleteRecords(cache, pending, response, request.loop(), responder, timeoutMs);
     try {
       request.loop().execute(delayed::start);
     } catch (RejectedExecutionException loopEnded) {
@@ -110,17 +134,18 @@ final class DeleteRecordsHandler implements RequestHandler {
     return result.setErrorCode(rejection.code());
   }
 
-  private void apply(Deletion deletion, List<Pending> pending) {
+  /** The partitions sync at the same time. */
+  private CompletableFuture<?> save(Deletion deletion) {
     Partition partition = deletion.found.partition();
-    try {
-      partition.advanceStart(deletion.start);
-      Pending advanced = new Pending(partition, deletion.start, deletion.result);
-      if (!advanced.isFinished(cache.image())) {
-        pending.add(advanced);
-      }
-    } catch (IOException | RuntimeException thrown) {
-      deletion.result.setErrorCode(errors.of(thrown, deletion.found).code());
-    }
+    return partition.submit(
+        () -> {
+          try {
+            partition.advanceStart(deletion.start);
+          } catch (IOException | RuntimeException thrown) {
+            deletion.result.setErrorCode(errors.of(thrown, deletion.found).code());
+          }
+          return deletion;
+        });
   }
 
   private Errors rejection(PartitionLookup found) {

@@ -1,10 +1,13 @@
 package io.tidelog.cluster.fetch;
 
 import io.tidelog.cluster.net.RequestSender;
+import io.tidelog.disk.WouldBlockException;
 import io.tidelog.log.LogClosedException;
+import io.tidelog.log.LogSyncs;
 import io.tidelog.replication.Follower;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -17,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -25,6 +29,7 @@ import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.slf4j.Logger;
@@ -33,7 +38,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Fetches a set of partitions from one leader, one request at a time. {@link Follower} decides what
  * a response means for a log; this class decides what is requested, and when. It never waits for
- * the network: a {@link FetcherDriver} carries out its steps.
+ * the network: a {@link FetcherDriver} carries out its steps. It never syncs either: {@link
+ * DiskSteps} has that done, while the other partitions go on.
  *
  * <p>Partitions are added and removed only between requests. So a response always reaches the
  * Follower of the epoch that requested it, and the log fences that Follower if the epoch has ended.
@@ -41,6 +47,7 @@ import org.slf4j.LoggerFactory;
 public final class Fetcher {
   private static final Logger LOG = LoggerFactory.getLogger(Fetcher.class);
   private static final long THROTTLE_CHECK_MS = 100;
+  private static final long MEMORY_CHECK_MS = 100;
   private static final long REMOTE_CHECK_MS = 50;
   private static final long START_CHECK_MS = 100;
   private static final long POSITION_CHECK_MS = 1000;
@@ -59,17 +66,19 @@ public final class Fetcher {
   private volatile boolean hasAdditions;
   private volatile boolean isStopped;
 
-  /** Each of them is in the session or is paused, unless its epoch has ended. */
+  /** Each of them is in the session, is paused or has a disk step, unless its epoch has ended. */
   private final Set<FollowedPartition> assigned = new HashSet<>();
 
   private final FetchSession session = new FetchSession();
   private final Queue<FollowedPartition> paused =
       new PriorityQueue<>(Comparator.comparingLong(partition -> partition.resumeAtMs));
+  private final DiskSteps diskSteps = new DiskSteps();
   private final List<FollowedPartition> fetched = new ArrayList<>();
   private final List<FollowedPartition> outOfRange = new ArrayList<>();
   private final List<FollowedPartition> inRemoteStore = new ArrayList<>();
   private Node leader;
   private long nowMs;
+  private long respondedMs;
   private long responses;
   private long mayAbandonAtMs = Long.MIN_VALUE;
   private long checkPositionsAtMs = Long.MIN_VALUE;
@@ -128,6 +137,11 @@ public final class Fetcher {
     return hasAdditions;
   }
 
+  /** Sets how the driver is woken when a partition can be fetched again. */
+  void wakeWith(Runnable wakeUp) {
+    diskSteps.whenEnded(wakeUp);
+  }
+
   /** No append begins after this. */
   void stop() {
     isStopped = true;
@@ -140,6 +154,12 @@ public final class Fetcher {
     nowMs = host.nowMs();
     applyChanges();
     resumeDue();
+    diskSteps.takeEnded().forEach(this::continueAfter);
+    long graceMs = diskSteps.graceMs(respondedMs, nowMs);
+    if (graceMs > 0) {
+      return new Pause(graceMs);
+    }
+    diskSteps.partitions().forEach(session::remove);
     if (nowMs >= checkPositionsAtMs) {
       checkPositions();
     }
@@ -208,9 +228,16 @@ public final class Fetcher {
   }
 
   private void resume(FollowedPartition partition) {
-    if (partition.restart != null && !restart(partition)) {
-      return;
+    if (partition.restart != null) {
+      restart(partition);
+    } else if (partition.follower.mustSync()) {
+      sync(partition, this::fetchAgain);
+    } else {
+      fetchAgain(partition);
     }
+  }
+
+  private void fetchAgain(FollowedPartition partition) {
     if (isThrottled(partition) && host.isThrottleExceeded()) {
       pause(partition, THROTTLE_CHECK_MS);
       return;
@@ -223,30 +250,30 @@ public final class Fetcher {
     }
   }
 
-  /** Continues after the remote log, and returns false if the partition is paused instead. */
-  private boolean restart(FollowedPartition partition) {
+  /** Continues after the remote log. */
+  private void restart(FollowedPartition partition) {
     CompletableFuture<TieredOffsets.Restart> found = partition.restart;
     if (!found.isDone()) {
       pause(partition, REMOTE_CHECK_MS);
-      return false;
+      return;
     }
     partition.restart = null;
     try {
-      Follower.Next next =
-          partition.follower.onRemoteEnd(found.join().logStartOffset(), found.join().remote());
-      if (next == Follower.Next.FETCH) {
-        return true;
-      }
-      follow(partition, next, Errors.OFFSET_MOVED_TO_TIERED_STORAGE);
+      TieredOffsets.Restart restart = found.join();
+      onDisk(
+          partition,
+          () -> partition.follower.onRemoteEnd(restart.logStartOffset(), restart.remote()),
+          Errors.OFFSET_MOVED_TO_TIERED_STORAGE,
+          0,
+          this::resume);
     } catch (CompletionException e) {
       backOff(
           partition,
           "its next records are in the remote store. " + e.getCause().getMessage(),
           false);
-    } catch (IOException | RuntimeException e) {
+    } catch (RuntimeException e) {
       failed(partition, e);
     }
-    return false;
   }
 
   /** As in Kafka, the throttle never holds back a replica that has caught up. */
@@ -262,7 +289,7 @@ public final class Fetcher {
     FetchRequestData request =
         host.newFetch(version)
             .setMinBytes(settings.minBytes())
-            .setMaxWaitMs((int) untilResumeMs(maxWaitMs));
+            .setMaxWaitMs((int) untilResumeMs(Math.min(maxWaitMs, diskSteps.maxWaitMs(nowMs))));
     session.fill(request, settings.partitionBytes());
     return new Call(
         leader,
@@ -284,6 +311,7 @@ public final class Fetcher {
       return failed(new IOException("It responded with " + Errors.forCode(response.errorCode())));
     }
     succeeded();
+    respondedMs = nowMs;
     apply(response);
     Step next = outOfRange.isEmpty() ? NO_PAUSE : listOffsets();
     if (!inRemoteStore.isEmpty()) {
@@ -318,7 +346,7 @@ public final class Fetcher {
         apply(partition, data);
       }
     }
-    // The next request acknowledges these records. All writes come first, to share disk flushes.
+    // All partitions plan their log start offsets first, to share a write of the checkpoint.
     fetched.forEach(this::syncAndAdvance);
     fetched.clear();
     if (throttledBytes > 0) {
@@ -328,17 +356,83 @@ public final class Fetcher {
 
   private void apply(FollowedPartition partition, PartitionData data) {
     try {
-      Follower.Next next = partition.follower.onFetch(partition.fetchOffset, data);
-      if (next != Follower.Next.FETCH) {
-        follow(partition, next, Errors.forCode(data.errorCode()));
-      } else if (FetchResponse.isDivergingEpoch(data)) {
-        advanceOrBackOff(partition, "The leader reports a divergence that truncation does not end");
-      } else {
+      Follower.Next next = partition.follower.tryOnFetch(partition.fetchOffset, data);
+      if (next == Follower.Next.FETCH) {
         fetched.add(partition);
+      } else {
+        follow(partition, next, Errors.forCode(data.errorCode()));
       }
+    } catch (WouldBlockException mustSync) {
+      applyOnDisk(partition, data);
     } catch (IOException | RuntimeException e) {
       failed(partition, e);
     }
+  }
+
+  /** The next response overwrites the records, so they are copied. */
+  private void applyOnDisk(FollowedPartition partition, PartitionData data) {
+    int bytes = FetchResponse.recordsSize(data);
+    if (bytes > 0 && diskSteps.heldBytes() >= settings.responseBytes()) {
+      pause(partition, MEMORY_CHECK_MS);
+      return;
+    }
+    data.setRecords(
+        data.records() instanceof MemoryRecords records
+            ? MemoryRecords.readableRecords(ByteBuffer.allocate(bytes).put(records.buffer()).flip())
+            : MemoryRecords.EMPTY);
+    long fetchOffset = partition.fetchOffset;
+    onDisk(
+        partition,
+        () -> partition.follower.onFetch(fetchOffset, data),
+        Errors.forCode(data.errorCode()),
+        bytes,
+        FetchResponse.isDivergingEpoch(data)
+            ? truncated ->
+                advanceOrBackOff(
+                    truncated, "The leader reports a divergence that truncation does not end")
+            : this::syncAndAdvance);
+  }
+
+  /**
+   * Runs a step of a follower as a job of its log.
+   *
+   * @param error what the leader has responded
+   * @param bytes the size of the records that the step holds
+   * @param then gets the partition if the step says to fetch, or to ask the leader for more
+   */
+  private void onDisk(
+      FollowedPartition partition,
+      LogSyncs.Job<Follower.Next> step,
+      Errors error,
+      int bytes,
+      Consumer<FollowedPartition> then) {
+    Consumer<Follower.Next> outcome =
+        next -> {
+          if (next == Follower.Next.STOP || next == Follower.Next.BACK_OFF) {
+            follow(partition, next, error);
+          } else {
+            then.accept(partition);
+          }
+        };
+    diskSteps.begin(
+        partition, () -> isStopped ? Follower.Next.STOP : step.run(), outcome, nowMs, bytes);
+  }
+
+  private void continueAfter(DiskSteps.Step ended) {
+    if (!assigned.contains(ended.partition())) {
+      return;
+    }
+    try {
+      ended.then().accept(ended.result().join());
+    } catch (CompletionException e) {
+      failed(ended.partition(), e.getCause());
+    } catch (RuntimeException e) {
+      failed(ended.partition(), e);
+    }
+  }
+
+  private void sync(FollowedPartition partition, Consumer<FollowedPartition> then) {
+    onDisk(partition, partition.follower::sync, Errors.NONE, 0, then);
   }
 
   private void follow(FollowedPartition partition, Follower.Next next, Errors error) {
@@ -353,14 +447,22 @@ public final class Fetcher {
     }
   }
 
+  /** The next request acknowledges the fetched records. */
   private void syncAndAdvance(FollowedPartition partition) {
-    if (isStopped) {
-      return;
+    if (partition.follower.mustSync()) {
+      sync(partition, this::advance);
+    } else {
+      advance(partition);
     }
+  }
+
+  private void advance(FollowedPartition partition) {
     try {
-      partition.follower.sync();
+      partition.follower.log().applyPlannedStartSoon(); // DeleteRecords waits, producers must not.
       watchStart(partition);
-      if (partition.updatePosition()) {
+      if (session.member(partition.key.topicId(), partition.key.index()) != partition) {
+        fetchAgain(partition);
+      } else if (partition.updatePosition()) {
         session.put(partition);
       }
       partition.failures = 0;
@@ -368,7 +470,7 @@ public final class Fetcher {
         partition.follower.setStallReason(null);
         LOG.info("{} is fetched from broker {} again", partition, leaderId);
       }
-    } catch (IOException | RuntimeException e) {
+    } catch (RuntimeException e) {
       failed(partition, e);
     }
   }
@@ -376,7 +478,7 @@ public final class Fetcher {
   /** The same request would get the same response at once. */
   private void advanceOrBackOff(FollowedPartition partition, String problem) {
     if (partition.updatePosition()) {
-      session.put(partition);
+      resume(partition);
     } else {
       backOff(partition, problem, false);
     }
@@ -386,7 +488,9 @@ public final class Fetcher {
     host.recordThrottled(bytes);
     if (host.isThrottleExceeded()) {
       for (FollowedPartition partition : List.copyOf(session.members())) {
-        if (isThrottled(partition) && !outOfRange.contains(partition)) {
+        if (isThrottled(partition)
+            && !outOfRange.contains(partition)
+            && !diskSteps.partitions().contains(partition)) {
           pause(partition, THROTTLE_CHECK_MS);
         }
       }
@@ -416,29 +520,24 @@ public final class Fetcher {
         backOff(partition, "ListOffsets failed with " + offsets.errorOf(partition), false);
         continue;
       }
-      try {
-        Follower.Next next =
-            partition.follower.onLeaderOffsets(starts.get(partition), ends.get(partition));
-        if (next == Follower.Next.FETCH || next == Follower.Next.LIST_OFFSETS) {
-          advanceOrBackOff(partition, "The leader rejects an offset that is within its log");
-        } else {
-          follow(partition, next, Errors.NONE);
-        }
-      } catch (IOException | RuntimeException e) {
-        failed(partition, e);
-      }
+      onDisk(
+          partition,
+          () -> partition.follower.onLeaderOffsets(starts.get(partition), ends.get(partition)),
+          Errors.NONE,
+          0,
+          moved -> advanceOrBackOff(moved, "The leader rejects an offset that is within its log"));
     }
     return NO_PAUSE;
   }
 
   // ---- Errors
 
-  private void failed(FollowedPartition partition, Exception e) {
+  private void failed(FollowedPartition partition, Throwable e) {
     if (e instanceof LogClosedException || partition.follower.log().isClosed()) {
       drop(partition); // It was deleted, or the store has logged the disk failure.
       return;
     }
-    if (e instanceof RuntimeException && partition.follower.stallReason() == null) {
+    if (!(e instanceof IOException) && partition.follower.stallReason() == null) {
       LOG.error("Replication of {} failed with an internal error", partition, e);
     }
     backOff(partition, e.toString(), true);

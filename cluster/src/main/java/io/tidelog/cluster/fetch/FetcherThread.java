@@ -40,9 +40,10 @@ final class FetcherThread implements FetcherDriver {
     try (client) {
       while (!isStopped) {
         long pauseMs = step(fetcher, client);
-        if (pauseMs > 0 && wakeUps.tryAcquire(pauseMs, TimeUnit.MILLISECONDS)) {
-          wakeUps.drainPermits();
+        if (pauseMs > 0) {
+          boolean unused = wakeUps.tryAcquire(pauseMs, TimeUnit.MILLISECONDS);
         }
+        wakeUps.drainPermits(); // The next step sees what they were for.
       }
     } catch (InterruptedException e) {
       throw new IllegalStateException("A fetcher was interrupted", e);

@@ -139,6 +139,7 @@ public final class Fetchers implements ReplicaListener, Closeable {
     String name = context.threadPrefix() + "fetcher-" + leaderId + "-" + index;
     Fetcher fetcher = new Fetcher(leaderId, host);
     FetcherDriver driver = factory.start(context, name, fetcher);
+    fetcher.wakeWith(driver::wakeUp);
     drivers.removeIf(FetcherDriver::hasEnded);
     drivers.add(driver);
     return new Running(fetcher, driver);

@@ -12,10 +12,10 @@ import io.tidelog.store.Scheduler;
 import io.tidelog.store.StoreEvents;
 import io.tidelog.store.StoreSettings;
 import io.tidelog.store.Surroundings;
-import io.tidelog.store.ThreadScheduler;
 import io.tidelog.testkit.DiskCall;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
@@ -25,7 +25,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.SplittableRandom;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
@@ -51,12 +50,19 @@ class FetcherTest {
   private static final Uuid TOPIC_ID = new Uuid(7, 8);
   private static final int SESSION = 55;
   private static final int EPOCH = 3;
+  private static final int LESS_THAN_A_BATCH = 100;
+  private static final LogSettings FSYNC = LogSettings.of(Map.of("tidelog.durability", "fsync"));
 
   private final SimDisk disk = new SimDisk(1);
   private final Queue<Reply> replies = new ArrayDeque<>();
   private final Host host = new Host();
   private final Fetcher fetcher = new Fetcher(2, host);
   private LogStore store;
+
+  /** The jobs of the logs that have begun. They end around each step, unless they are held. */
+  private final Queue<Runnable> jobs = new ArrayDeque<>();
+
+  private boolean holdsJobs;
 
   /** The last Fetch. */
   private FetchRequestData request;
@@ -75,7 +81,7 @@ class FetcherTest {
                 disk,
                 InstantSource.system(),
                 new SplittableRandom(1),
-                ThreadScheduler.start(1, (sentence, cause) -> {}),
+                new Jobs(),
                 StoreEvents.SILENT));
   }
 
@@ -130,7 +136,17 @@ class FetcherTest {
   }
 
   private long step() {
-    return FetcherThread.step(fetcher, new ScriptedLeader());
+    long pauseMs = FetcherThread.step(fetcher, new ScriptedLeader());
+    return endJobs() && pauseMs > 0 ? step() : pauseMs;
+  }
+
+  /** Returns whether any has ended. */
+  private boolean endJobs() {
+    boolean ends = !holdsJobs && !jobs.isEmpty();
+    while (ends && !jobs.isEmpty()) {
+      jobs.remove().run();
+    }
+    return ends;
   }
 
   private List<FetchPartition> sent() {
@@ -207,21 +223,15 @@ class FetcherTest {
   @Test
   void a_follower_in_the_isr_fetches_on_and_reports_log_start_offsets_after_one_write()
       throws IOException {
-    Scheduler background = store.surroundings().scheduler();
-    CompletableFuture<Void> released = new CompletableFuture<>();
-    background.execute(released::join);
-    AtomicInteger writes;
-    try {
-      writes = deleteRecords(true);
-    } finally {
-      released.complete(null);
-    }
+    holdsJobs = true;
+    AtomicInteger writes = deleteRecords(true);
     assertThat(sent())
         .hasSize(50)
         .allMatch(partition -> partition.fetchOffset() == 1 && partition.logStartOffset() == 0);
     assertThat(request.maxWaitMs()).isEqualTo(100);
 
-    CompletableFuture.runAsync(() -> {}, background::execute).join();
+    holdsJobs = false;
+    endJobs();
     host.nowMs += 100;
     round();
 
@@ -384,6 +394,25 @@ class FetcherTest {
     assertThat(sent().get(0).logStartOffset()).isEqualTo(40);
   }
 
+  @Test
+  void a_follower_that_was_out_of_space_begins_again_at_the_leaders_start() throws IOException {
+    follow(0);
+    disk.limitSpace(50);
+    round(records(0, 0, EPOCH, 0));
+    disk.limitSpace(1L << 40);
+    host.nowMs += 10;
+    replies.add(
+        isObsolete ->
+            response(SESSION, FetchResponse.partitionResponse(0, Errors.OFFSET_OUT_OF_RANGE)));
+    replies.add(isObsolete -> offset(40));
+    replies.add(isObsolete -> offset(90));
+    step();
+
+    round();
+
+    assertThat(positions()).containsExactly("0@40");
+  }
+
   private static ListOffsetsResponseData offset(long offset) {
     return new ListOffsetsResponseData()
         .setTopics(
@@ -434,13 +463,131 @@ class FetcherTest {
   }
 
   @Test
-  void in_fsync_mode_records_are_durable_before_the_next_request() throws IOException {
-    PartitionLog log =
-        follow(0, LogSettings.of(Map.of("tidelog.durability", "fsync"))).follower.log();
-
+  void a_sync_that_ends_within_the_grace_period_changes_no_session() throws IOException {
+    PartitionLog log = follow(0, FSYNC).follower.log();
+    follow(1);
+    holdsJobs = true;
     round(records(0, 0, EPOCH, 0));
+    assertThat(step()).isEqualTo(DiskSteps.GRACE_MS);
+
+    holdsJobs = false;
+    endJobs();
+    round();
 
     assertThat(log.recoveryPoint()).isEqualTo(1);
+    assertThat(positions()).containsExactly("0@1");
+    assertThat(request.sessionEpoch()).isEqualTo(1);
+    assertThat(request.maxWaitMs()).isEqualTo(host.settings().maxWaitMs());
+  }
+
+  @Test
+  void a_partition_is_left_out_until_its_sync_ends_and_the_others_go_on() throws IOException {
+    follow(0, FSYNC);
+    follow(1);
+    holdsJobs = true;
+    round(records(0, 0, EPOCH, 0));
+    host.nowMs += DiskSteps.GRACE_MS;
+
+    round(records(1, 0, EPOCH, 0));
+    assertThat(forgotten()).containsExactly(0);
+    assertThat(request.maxWaitMs()).as("so that the end of the sync is noticed").isOne();
+    host.nowMs += 60_000;
+    round();
+    assertThat(positions()).containsExactly("1@1");
+    assertThat(request.maxWaitMs()).isEqualTo(host.settings().maxWaitMs());
+
+    holdsJobs = false;
+    endJobs();
+    round();
+    assertThat(positions()).containsExactly("0@1");
+  }
+
+  @Test
+  void the_syncs_of_one_response_wait_for_no_other() throws IOException {
+    PartitionData[] partitions = new PartitionData[20];
+    for (int i = 0; i < partitions.length; i++) {
+      follow(i, FSYNC);
+      partitions[i] = records(i, 0, EPOCH, 0);
+    }
+    holdsJobs = true;
+
+    round(partitions);
+
+    assertThat(jobs).hasSize(partitions.length);
+  }
+
+  @Test
+  void flush_messages_holds_back_only_its_partition() throws IOException {
+    PartitionLog log = follow(0, LogSettings.of(Map.of("flush.messages", "1"))).follower.log();
+    follow(1);
+    holdsJobs = true;
+    round(records(0, 0, EPOCH, 0), records(1, 0, EPOCH, 0));
+    host.nowMs += DiskSteps.GRACE_MS;
+    round();
+    assertThat(positions()).containsExactly("1@1");
+    assertThat(log.recoveryPoint()).isZero();
+
+    holdsJobs = false;
+    endJobs();
+
+    assertThat(log.recoveryPoint()).isOne();
+  }
+
+  @Test
+  void a_step_that_waits_holds_a_copy_of_its_records_within_the_size_of_a_response()
+      throws IOException {
+    PartitionLog copied = follow(0).follower.log();
+    follow(1);
+    PartitionData afterGap = records(0, 5, EPOCH, 0);
+    ByteBuffer received = ((MemoryRecords) afterGap.records()).buffer();
+    holdsJobs = true;
+
+    round(afterGap, records(1, 5, EPOCH, 0));
+    received.put(new byte[received.remaining()]); // The next response arrives.
+    assertThat(jobs).hasSize(1);
+    holdsJobs = false;
+    endJobs();
+    host.nowMs += 100;
+    round();
+
+    assertThat(copied.view().end()).isEqualTo(6);
+    assertThat(positions()).containsExactlyInAnyOrder("0@6", "1@0");
+  }
+
+  @Test
+  void a_step_of_an_epoch_that_has_ended_changes_nothing() throws IOException {
+    FollowedPartition old = follow(0);
+    PartitionLog log = old.follower.log();
+    round(records(0, 0, 1, 0));
+    PartitionData diverging = FetchResponse.partitionResponse(0, Errors.NONE);
+    diverging.divergingEpoch().setEpoch(0).setEndOffset(0);
+    holdsJobs = true;
+    round(diverging);
+
+    old.follower.close();
+    fetcher.remove(old);
+    follow(log, EPOCH + 1);
+    holdsJobs = false;
+    endJobs();
+    round();
+
+    assertThat(positions()).containsExactly("0@1");
+  }
+
+  private final class Jobs implements Scheduler {
+    @Override
+    public void execute(Runnable work) {
+      jobs.add(work);
+    }
+
+    @Override
+    public void after(long delayMs, Runnable work) {}
+
+    @Override
+    public void every(long periodMs, Runnable work) {}
+
+    @Override
+    public void close() {}
   }
 
   private final class ScriptedLeader implements LeaderClient {
@@ -471,7 +618,7 @@ class FetcherTest {
 
     @Override
     public FetchSettings settings() {
-      return new FetchSettings(1, 500, 1, 1 << 20, 10 << 20, 200, 30_000, -1, 100 << 20);
+      return new FetchSettings(1, 500, 1, 1 << 20, LESS_THAN_A_BATCH, 200, 30_000, -1, 100 << 20);
     }
 
     @Override

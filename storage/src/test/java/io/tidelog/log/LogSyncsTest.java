@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /** One sync acknowledges all that was appended before it began, and nothing else. */
 @Tag("jdk")
-class GroupSyncTest {
+class LogSyncsTest {
   private static final Path DATA = Path.of("/data");
   private static final Map<String, String> FSYNC =
       Map.of("tidelog.durability", "fsync", "segment.bytes", "100000");
@@ -168,6 +168,7 @@ class GroupSyncTest {
     append(log("good"), 1);
     bad.addListener(broken);
     assertThatThrownBy(() -> lab.scheduler.runDue()).hasMessage("broken listener");
+    lab.scheduler.runDue();
     assertThat(log("good").view().highWatermark()).isEqualTo(1);
     bad.removeListener(broken);
     append(bad, 1);

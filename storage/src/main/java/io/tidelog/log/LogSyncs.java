@@ -1,0 +1,303 @@
+package io.tidelog.log;
+
+import io.tidelog.disk.GuardedBy;
+import io.tidelog.disk.Internal;
+import io.tidelog.pace.Backoff;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+
+/**
+ * The work of one log that waits for syncs. Its jobs run in order, one at a time, on the threads of
+ * the {@link SyncService}. No method waits for the disk. Thread-safe. The invariants:
+ *
+ * <ul>
+ *   <li>A flush covers what was appended before it was requested. So requests share a flush only
+ *       until it begins.
+ *   <li>A flush that fails is repeated until one succeeds or the log is closed.
+ *   <li>Only the end of a sync completes a job, however long that takes.
+ * </ul>
+ *
+ * <p>Producers that wait for each acknowledgement would split into two alternating groups, each
+ * waiting for the other's flush and then its own. So a flush waits for as many appends as were
+ * unacknowledged after the previous one. It waits no longer than that flush took, and at most a
+ * millisecond. A single such producer never waits.
+ */
+@Internal
+public final class LogSyncs {
+  /** For fsync durability: only a flush advances the high watermark. */
+  public static final Commitment AFTER_FLUSH =
+      new Commitment() {
+        @Override
+        public long highWatermarkAfter(long highWatermark, long end) {
+          return highWatermark;
+        }
+
+        @Override
+        public void written(PartitionLog log, int batches) {
+          CompletableFuture<Void> unused = log.syncs().requestFlush(batches, 0);
+        }
+      };
+
+  private static final long MAX_PATIENCE_NS = 1_000_000;
+  private static final long FIRST_RETRY_MS = 1000;
+  private static final long MAX_RETRY_MS = 60_000;
+
+  private final PartitionLog log;
+  private final LogHost host;
+  private final SyncService service;
+  private final ReentrantLock lock = new ReentrantLock();
+  private final Condition gathered = lock.newCondition();
+
+  /** The first one is running, or waits for a place. */
+  @GuardedBy("lock")
+  private final Queue<Runnable> jobs = new ArrayDeque<>(1);
+
+  /** The flush that has not begun. */
+  @GuardedBy("lock")
+  private Optional<CompletableFuture<Void>> nextFlush = Optional.empty();
+
+  @GuardedBy("lock")
+  private int waitingAppends;
+
+  @GuardedBy("lock")
+  private int expectedAppends;
+
+  @GuardedBy("lock")
+  private long patientUntilNs;
+
+  /** The size of the sealed segments that no flush has covered. */
+  @GuardedBy("lock")
+  private long sealedBytes;
+
+  @GuardedBy("lock")
+  private final Backoff backoff = new Backoff(FIRST_RETRY_MS);
+
+  @GuardedBy("lock")
+  private boolean isRetryScheduled;
+
+  /** Work on a log that may wait for the disk. It must not wait for another job. */
+  @FunctionalInterface
+  public interface Job<T> {
+    T run() throws IOException;
+  }
+
+  LogSyncs(PartitionLog log, LogHost host) {
+    this.log = log;
+    this.host = host;
+    this.service = host.syncService();
+  }
+
+  /**
+   * Makes all appends so far durable, commits them on a single node, and notifies the listeners.
+   * The future fails with the first attempt that fails.
+   */
+  public CompletableFuture<Void> flush() {
+    return requestFlush(0, 0).copy();
+  }
+
+  /** Like {@link #flush}, for a caller that does not wait. */
+  public void flushSoon() {
+    CompletableFuture<Void> unused = requestFlush(0, 0);
+  }
+
+  /** Flushes after a roll, so that recovery need not read the sealed segment. */
+  void rolled(int segmentBytes) {
+    CompletableFuture<Void> unused = requestFlush(0, segmentBytes);
+  }
+
+  /** Runs a job after those that were submitted before. */
+  public <T> CompletableFuture<T> submit(Job<T> job) {
+    CompletableFuture<T> done = new CompletableFuture<>();
+    add(
+        () -> {
+          try {
+            done.complete(job.run());
+          } catch (IOException | RuntimeException | VirtualMachineError | LinkageError e) {
+            done.completeExceptionally(e);
+          }
+        });
+    return done;
+  }
+
+  /** Whether no job is running or waiting. */
+  public boolean isIdle() {
+    lock.lock();
+    try {
+      return jobs.isEmpty();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private CompletableFuture<Void> requestFlush(int appends, int segmentBytes) {
+    CompletableFuture<Void> done;
+    lock.lock();
+    try {
+      waitingAppends += appends;
+      sealedBytes += segmentBytes;
+      if (waitingAppends >= expectedAppends) {
+        gathered.signal();
+      }
+      if (nextFlush.isPresent()) {
+        return nextFlush.get();
+      }
+      done = new CompletableFuture<>();
+      nextFlush = Optional.of(done);
+    } finally {
+      lock.unlock();
+    }
+    add(() -> runFlush(done));
+    return done;
+  }
+
+  /** Like {@link #submit}, for a job that handles its own failures. */
+  public void add(Runnable job) {
+    lock.lock();
+    try {
+      jobs.add(job);
+      if (jobs.size() > 1) {
+        return;
+      }
+    } finally {
+      lock.unlock();
+    }
+    service.add(this);
+  }
+
+  // ---- For the service
+
+  Path dataDirectory() {
+    return log.directory().getParent();
+  }
+
+  boolean isFrequent() {
+    return log.syncsFrequently();
+  }
+
+  void runJob() {
+    Runnable job;
+    lock.lock();
+    try {
+      job = jobs.element();
+    } finally {
+      lock.unlock();
+    }
+    job.run();
+  }
+
+  void endTurn() {
+    lock.lock();
+    try {
+      jobs.remove();
+      if (jobs.isEmpty()) {
+        return;
+      }
+    } finally {
+      lock.unlock();
+    }
+    service.add(this);
+  }
+
+  // ---- A flush
+
+  /** What the requests for one flush have brought. */
+  private record Round(int appends, long sealedBytes) {}
+
+  private void runFlush(CompletableFuture<Void> done) {
+    Round round = gather();
+    long begunNs = service.nanoTime();
+    try {
+      log.syncAndCommit();
+      flushed(round, begunNs);
+      done.complete(null);
+    } catch (IOException | RuntimeException | VirtualMachineError | LinkageError e) {
+      retryAfter(e);
+      done.completeExceptionally(e);
+    }
+    log.notifyListeners();
+  }
+
+  private Round gather() {
+    lock.lock();
+    try {
+      long patienceNs = Math.min(patientUntilNs - service.nanoTime(), MAX_PATIENCE_NS);
+      try {
+        while (waitingAppends < expectedAppends && patienceNs > 0) {
+          patienceNs = gathered.awaitNanos(patienceNs);
+        }
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+      Round round = new Round(waitingAppends, sealedBytes);
+      nextFlush = Optional.empty();
+      waitingAppends = 0;
+      return round;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Counts the appends before any producer is acknowledged and could append again. */
+  private void flushed(Round round, long begunNs) {
+    long nowNs = service.nanoTime();
+    lock.lock();
+    try {
+      expectedAppends = round.appends + waitingAppends;
+      patientUntilNs = nowNs + Math.min(nowNs - begunNs, MAX_PATIENCE_NS);
+      sealedBytes -= round.sealedBytes;
+      backoff.reset();
+    } finally {
+      lock.unlock();
+    }
+    if (round.sealedBytes > 0) {
+      host.later(0, () -> reportFlushed((int) Math.min(round.sealedBytes, Integer.MAX_VALUE)));
+    }
+  }
+
+  private void reportFlushed(int segmentBytes) {
+    try {
+      host.flushed(log.directory(), segmentBytes);
+    } catch (IOException e) {
+      host.noticed("writing checkpoints failed and will be retried: " + e.getMessage());
+    }
+  }
+
+  /** Schedules another flush after one that has failed without closing the log. */
+  public void retryAfter(Throwable failure) {
+    if (log.isClosed()) {
+      return;
+    }
+    long delayMs;
+    lock.lock();
+    try {
+      if (isRetryScheduled) {
+        return;
+      }
+      isRetryScheduled = true;
+      delayMs = backoff.nextMs(log.awaitsSync() ? FIRST_RETRY_MS : MAX_RETRY_MS);
+    } finally {
+      lock.unlock();
+    }
+    host.later(delayMs, this::retry);
+    host.noticed(
+        log.topicPartition()
+            + " could not be flushed and will be retried: "
+            + failure.getMessage());
+  }
+
+  private void retry() {
+    lock.lock();
+    try {
+      isRetryScheduled = false;
+    } finally {
+      lock.unlock();
+    }
+    flushSoon();
+  }
+}

@@ -1,0 +1,111 @@
+package io.tidelog.log;
+
+import io.tidelog.disk.GuardedBy;
+import io.tidelog.disk.Internal;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
+
+/**
+ * Gives the logs of a store threads for their syncs, so that no log waits for the sync of another.
+ * Each {@link LogSyncs} takes one place at most, and goes to the end of its queue after each job.
+ * Thread-safe.
+ *
+ * <p>A data directory has two queues. Logs that sync all the time have little to write, and get
+ * their own. They would otherwise wait behind the flushes after an abort or a roll.
+ */
+@Internal
+public final class SyncService {
+  /** The jobs of one queue that run at once. Most volumes serve that many in the time of one. */
+  public static final int PLACES = 32;
+
+  private final Executor threads;
+  private final LongSupplier elapsedMs;
+  private final LongSupplier nanoTime;
+
+  @GuardedBy("this")
+  private final Map<Key, Places> queues = new HashMap<>();
+
+  private record Key(Path dataDirectory, boolean isFrequent) {}
+
+  private record Turn(LogSyncs log, long sinceMs) {}
+
+  /**
+   * Both collections are in the order of arrival, and a turn waits only if all places are taken.
+   */
+  private static final class Places {
+    final Set<Turn> running = new LinkedHashSet<>();
+    final Queue<Turn> waiting = new ArrayDeque<>();
+  }
+
+  /**
+   * @param threads should start a thread whenever none is idle
+   * @param elapsedMs measures how long a sync has been pending
+   * @param nanoTime measures how long a sync takes
+   */
+  public SyncService(Executor threads, LongSupplier elapsedMs, LongSupplier nanoTime) {
+    this.threads = threads;
+    this.elapsedMs = elapsedMs;
+    this.nanoTime = nanoTime;
+  }
+
+  long nanoTime() {
+    return nanoTime.getAsLong();
+  }
+
+  /** Runs the next job of a log that has no turn. */
+  void add(LogSyncs log) {
+    Key key = new Key(log.dataDirectory(), log.isFrequent());
+    Turn turn = new Turn(log, elapsedMs.getAsLong());
+    Places places;
+    synchronized (this) {
+      places = queues.computeIfAbsent(key, unused -> new Places());
+      if (places.running.size() == PLACES) {
+        places.waiting.add(turn);
+        return;
+      }
+      places.running.add(turn);
+    }
+    start(places, turn);
+  }
+
+  private void start(Places places, Turn turn) {
+    threads.execute(
+        () -> {
+          try {
+            turn.log.runJob();
+          } finally {
+            passOn(places, turn).ifPresent(next -> start(places, next));
+            turn.log.endTurn();
+          }
+        });
+  }
+
+  private synchronized Optional<Turn> passOn(Places places, Turn ended) {
+    places.running.remove(ended);
+    Optional<Turn> next = Optional.ofNullable(places.waiting.poll());
+    next.ifPresent(places.running::add);
+    return next;
+  }
+
+  /** How long the oldest unfinished job of each busy data directory has been pending. */
+  public synchronized Map<Path, Long> pendingMs() {
+    long nowMs = elapsedMs.getAsLong();
+    Map<Path, Long> longest = new TreeMap<>();
+    queues.forEach(
+        (key, places) ->
+            places.running.stream()
+                .findFirst()
+                .ifPresent(
+                    oldest -> longest.merge(key.dataDirectory, nowMs - oldest.sinceMs, Math::max)));
+    return longest;
+  }
+}

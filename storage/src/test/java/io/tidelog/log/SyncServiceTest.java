@@ -1,0 +1,210 @@
+package io.tidelog.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.store.Lab;
+import io.tidelog.store.LogStore;
+import io.tidelog.store.Scheduler;
+import io.tidelog.store.StoreEvents;
+import io.tidelog.store.StoreSettings;
+import io.tidelog.store.Surroundings;
+import io.tidelog.testkit.DiskCall;
+import io.tidelog.testkit.SimClock;
+import io.tidelog.testkit.SimDisk;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Counts which syncs wait for each other. A sync is under way until the test runs its task. */
+class SyncServiceTest {
+  private static final Path ONE = Path.of("/one");
+  private static final Path TWO = Path.of("/two");
+  private static final LogSettings FSYNC = LogSettings.of(Map.of("tidelog.durability", "fsync"));
+
+  private final SimDisk disk = new SimDisk(1);
+  private final SimClock clock = new SimClock();
+  private final List<Runnable> underWay = new ArrayList<>();
+  private final List<Runnable> periodic = new ArrayList<>();
+  private LogStore store;
+
+  private final class ByHand implements Scheduler {
+    @Override
+    public void execute(Runnable work) {
+      underWay.add(work);
+    }
+
+    @Override
+    public void after(long delayMs, Runnable work) {
+      // No test waits for a retry.
+    }
+
+    @Override
+    public void every(long periodMs, Runnable work) {
+      if (periodMs == StoreSettings.DEFAULTS.flushCheckIntervalMs()) {
+        periodic.add(work);
+      }
+    }
+
+    @Override
+    public long elapsedMs(InstantSource wallClock) {
+      return clock.millis();
+    }
+
+    @Override
+    public void close() {}
+  }
+
+  @BeforeEach
+  void open() throws IOException {
+    store =
+        LogStore.open(
+            List.of(ONE, TWO),
+            StoreSettings.DEFAULTS.withReservedBytes(0),
+            new Surroundings(
+                disk, clock, new SplittableRandom(1), new ByHand(), StoreEvents.SILENT));
+    underWay.clear();
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    store.close();
+  }
+
+  /** A new log with one record. */
+  private PartitionLog written(Path directory, LogSettings settings) throws IOException {
+    TopicPartition name = new TopicPartition("t", store.partitions().size());
+    store.place(name, directory);
+    PartitionLog log = store.create(name, Lab.ORDERS_ID, settings);
+    Lab.append(log, SimClock.START_MS, "a");
+    return log;
+  }
+
+  @Test
+  void a_log_is_acknowledged_while_the_sync_of_another_has_not_ended() throws IOException {
+    PartitionLog held = written(ONE, FSYNC);
+    PartitionLog other = written(ONE, FSYNC);
+
+    underWay.remove(1).run();
+
+    assertThat(other.view().highWatermark()).isOne();
+    assertThat(held.view().highWatermark()).isZero();
+  }
+
+  @Test
+  void a_log_takes_one_place_whatever_waits_for_it() throws IOException {
+    PartitionLog log = written(ONE, FSYNC);
+    CompletableFuture<Long> later = log.syncs().submit(log::recoveryPoint);
+    Lab.append(log, SimClock.START_MS, "b");
+    CompletableFuture<Void> flush = log.syncs().flush();
+    assertThat(underWay).hasSize(1);
+
+    underWay.remove(0).run();
+    assertThat(flush).isCompleted();
+    assertThat(later).isNotDone();
+    underWay.remove(0).run();
+
+    assertThat(later).isCompletedWithValue(2L);
+    assertThat(underWay).isEmpty();
+  }
+
+  @Test
+  void a_directory_has_a_bound_and_each_place_passes_to_the_next_log() throws IOException {
+    for (int i = 0; i < SyncService.PLACES; i++) {
+      written(ONE, FSYNC);
+    }
+    PartitionLog waiting = written(ONE, FSYNC);
+    assertThat(underWay).hasSize(SyncService.PLACES);
+    written(TWO, FSYNC);
+    assertThat(underWay).hasSize(SyncService.PLACES + 1);
+
+    underWay.remove(5).run();
+    underWay.remove(SyncService.PLACES).run();
+
+    assertThat(waiting.view().highWatermark()).isOne();
+  }
+
+  @Test
+  void large_flushes_do_not_take_the_places_of_logs_that_sync_each_append() throws IOException {
+    for (int i = 0; i < 2 * SyncService.PLACES; i++) {
+      written(ONE, LogSettings.DEFAULTS).rollIfNotEmpty();
+    }
+    assertThat(underWay).hasSize(SyncService.PLACES);
+
+    PartitionLog durable = written(ONE, FSYNC);
+    underWay.remove(SyncService.PLACES).run();
+
+    assertThat(durable.view().highWatermark()).isOne();
+  }
+
+  @Test
+  void a_sync_that_hangs_is_pending_in_its_directory_and_commits_nothing() throws IOException {
+    PartitionLog held = written(TWO, FSYNC);
+    clock.advanceMs(3_600_000);
+    written(TWO, FSYNC);
+
+    assertThat(store.pendingSyncsMs()).isEqualTo(Map.of(TWO, 3_600_000L));
+    assertThat(held.view().highWatermark()).isZero();
+    assertThat(held.isClosed()).isFalse();
+    underWay.remove(0).run();
+    assertThat(store.pendingSyncsMs()).isEqualTo(Map.of(TWO, 0L));
+    underWay.remove(0).run();
+    assertThat(store.pendingSyncsMs()).isEmpty();
+  }
+
+  @Test
+  void flush_ms_syncs_its_logs_at_the_same_time_and_each_only_once() throws IOException {
+    LogSettings timed = LogSettings.of(Map.of("flush.ms", "1000"));
+    List<PartitionLog> logs = List.of(written(ONE, timed), written(ONE, timed));
+    clock.advanceMs(1000);
+
+    periodic.forEach(Runnable::run);
+    periodic.forEach(Runnable::run);
+    assertThat(underWay).hasSize(2);
+    underWay.remove(0).run();
+    underWay.remove(0).run();
+
+    assertThat(underWay).isEmpty();
+    assertThat(logs).allMatch(log -> log.recoveryPoint() == 1);
+  }
+
+  @Test
+  void a_failed_sync_closes_its_log_and_fails_those_who_wait() throws IOException {
+    PartitionLog log = written(ONE, FSYNC);
+    CompletableFuture<Void> flush = log.syncs().flush();
+    disk.failWhen(
+        call -> call.kind() == DiskCall.Kind.SYNC && call.path().toString().endsWith(".log"));
+
+    underWay.remove(0).run();
+
+    assertThat(flush).isCompletedExceptionally();
+    assertThat(log.isClosed()).isTrue();
+    assertThat(log.view().highWatermark()).isZero();
+    assertThat(store.pendingSyncsMs()).isEmpty();
+    disk.heal();
+    store.delete(log.topicPartition());
+  }
+
+  @Test
+  @SuppressWarnings("deprecation") // it is released
+  void a_programs_own_group_sync_shares_a_sync_on_its_executor() throws IOException {
+    PartitionLog log = written(ONE, FSYNC);
+    List<Runnable> own = new ArrayList<>();
+    GroupSync sync = new GroupSync(own::add, clock);
+
+    sync.written(log, 1);
+    sync.written(log, 1);
+    own.remove(0).run();
+
+    assertThat(own).isEmpty();
+    assertThat(log.view().highWatermark()).isOne();
+  }
+}
