@@ -69,6 +69,12 @@ public final class LeaderEpochCheckpoint {
     file.writeTemporary(lines.encode(entries));
   }
 
+  /** Makes the contents of the temporary file durable. */
+  @Internal
+  public void syncTemporary() throws IOException {
+    file.syncTemporary();
+  }
+
   /** Gives the synced temporary file its name. */
   @Internal
   public void renameTemporary() throws IOException {

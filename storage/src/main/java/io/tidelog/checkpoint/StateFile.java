@@ -142,6 +142,13 @@ public final class StateFile {
     }
   }
 
+  /** Makes the contents of the temporary file durable. */
+  void syncTemporary() throws IOException {
+    try (DiskFile opened = disk.open(temporary())) {
+      opened.sync();
+    }
+  }
+
   /** The second half. */
   void renameTemporary() throws IOException {
     hasDurableName = false;

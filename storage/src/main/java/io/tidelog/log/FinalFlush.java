@@ -29,7 +29,7 @@ public final class FinalFlush implements StagedWrite {
     log.beforeFinalFlush((flusher, view) -> isNeeded = flusher.hasChanged(view));
   }
 
-  /** False if the log has failed or appears unchanged. */
+  /** False if the log has failed or appears unchanged, and after the last step. */
   public boolean isNeeded() {
     return isNeeded;
   }
@@ -44,6 +44,11 @@ public final class FinalFlush implements StagedWrite {
     log.beforeFinalFlush(Flusher::writeAhead);
   }
 
+  /** The sync after {@link #write}, for a caller that cannot sync the file system. */
+  public void syncFiles() throws IOException {
+    log.beforeFinalFlush(Flusher::syncFilesAhead);
+  }
+
   @Override
   public void rename() throws IOException {
     log.beforeFinalFlush((flusher, view) -> flusher.renameAhead());
@@ -52,5 +57,12 @@ public final class FinalFlush implements StagedWrite {
   @Override
   public void synced() throws IOException {
     log.beforeFinalFlush(Flusher::syncedAhead);
+    isNeeded = false;
+  }
+
+  /** The sync after {@link #rename}, in the place of {@link #synced}. */
+  public void syncDirectory() throws IOException {
+    log.beforeFinalFlush(Flusher::syncDirectoryAhead);
+    isNeeded = false;
   }
 }

@@ -190,6 +190,19 @@ final class Flusher {
     }
   }
 
+  /** See {@link FinalFlush#syncFiles}. */
+  void syncFilesAhead(LogView view) throws IOException {
+    orFail(producers::syncSnapshotContents);
+    orFail(view.active()::syncIndexes);
+    epochs.syncTemporary();
+  }
+
+  /** See {@link FinalFlush#syncDirectory}. */
+  void syncDirectoryAhead(LogView view) throws IOException {
+    orFail(() -> disk.syncDirectory(view.directory()));
+    syncedAhead(view);
+  }
+
   /** See {@link FinalFlush#rename}. */
   void renameAhead() throws IOException {
     epochs.renameTemporary();

@@ -277,6 +277,13 @@ public final class LeaderEpochs {
     }
   }
 
+  /** The sync after the first step, for a caller that cannot sync the file system. */
+  synchronized void syncTemporary() throws IOException {
+    if (temporary != null) {
+      file.syncTemporary();
+    }
+  }
+
   /** The second step. */
   synchronized void renameTemporary() throws IOException {
     if (temporary != null) {

@@ -507,6 +507,13 @@ public final class LogProducers {
     }
   }
 
+  /** Like {@link #syncSnapshots}, for a caller that syncs the directory afterwards. */
+  void syncSnapshotContents() throws IOException {
+    for (long offset : snapshots.offsetsAfter(syncedTo)) {
+      snapshots.syncContents(offset);
+    }
+  }
+
   /** The caller has made all snapshots up to this offset durable. */
   void snapshotsAreDurable(long offset) {
     syncedTo = offset;

@@ -2231,7 +2231,7 @@ public final class PartitionLog implements Appender {
         () -> {
           markClosedForShutdown();
           if (!isReleased && closed.getCause() == null) {
-            step.run(flusher, view);
+            closeIfSyncFails(() -> step.run(flusher, view));
           }
         });
   }
@@ -2246,9 +2246,17 @@ public final class PartitionLog implements Appender {
     if (closed.getCause() instanceof IOException cause) {
       throw new IOException(closed.getMessage(), cause);
     }
+    closeIfSyncFails(
+        () -> {
+          flusher.finish(view, this::commitSynced);
+          lost.keepCrashEnd(view.stable());
+        });
+  }
+
+  /** A second attempt could succeed although the pages are lost. */
+  private void closeIfSyncFails(Change finalSyncs) throws IOException {
     try {
-      flusher.finish(view, this::commitSynced);
-      lost.keepCrashEnd(view.stable());
+      finalSyncs.run();
     } catch (SyncFailedException e) {
       closed = new LogClosedException(closed.getMessage() + "; its final flush failed", e);
       throw e;

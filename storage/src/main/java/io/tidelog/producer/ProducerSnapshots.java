@@ -142,11 +142,20 @@ public final class ProducerSnapshots {
 
   /** Makes a snapshot durable; no effect if it is gone. */
   public void sync(long offset) throws IOException {
+    if (syncContents(offset)) {
+      disk.syncDirectory(directory);
+    }
+  }
+
+  /** Like {@link #sync}, without the file's name. Returns whether the snapshot exists. */
+  @Internal
+  public boolean syncContents(long offset) throws IOException {
     try (DiskFile file = disk.open(path(offset))) {
       file.sync();
-      disk.syncDirectory(directory);
+      return true;
     } catch (NoSuchFileException e) {
       offsets.remove(offset);
+      return false;
     }
   }
 

@@ -627,6 +627,9 @@ public final class LogStore implements Closeable {
       }
     }
     sharedSync().attempt(changed, FinalFlush.SAVED_SYNCS);
+    changed.removeIf(flush -> !flush.isNeeded());
+    new SharedSync(around.disk(), around.platform(), waitingThreads(changed.size()))
+        .attemptWithFsyncs(changed);
     Queue<IOException> failures = new ConcurrentLinkedQueue<>();
     try (ParallelWork work = ParallelWork.start(around.platform(), waitingThreads(logs.size()))) {
       for (PartitionLog log : partitions()) {

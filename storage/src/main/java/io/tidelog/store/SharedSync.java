@@ -2,6 +2,7 @@ package io.tidelog.store;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.FileSystemSync;
+import io.tidelog.log.FinalFlush;
 import io.tidelog.log.StagedWrite;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,9 +25,8 @@ import java.util.stream.Collectors;
 record SharedSync(Disk disk, Platform platform, int threads) {
 
   @FunctionalInterface
-  private interface Step {
-    /** Returns whether the write goes on to the next step. */
-    boolean run(StagedWrite write) throws IOException;
+  private interface Step<W> {
+    void run(W write) throws IOException;
   }
 
   /** Runs as many of the writes as it can; each saves this many fsyncs. */
@@ -51,42 +51,43 @@ record SharedSync(Disk disk, Platform platform, int threads) {
     }
   }
 
+  /**
+   * The same steps with an fsync of each file. All partitions finish a step before the next, so a
+   * file system with a journal commits their names together.
+   */
+  void attemptWithFsyncs(Collection<FinalFlush> flushes) throws IOException {
+    Collection<FinalFlush> written = passing(flushes, FinalFlush::write);
+    Collection<FinalFlush> synced = passing(written, FinalFlush::syncFiles);
+    passing(passing(synced, FinalFlush::rename), FinalFlush::syncDirectory);
+  }
+
   private void run(List<StagedWrite> writes, FileSystemSync fileSystem) throws IOException {
     Collection<StagedWrite> written =
         passing(
             writes,
             write -> {
               if (!fileSystem.covers(write.directory())) {
-                return false;
+                throw new IOException(write.directory() + " is on another file system");
               }
               write.write();
-              return true;
             });
     fileSystem.sync();
-    Collection<StagedWrite> renamed =
-        passing(
-            written,
-            write -> {
-              write.rename();
-              return true;
-            });
+    Collection<StagedWrite> renamed = passing(written, StagedWrite::rename);
     fileSystem.sync();
     for (StagedWrite write : renamed) {
       write.synced();
     }
   }
 
-  private Collection<StagedWrite> passing(Collection<StagedWrite> writes, Step step)
-      throws IOException {
-    Queue<StagedWrite> passed = new ConcurrentLinkedQueue<>();
-    try (ParallelWork work = ParallelWork.start(platform, threads)) {
-      for (StagedWrite write : writes) {
+  private <W> Collection<W> passing(Collection<W> writes, Step<W> step) throws IOException {
+    Queue<W> passed = new ConcurrentLinkedQueue<>();
+    try (ParallelWork work = ParallelWork.start(platform, Math.min(threads, writes.size()))) {
+      for (W write : writes) {
         work.add(
             () -> {
               try {
-                if (step.run(write)) {
-                  passed.add(write);
-                }
+                step.run(write);
+                passed.add(write);
               } catch (IOException leftToItsOwner) {
                 // See the class comment.
               }

@@ -23,6 +23,8 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Creation and shutdown are as safe with syncs of the file system as with an fsync of each file.
@@ -36,8 +38,10 @@ class SharedSyncCrashTest {
           .map(name -> new NewPartition(name, Lab.ORDERS_ID, LogSettings.DEFAULTS))
           .toList();
 
-  private static Lab open(SimDisk disk) throws IOException {
-    return Lab.open(disk.withFileSystemSync(), DATA, Map.of());
+  private boolean hasFileSystemSync = true;
+
+  private Lab open(SimDisk disk) throws IOException {
+    return Lab.open(hasFileSystemSync ? disk.withFileSystemSync() : disk, DATA, Map.of());
   }
 
   private static void appendToEach(Lab lab, int epoch) throws IOException {
@@ -53,14 +57,14 @@ class SharedSyncCrashTest {
     return epoch + "x".repeat(5000);
   }
 
-  private static void prepare(SimDisk disk) throws IOException {
+  private void prepare(SimDisk disk) throws IOException {
     try (Lab lab = open(disk)) {
       lab.store.createAll(THREE);
       appendToEach(lab, 1);
     }
   }
 
-  private static void requireCleanAndWhole(SimDisk disk) throws IOException {
+  private void requireCleanAndWhole(SimDisk disk) throws IOException {
     Soundness.require(disk, List.of(DATA));
     try (Lab lab = open(disk)) {
       assertThat(lab.store.wasStoppedCleanly()).isTrue();
@@ -114,7 +118,32 @@ class SharedSyncCrashTest {
   }
 
   @Test
-  void a_power_cut_during_shutdown_loses_nothing_that_was_durable() throws Exception {
+  void without_a_sync_of_the_file_system_each_file_and_directory_is_synced_once()
+      throws IOException {
+    hasFileSystemSync = false;
+    SimDisk disk = new SimDisk(1);
+    prepare(disk);
+    Lab lab = open(disk);
+    appendToEach(lab, 2);
+    List<DiskCall> calls = new ArrayList<>();
+    disk.failWhen(call -> !calls.add(call));
+
+    lab.store.close();
+
+    calls.removeIf(call -> !call.path().toString().contains("orders-"));
+    assertThat(calls)
+        .filteredOn(call -> call.kind() == Kind.SYNC || call.kind() == Kind.SYNC_DIRECTORY)
+        .doesNotHaveDuplicates()
+        .hasSize(3 * 6);
+    List<Kind> kinds = calls.stream().map(DiskCall::kind).toList();
+    assertThat(kinds.lastIndexOf(Kind.RENAME)).isLessThan(kinds.indexOf(Kind.SYNC_DIRECTORY));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void a_power_cut_during_shutdown_loses_nothing_that_was_durable(boolean isShared)
+      throws Exception {
+    hasFileSystemSync = isShared;
     CrashSweep.<String>of(
             (disk, acknowledge) -> {
               try (Lab lab = open(disk)) {
@@ -122,7 +151,7 @@ class SharedSyncCrashTest {
               }
               acknowledge.accept("closed");
             })
-        .startingWith(SharedSyncCrashTest::prepare)
+        .startingWith(this::prepare)
         .sample(Sample.oneIn(5))
         .seeds(3)
         .afterEachCut(
@@ -162,8 +191,11 @@ class SharedSyncCrashTest {
     }
   }
 
-  @Test
-  void a_shutdown_that_succeeds_despite_a_failed_call_is_durable() throws IOException {
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void a_shutdown_that_succeeds_despite_a_failed_call_is_durable(boolean isShared)
+      throws IOException {
+    hasFileSystemSync = isShared;
     int survived = 0;
     for (int call = 1; ; call++) {
       SimDisk disk = new SimDisk(call);
