@@ -1,5 +1,6 @@
-# shellcheck shell=bash disable=SC2034 # the launcher's files share their variables
-# Sizes the heap and the direct memory to the machine or container. On Linux it starts no process.
+# shellcheck shell=bash disable=SC2034,SC2154 # the launcher's files share their variables
+# Sizes the heap and the direct memory to the machine or container, and chooses the collector.
+# On Linux it starts no process.
 
 # size_memory ROOT: sets heap_mib and direct_mib from the /proc and /sys below ROOT.
 # A machine keeps most of its memory for the page cache; a container's limit is meant for the broker.
@@ -22,6 +23,33 @@ size_memory() {
   heap_mib=$((heap_mib > 4096 ? 4096 : heap_mib < 32 ? 32 : heap_mib))
   direct_mib=$((memory_mib / 4))
   direct_mib=$((direct_mib > 1024 ? 1024 : direct_mib < 16 ? 16 : direct_mib))
+}
+
+# Sets collector, and the options for its sizes and its young generation, from TIDELOG_HEAP or heap_mib.
+choose_collector() {
+  local mib
+  case ${TIDELOG_HEAP:-} in
+    '') mib=$heap_mib ;;
+    *[!0-9]*[!0-9]* | [!0-9]* | *[!0-9kKmMgG])
+      say "TIDELOG_HEAP is \"$TIDELOG_HEAP\", expected a size such as 256m or 1g"
+      exit 2
+      ;;
+    *[gG]) mib=$((10#${TIDELOG_HEAP%?} << 10)) ;;
+    *[mM]) mib=$((10#${TIDELOG_HEAP%?})) ;;
+    *[kK]) mib=$((10#${TIDELOG_HEAP%?} >> 10)) ;;
+    *) mib=$((10#$TIDELOG_HEAP >> 20)) ;;
+  esac
+  if [ "$mib" -le 256 ]; then
+    # It wastes least of a small heap, and collects all of that in a fraction of a second.
+    collector='-XX:+UseSerialGC -XX:NewRatio=9' sizes='' young=''
+    return
+  fi
+  # After each marking the heap has 20 to 50 % of free space. Otherwise G1 doubles it whenever its
+  # pauses take 1 % of the time, and fills that with garbage.
+  collector=-XX:+UseG1GC young=-XX:MaxNewSize=48m
+  sizes='-Xms112m -XX:MinHeapFreeRatio=20 -XX:MaxHeapFreeRatio=50 -XX:GCTimeRatio=1'
+  # A later Java may drop an experimental option, and would not start with it.
+  if [ "$java_version" -le 25 ]; then sizes+=' -XX:+UnlockExperimentalVMOptions -XX:G1ExpandByPercentOfAvailable=0'; fi
 }
 
 # Sets container_mib to the lowest memory limit of this process's cgroup and its ancestors, if that

@@ -5,9 +5,10 @@
 # archive_options are those training options that an archive does not work without.
 set_options() {
   local users=" ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${TIDELOG_JAVA_OPTS:-} ${_JAVA_OPTIONS:-}"
-  local option collector='' heap_mib direct_mib heap
+  local option collector sizes young heap_mib direct_mib
   case $app in *:*) give_up "$app contains a colon, which Java does not accept in a class path; move Tidelog elsewhere" ;; esac
   size_memory ''
+  choose_collector
   # Without a locale, Java on Linux cannot name files with letters outside ASCII.
   case $OSTYPE/${LC_ALL:-${LC_CTYPE:-${LANG:-C}}} in linux*/C | linux*/POSIX) export LC_ALL=C.UTF-8 ;; esac
   # Receive buffers have a limit of their own; what a long frame has outgrown counts until it is collected.
@@ -19,14 +20,6 @@ set_options() {
     # Else the first map of a file, which the JDK makes by reflection, generates code for 30 ms.
     options+=(-Djdk.reflect.useNativeAccessorOnly=true)
   fi
-  # Most garbage dies young, so a small young generation keeps the rest of the heap untouched.
-  # A larger heap starts, and collects its young generation, like one of 256 MiB.
-  heap=("-Xmx${heap_mib}m")
-  local young=-XX:MaxNewSize=152m
-  if has_few_processors; then
-    collector='-XX:+UseSerialGC -XX:NewRatio=9' young=-XX:MaxNewSize=26176k
-  fi
-  if [ "$heap_mib" -gt 256 ]; then heap+=(-XX:InitialHeapSize=256m); else young=''; fi
 
   # Options are separated by spaces, and are not file patterns.
   set -f
@@ -42,46 +35,28 @@ set_options() {
     esac
   done
   # shellcheck disable=SC2206
-  training_options=("${heap[@]}" "${options[@]}" $collector $archive_options)
+  training_options=("-Xmx${heap_mib}m" "${options[@]}" $collector $archive_options)
 
   # The JVM does not start with two collectors, and a file of options may name one.
-  case $users in *GC* | *[[:space:]]@* | *-XX:Flags=* | *-XX:VMOptionsFile=*) collector='' young='' ;; esac
+  case $users in
+    *-XX:+UseG1GC*) collector='' ;;
+    *GC* | *[[:space:]]@* | *-XX:Flags=* | *-XX:VMOptionsFile=*) collector='' young='' sizes=${sizes:+-XX:InitialHeapSize=256m} ;;
+  esac
   case $users in *-Xmn* | *NewSize* | *NewRatio*) young='' ;; esac
-  set_heap "$users"
+  case $users in *HeapFreeRatio=* | *GCTimeRatio=*) sizes=${sizes:+-XX:InitialHeapSize=256m} ;; esac
+  # shellcheck disable=SC2206
+  case $users in
+    *-Xm[xs]* | *-XX:M??HeapSize=* | *-XX:InitialHeapSize=* | *-XX:MaxRAM* | *RAMPercentage=*)
+      options+=(${TIDELOG_HEAP:+"-Xmx$TIDELOG_HEAP"})
+      ;;
+    *) options+=("-Xmx${TIDELOG_HEAP:-${heap_mib}m}" $sizes $young) ;;
+  esac
   # An archive that does not fit, for example beside an agent, only makes startup slower.
   options+=('-Xlog:cds*=off:stderr')
   if [ "$java_version" -ge 25 ]; then options+=('-Xlog:aot*=off:stderr'); fi
   # shellcheck disable=SC2206
   options+=($collector ${TIDELOG_JAVA_OPTS:-})
   set +f
-}
-
-# Whether there are at most two. On Linux it starts no process.
-has_few_processors() {
-  local list=/sys/devices/system/cpu/online online=''
-  if [ "$OSTYPE" = linux-gnu ] && [ -r $list ]; then read -r online <$list || true; fi
-  case $online in
-    0 | 0-1) return 0 ;;
-    0-*) return 1 ;;
-  esac
-  [ "$(getconf _NPROCESSORS_ONLN 2>/dev/null || echo 4)" -le 2 ]
-}
-
-# TIDELOG_HEAP, or the default unless the given options size the heap.
-set_heap() {
-  case ${TIDELOG_HEAP:-} in
-    '')
-      case $1 in
-        *-Xm[xs]* | *-XX:M??HeapSize=* | *-XX:InitialHeapSize=* | *-XX:MaxRAM* | *RAMPercentage=*) ;;
-        *) options+=("${heap[@]}" ${young:+"$young"}) ;;
-      esac
-      ;;
-    *[!0-9]*[!0-9]* | [!0-9]* | *[!0-9kKmMgG])
-      say "TIDELOG_HEAP is \"$TIDELOG_HEAP\", expected a size such as 256m or 1g"
-      exit 2
-      ;;
-    *) options+=("-Xmx$TIDELOG_HEAP") ;;
-  esac
 }
 
 # tune_compiler ARGUMENT...: the JIT compiler's options for serve. "./dev bench baseline untuned" measures them.
@@ -110,11 +85,9 @@ start_java() {
   case ${1:-} in
     serve)
       archive=$serve_archive
-      if runs_cluster_node "$@"; then
-        if [ -s "$cluster_archive" ]; then archive=$cluster_archive; fi
-        # Returns the memory that the compiler has freed; the C library would keep it.
-        if [ "$java_version" -ge 22 ]; then options=(-XX:TrimNativeHeapInterval=5000 "${options[@]}"); fi
-      fi
+      if runs_cluster_node "$@" && [ -s "$cluster_archive" ]; then archive=$cluster_archive; fi
+      # Returns the memory that the compiler has freed; the C library would keep it.
+      if [ "$java_version" -ge 22 ]; then options=(-XX:TrimNativeHeapInterval=5000 "${options[@]}"); fi
       # Java's default, by name. Otherwise the first socket opens every jar to search for another one.
       case $OSTYPE in
         linux*) options=(-Djava.nio.channels.spi.SelectorProvider=sun.nio.ch.EPollSelectorProvider "${options[@]}") ;;

@@ -8,14 +8,14 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * A machine with eight processors, on which a broker has G1, both compilers and four event loops.
+ * A machine with eight processors and 16 GiB, on which a broker has G1, both compilers and four event loops.
  */
 public final class LargeMachine {
   private static final String ASK_THE_LAUNCHER =
       """
       for part in memory native options; do . "$PWD/../cli/src/main/launcher/$part.sh"; done
       app=$PWD java_version=$1 is_cluster=$2
-      has_few_processors() { false; }
+      size_memory() { heap_mib=4096 direct_mib=1024; }
       runs_cluster_node() { $is_cluster; }
       set_options
       tune_compiler
@@ -36,7 +36,7 @@ public final class LargeMachine {
                 "" + Runtime.version().feature(),
                 "" + isCluster));
     List<String> options = bash.inputReader(UTF_8).lines().toList();
-    assertThat(options).contains("-XX:ActiveProcessorCount=8").doesNotContain("-XX:+UseSerialGC");
+    assertThat(options).contains("-XX:ActiveProcessorCount=8", "-XX:+UseG1GC");
     return options;
   }
 }

@@ -306,6 +306,27 @@ class LauncherIT {
     assertThat(output(process).strip()).as(err()).isEqualTo(expected);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "256m, '', UseSerialGC +:?= true",
+    "268435456, '', UseSerialGC +:?= true",
+    "0257M, '', UseG1GC +:?= true",
+    "1g, '', G1ExpandByPercentOfAvailable +:?= 0",
+    "1g, -Xms512m, MinHeapSize +:?= 536870912",
+    "1g, -XX:MinHeapFreeRatio=60, MinHeapFreeRatio +:?= 60",
+    "1g, -XX:+UseParallelGC, UseParallelGC +:?= true"
+  })
+  void the_heap_decides_the_collector_unless_an_option_does(String heap, String own, String flag)
+      throws Exception {
+    Process process =
+        start(
+            Map.of("TIDELOG_HEAP", heap, "TIDELOG_JAVA_OPTS", own + " -XX:+PrintFlagsFinal"),
+            script("tidelog").toString(),
+            "--version");
+
+    assertThat(output(process)).containsPattern(flag).contains("\ntidelog ");
+  }
+
   @Test
   void two_at_once_do_not_disturb_each_other() throws Exception {
     Process first = start(Map.of(), script("tidelog").toString(), "--version");
