@@ -316,30 +316,45 @@ final class Reassignment {
 
   /** Of moves that have ended, those that did not end at their target. */
   private static Set<TopicPartition> missed(BrokerAdmin admin, Map<TopicPartition, Move> ended) {
-    Set<TopicPartition> missed = new HashSet<>(ended.keySet());
+    Map<TopicPartition, TopicPartitionInfo> unconfirmed = new HashMap<>();
+    Set<TopicPartition> asked = new HashSet<>(ended.keySet());
     Polling.until(
         METADATA_SECONDS,
         () -> {
-          var topics =
-              admin
-                  .admin()
-                  .describeTopics(missed.stream().map(TopicPartition::topic).distinct().toList())
-                  .topicNameValues();
-          missed.removeIf(
-              each ->
-                  admin
-                      .awaitUnless(
-                          UnknownTopicOrPartitionException.class,
-                          each + " could not be described",
-                          topics.get(each.topic()))
-                      .stream()
-                      .flatMap(topic -> topic.partitions().stream())
-                      .filter(info -> info.partition() == each.partition())
-                      .map(info -> info.replicas().stream().map(Node::id).toList())
-                      .allMatch(ended.get(each).to()::equals));
-          return missed.isEmpty();
+          unconfirmed.clear();
+          unconfirmed.putAll(describe(admin, asked));
+          unconfirmed
+              .entrySet()
+              .removeIf(each -> ended.get(each.getKey()).isComplete(each.getValue()));
+          asked.retainAll(unconfirmed.keySet());
+          return asked.isEmpty();
         });
-    return missed;
+    // A new replica may have left the ISR since.
+    asked.removeIf(each -> ended.get(each).hasTarget(unconfirmed.get(each)));
+    return asked;
+  }
+
+  /** Omits the partitions that have been deleted. */
+  private static Map<TopicPartition, TopicPartitionInfo> describe(
+      BrokerAdmin admin, Set<TopicPartition> partitions) {
+    var topics =
+        admin
+            .admin()
+            .describeTopics(partitions.stream().map(TopicPartition::topic).distinct().toList())
+            .topicNameValues();
+    Map<TopicPartition, TopicPartitionInfo> found = new HashMap<>();
+    for (TopicPartition each : partitions) {
+      admin
+          .awaitUnless(
+              UnknownTopicOrPartitionException.class,
+              each + " could not be described",
+              topics.get(each.topic()))
+          .stream()
+          .flatMap(topic -> topic.partitions().stream())
+          .filter(info -> info.partition() == each.partition())
+          .forEach(info -> found.put(each, info));
+    }
+    return found;
   }
 
   /**
