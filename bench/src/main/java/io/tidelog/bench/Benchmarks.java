@@ -8,6 +8,7 @@ import io.tidelog.bench.console.ResetBench;
 import io.tidelog.bench.embedded.EmbeddedBench;
 import io.tidelog.bench.embedded.SpringBench;
 import io.tidelog.bench.growth.GrowthBench;
+import io.tidelog.bench.machine.MachinesBench;
 import io.tidelog.bench.result.Chart;
 import io.tidelog.bench.run.Checkout;
 import io.tidelog.bench.server.RunningServer;
@@ -151,6 +152,12 @@ public final class Benchmarks implements Callable<Integer> {
   @Command(description = "Three nodes. The parts are produce, copy, failover and partitions.")
   int cluster(@Parameters(paramLabel = "try|warm|PART") List<String> words) throws Exception {
     return ClusterBench.run(orNone(words));
+  }
+
+  @Command(description = "A cloud volume, a slow disk, half a core and eight processors.")
+  int machines(@Parameters(paramLabel = "quick|try|MACHINE|LOAD") List<String> words)
+      throws Exception {
+    return MachinesBench.run(orNone(words));
   }
 
   @Command(description = "Metrics and pages with 10,000 partitions, or on three nodes.")
