@@ -37,13 +37,16 @@ set_options() {
   # shellcheck disable=SC2206
   training_options=("-Xmx${heap_mib}m" "${options[@]}" $collector $archive_options)
 
+  # In the place of our sizes, if the user's options may contradict them.
+  local initial=${sizes:+-XX:InitialHeapSize=256m}
+  [ -z "${TIDELOG_HEAP:-}" ] || initial=''
   # The JVM does not start with two collectors, and a file of options may name one.
   case $users in
     *-XX:+UseG1GC*) collector='' ;;
-    *GC* | *[[:space:]]@* | *-XX:Flags=* | *-XX:VMOptionsFile=*) collector='' young='' sizes=${sizes:+-XX:InitialHeapSize=256m} ;;
+    *GC* | *AggressiveHeap* | *[[:space:]]@* | *-XX:Flags=* | *-XX:VMOptionsFile=*) collector='' young='' sizes=$initial ;;
   esac
   case $users in *-Xmn* | *NewSize* | *NewRatio*) young='' ;; esac
-  case $users in *HeapFreeRatio=* | *GCTimeRatio=*) sizes=${sizes:+-XX:InitialHeapSize=256m} ;; esac
+  case $users in *HeapFreeRatio=* | *-Xm[ai][nx]f* | *GCTimeRatio=*) sizes=$initial ;; esac
   # shellcheck disable=SC2206
   case $users in
     *-Xm[xs]* | *-XX:M??HeapSize=* | *-XX:InitialHeapSize=* | *-XX:MaxRAM* | *RAMPercentage=*)

@@ -8,7 +8,8 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * A machine with eight processors and 16 GiB, on which a broker has G1, both compilers and four event loops.
+ * A machine with eight processors and 16 GiB, on which a broker has G1, both compilers and four
+ * event loops.
  */
 public final class LargeMachine {
   private static final String ASK_THE_LAUNCHER =

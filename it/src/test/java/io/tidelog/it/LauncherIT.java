@@ -314,6 +314,7 @@ class LauncherIT {
     "1g, '', G1ExpandByPercentOfAvailable +:?= 0",
     "1g, -Xms512m, MinHeapSize +:?= 536870912",
     "1g, -XX:MinHeapFreeRatio=60, MinHeapFreeRatio +:?= 60",
+    "1g, -Xminf0.6, MinHeapFreeRatio +:?= 60",
     "1g, -XX:+UseParallelGC, UseParallelGC +:?= true"
   })
   void the_heap_decides_the_collector_unless_an_option_does(String heap, String own, String flag)
