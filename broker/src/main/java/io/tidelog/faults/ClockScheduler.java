@@ -67,13 +67,13 @@ public final class ClockScheduler implements Scheduler {
     if (!isClosed) {
       long nowMs = clock.elapsedMs();
       long dueMs = nowMs + Math.min(Math.max(0, delayMs), Long.MAX_VALUE - nowMs);
-      queue.add(new Task(dueMs, nextNumber++, work));
-      if (threads.size() < Math.min(maxThreads, running + queue.size())) {
+      if (threads.size() < Math.min(maxThreads, running + queue.size() + 1)) {
         Thread thread = new Thread(this::work, threadPrefix + (threads.size() + 1));
         thread.setDaemon(true);
-        threads.add(thread);
         thread.start();
+        threads.add(thread);
       }
+      queue.add(new Task(dueMs, nextNumber++, work));
       notifyAll();
     }
   }

@@ -214,7 +214,8 @@ public final class Follower {
               checkedTo >= 0
                   || isOutOfSpace
                   || fetchOffset != log.view().end()
-                  || response.divergingEpoch().epoch() >= 0;
+                  || response.divergingEpoch().epoch() >= 0
+                  || log.replica().isBusy();
           case CORRUPT_MESSAGE -> true;
           default -> false;
         };

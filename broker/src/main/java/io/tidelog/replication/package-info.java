@@ -10,8 +10,8 @@
  *
  * <p>Uses: checkpoint, disk, log, producer, record, segment, Kafka's message classes, slf4j.
  *
- * <p>Threads: any thread may call a {@code Leader}. A {@code Follower} belongs to one fetcher
- * thread, but any thread may close it.
+ * <p>Threads: any thread may call a {@code Leader}. A {@code Follower} belongs to one thread at a
+ * time, its fetcher or a job of its log, but any thread may close it.
  */
 @Internal
 package io.tidelog.replication;

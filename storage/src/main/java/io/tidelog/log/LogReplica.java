@@ -262,6 +262,11 @@ public final class LogReplica {
     }
   }
 
+  /** Whether a long change holds the log's lock, such as a move or a restore. */
+  public boolean isBusy() {
+    return !log.betweenAppends(false, () -> {});
+  }
+
   /** The offsets of one segment cannot span it. */
   private void skipWideGap(int leaderEpoch, long offset) throws IOException {
     asFollower(

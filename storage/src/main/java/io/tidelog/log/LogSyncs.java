@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.Condition;
@@ -78,8 +79,9 @@ public final class LogSyncs {
   @GuardedBy("lock")
   private final Backoff backoff = new Backoff(FIRST_RETRY_MS);
 
+  /** The delay of the retry that is scheduled. */
   @GuardedBy("lock")
-  private boolean isRetryScheduled;
+  private OptionalLong retryMs = OptionalLong.empty();
 
   /** Work on a log that may wait for the disk. It must not wait for another job. */
   @FunctionalInterface
@@ -180,6 +182,10 @@ public final class LogSyncs {
     return log.syncsFrequently();
   }
 
+  void runLater(Runnable attempt) {
+    host.later(FIRST_RETRY_MS, attempt);
+  }
+
   void runJob() {
     Runnable job;
     lock.lock();
@@ -276,11 +282,12 @@ public final class LogSyncs {
     long delayMs;
     lock.lock();
     try {
-      if (isRetryScheduled) {
+      long maxMs = log.awaitsSync() ? FIRST_RETRY_MS : MAX_RETRY_MS;
+      if (retryMs.isPresent() && retryMs.getAsLong() <= maxMs) {
         return;
       }
-      isRetryScheduled = true;
-      delayMs = backoff.nextMs(log.awaitsSync() ? FIRST_RETRY_MS : MAX_RETRY_MS);
+      delayMs = backoff.nextMs(maxMs);
+      retryMs = OptionalLong.of(delayMs);
     } finally {
       lock.unlock();
     }
@@ -294,7 +301,7 @@ public final class LogSyncs {
   private void retry() {
     lock.lock();
     try {
-      isRetryScheduled = false;
+      retryMs = OptionalLong.empty();
     } finally {
       lock.unlock();
     }

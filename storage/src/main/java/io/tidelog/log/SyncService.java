@@ -78,15 +78,20 @@ public final class SyncService {
   }
 
   private void start(Places places, Turn turn) {
-    threads.execute(
-        () -> {
-          try {
-            turn.log.runJob();
-          } finally {
-            passOn(places, turn).ifPresent(next -> start(places, next));
-            turn.log.endTurn();
-          }
-        });
+    try {
+      threads.execute(() -> run(places, turn));
+    } catch (OutOfMemoryError noThread) { // The process has reached its limit of threads.
+      turn.log.runLater(() -> start(places, turn));
+    }
+  }
+
+  private void run(Places places, Turn turn) {
+    try {
+      turn.log.runJob();
+    } finally {
+      passOn(places, turn).ifPresent(next -> start(places, next));
+      turn.log.endTurn();
+    }
   }
 
   private synchronized Optional<Turn> passOn(Places places, Turn ended) {

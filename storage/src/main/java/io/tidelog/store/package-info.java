@@ -6,7 +6,7 @@
  *
  * <p>Uses: log, recovery, retention, compaction, segment, checkpoint, record.compress, disk.
  *
- * <p>Threads: a store is shared by all threads. Background work runs on its scheduler, group fsync
- * on a lane of it, and the decisions of transactions are synced on {@code tidelog-sync-N}.
+ * <p>Threads: a store is shared by all threads. Background work runs on its scheduler, and the
+ * syncs of the logs on a lane of it.
  */
 package io.tidelog.store;

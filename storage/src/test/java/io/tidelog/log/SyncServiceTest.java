@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -34,17 +35,22 @@ class SyncServiceTest {
   private final SimClock clock = new SimClock();
   private final List<Runnable> underWay = new ArrayList<>();
   private final List<Runnable> periodic = new ArrayList<>();
+  private final Map<Long, Runnable> delayed = new HashMap<>();
+  private boolean hasThreads = true;
   private LogStore store;
 
   private final class ByHand implements Scheduler {
     @Override
     public void execute(Runnable work) {
+      if (!hasThreads) {
+        throw new OutOfMemoryError("unable to create native thread");
+      }
       underWay.add(work);
     }
 
     @Override
     public void after(long delayMs, Runnable work) {
-      // No test waits for a retry.
+      delayed.put(delayMs, work);
     }
 
     @Override
@@ -72,6 +78,7 @@ class SyncServiceTest {
             new Surroundings(
                 disk, clock, new SplittableRandom(1), new ByHand(), StoreEvents.SILENT));
     underWay.clear();
+    delayed.clear();
   }
 
   @AfterEach
@@ -191,6 +198,38 @@ class SyncServiceTest {
     assertThat(store.pendingSyncsMs()).isEmpty();
     disk.heal();
     store.delete(log.topicPartition());
+  }
+
+  @Test
+  void a_sync_that_gets_no_thread_begins_later() throws IOException {
+    hasThreads = false;
+    PartitionLog log = written(ONE, FSYNC);
+    hasThreads = true;
+
+    delayed.remove(1000L).run();
+    underWay.remove(0).run();
+
+    assertThat(log.view().highWatermark()).isOne();
+  }
+
+  @Test
+  void an_acknowledgement_does_not_wait_for_the_slow_retry_of_a_roll() throws IOException {
+    PartitionLog log = written(ONE, LogSettings.DEFAULTS);
+    disk.failWhen(call -> call.path().toString().contains("leader-epoch"));
+    log.rollIfNotEmpty();
+    underWay.remove(0).run();
+    delayed.remove(1000L).run();
+    underWay.remove(0).run();
+    assertThat(delayed).containsOnlyKeys(2000L);
+
+    log.apply(FSYNC);
+    Lab.append(log, SimClock.START_MS, "b");
+    underWay.remove(0).run();
+    disk.heal();
+    delayed.remove(1000L).run();
+    underWay.remove(0).run();
+
+    assertThat(log.view().highWatermark()).isEqualTo(2);
   }
 
   @Test

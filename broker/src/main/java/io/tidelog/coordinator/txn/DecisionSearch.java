@@ -22,9 +22,9 @@ import org.apache.kafka.coordinator.transaction.TransactionState;
  * the producer's previous marker there. That decision counts only if no record before it is
  * missing. If clock drift leaves several decisions possible, they must all agree.
  *
- * <p>If decisions are synced and neither log is damaged, a crash takes only COMMIT markers. Then
- * <b>an open transaction is the coordinator's current one, or it was committed</b>. That decides
- * what the search leaves unknown.
+ * <p>If decisions are synced and neither log is damaged, a crash takes only COMMIT markers and
+ * COMPLETE states. Then <b>an open transaction is the coordinator's current one, or it was
+ * committed</b>. That decides what the search leaves unknown.
  */
 final class DecisionSearch {
   /** How far the clock of an ordinary producer may be ahead. */

@@ -159,6 +159,10 @@ public final class Fetcher {
     if (graceMs > 0) {
       return new Pause(graceMs);
     }
+    if (diskSteps.partitions().containsAll(session.members())) {
+      return new Pause(
+          untilResumeMs(IDLE_MS)); // The session lasts, as no request has to omit them.
+    }
     diskSteps.partitions().forEach(session::remove);
     if (nowMs >= checkPositionsAtMs) {
       checkPositions();
@@ -238,7 +242,7 @@ public final class Fetcher {
   }
 
   private void fetchAgain(FollowedPartition partition) {
-    if (isThrottled(partition) && host.isThrottleExceeded()) {
+    if (isOverThrottle(partition)) {
       pause(partition, THROTTLE_CHECK_MS);
       return;
     }
@@ -280,6 +284,10 @@ public final class Fetcher {
   private boolean isThrottled(FollowedPartition partition) {
     return partition.follower.lag() != 0
         && host.isThrottled(partition.topic, partition.key.index());
+  }
+
+  private boolean isOverThrottle(FollowedPartition partition) {
+    return isThrottled(partition) && host.isThrottleExceeded();
   }
 
   private Step fetch() {
@@ -460,7 +468,8 @@ public final class Fetcher {
     try {
       partition.follower.log().applyPlannedStartSoon(); // DeleteRecords waits, producers must not.
       watchStart(partition);
-      if (session.member(partition.key.topicId(), partition.key.index()) != partition) {
+      if (session.member(partition.key.topicId(), partition.key.index()) != partition
+          || isOverThrottle(partition)) {
         fetchAgain(partition);
       } else if (partition.updatePosition()) {
         session.put(partition);

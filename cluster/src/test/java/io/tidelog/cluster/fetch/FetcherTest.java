@@ -447,6 +447,34 @@ class FetcherTest {
   }
 
   @Test
+  void the_throttle_pauses_a_partition_after_its_sync() throws IOException {
+    host.throttleBytes = 100;
+    follow(0, FSYNC);
+    follow(1);
+    round(records(0, 0, EPOCH, 50), records(1, 0, EPOCH, 1));
+
+    round();
+
+    assertThat(forgotten()).containsExactly(0);
+  }
+
+  @Test
+  void a_session_outlasts_a_slow_sync_of_all_its_partitions() throws IOException {
+    follow(0, FSYNC);
+    holdsJobs = true;
+    round(records(0, 0, EPOCH, 0));
+    host.nowMs += 20;
+    assertThat(step()).isPositive();
+
+    holdsJobs = false;
+    endJobs();
+    round();
+
+    assertThat(positions()).containsExactly("0@1");
+    assertThat(request.sessionEpoch()).isEqualTo(1);
+  }
+
+  @Test
   void a_full_disk_acknowledges_nothing_and_fetching_resumes_when_there_is_space()
       throws IOException {
     PartitionLog log = follow(0).follower.log();
