@@ -204,6 +204,24 @@ public sealed interface Partition
     }
   }
 
+  /**
+   * Writes the shared checkpoint on this thread, and leaves the rest of {@link #advanceStart} to a
+   * job, so that many partitions sync at the same time.
+   */
+  default CompletableFuture<Void> advanceStartSoon(long offset) {
+    try {
+      log().savePlannedStart();
+    } catch (IOException | RuntimeException e) {
+      log().applyPlannedStartSoon();
+      return CompletableFuture.failedFuture(e);
+    }
+    return submit(
+        () -> {
+          advanceStart(offset);
+          return null;
+        });
+  }
+
   // ---- Committing
 
   /**

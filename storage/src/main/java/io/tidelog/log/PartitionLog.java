@@ -1166,6 +1166,17 @@ public final class PartitionLog implements Appender {
     return plannedStart > view.start() && !isClosed();
   }
 
+  /**
+   * Writes the checkpoint with the offset of {@link #planStart}. All logs of a data directory share
+   * that file, so the flushes of this one must not wait for it.
+   */
+  @Internal
+  public void savePlannedStart() throws IOException {
+    if (hasPlannedStart()) {
+      host.saveStart(this);
+    }
+  }
+
   /** Advances to the offset of {@link #planStart}, unless a truncation has withdrawn it. */
   @Internal
   public void applyPlannedStart() throws IOException {
@@ -1180,19 +1191,27 @@ public final class PartitionLog implements Appender {
   @Internal
   public void applyPlannedStartSoon() {
     if (hasPlannedStart() && !isPlannedStartQueued.getAndSet(true)) {
-      queuePlannedStart();
+      host.later(0, this::saveQueuedStart);
     }
   }
 
-  private void queuePlannedStart() {
-    syncs.add(this::applyQueuedStart);
+  private void saveQueuedStart() {
+    orRetryStart(
+        () -> {
+          savePlannedStart();
+          syncs.add(() -> orRetryStart(this::applyQueuedStart));
+        });
   }
 
-  private void applyQueuedStart() {
+  private void applyQueuedStart() throws IOException {
+    applyPlannedStart();
+    isPlannedStartQueued.set(false);
+    applyPlannedStartSoon();
+  }
+
+  private void orRetryStart(Change step) {
     try {
-      applyPlannedStart();
-      isPlannedStartQueued.set(false);
-      applyPlannedStartSoon();
+      step.run();
     } catch (LogClosedException closedMeanwhile) {
       // The plan has ended with the log.
     } catch (IOException e) {
@@ -1200,7 +1219,7 @@ public final class PartitionLog implements Appender {
           topicPartition()
               + ": saving the log start offset failed and will be retried: "
               + e.getMessage());
-      host.later(START_RETRY_MS, this::queuePlannedStart);
+      host.later(START_RETRY_MS, this::saveQueuedStart);
     }
   }
 

@@ -10,10 +10,8 @@ import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.replica.MetadataCache;
-import io.tidelog.replica.Partition;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.Permission;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -43,7 +41,7 @@ final class DeleteRecordsHandler implements RequestHandler {
   private record Deletion(PartitionLookup found, long start, DeleteRecordsPartitionResult result) {}
 
   /**
-   * @param diskWork runs what may wait for a log's lock
+   * @param diskWork runs what waits for a disk
    */
   DeleteRecordsHandler(MetadataCache cache, Executor diskWork, AccessControl access) {
     this.cache = cache;
@@ -134,18 +132,20 @@ final class DeleteRecordsHandler implements RequestHandler {
     return result.setErrorCode(rejection.code());
   }
 
-  /** The partitions sync at the same time. */
   private CompletableFuture<?> save(Deletion deletion) {
-    Partition partition = deletion.found.partition();
-    return partition.submit(
-        () -> {
-          try {
-            partition.advanceStart(deletion.start);
-          } catch (IOException | RuntimeException thrown) {
-            deletion.result.setErrorCode(errors.of(thrown, deletion.found).code());
-          }
-          return deletion;
-        });
+    return deletion
+        .found
+        .partition()
+        .advanceStartSoon(deletion.start)
+        .exceptionally(
+            failure -> {
+              Errors error =
+                  failure instanceof Exception thrown
+                      ? errors.of(thrown, deletion.found)
+                      : Errors.UNKNOWN_SERVER_ERROR;
+              deletion.result.setErrorCode(error.code());
+              return null;
+            });
   }
 
   private Errors rejection(PartitionLookup found) {

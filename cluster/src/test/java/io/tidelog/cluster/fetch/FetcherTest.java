@@ -609,7 +609,11 @@ class FetcherTest {
     }
 
     @Override
-    public void after(long delayMs, Runnable work) {}
+    public void after(long delayMs, Runnable work) {
+      if (delayMs == 0) {
+        jobs.add(work);
+      }
+    }
 
     @Override
     public void every(long periodMs, Runnable work) {}
