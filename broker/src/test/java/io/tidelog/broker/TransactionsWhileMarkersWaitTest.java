@@ -2,18 +2,22 @@ package io.tidelog.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.broker.SimBroker.HeldScheduler;
 import io.tidelog.broker.TransactionClient.EndOf;
+import io.tidelog.disk.Disk;
 import io.tidelog.log.AppendSource;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
+import io.tidelog.store.StoreEvents;
+import io.tidelog.store.Surroundings;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
+import io.tidelog.testkit.WatchedSyncs;
 import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.producer.Producer;
@@ -44,7 +48,7 @@ class TransactionsWhileMarkersWaitTest {
   private static final TopicPartition PARTITION = new TopicPartition("durable", 0);
 
   private final SimDisk disk = new SimDisk(1);
-  private HeldScheduler scheduler;
+  private volatile CompletableFuture<Void> markerSync = CompletableFuture.completedFuture(null);
   private TestBroker broker;
   private TransactionClient producer;
   private Topic topic;
@@ -59,14 +63,29 @@ class TransactionsWhileMarkersWaitTest {
   }
 
   private void start() throws IOException {
-    scheduler = new HeldScheduler();
-    broker = SimBroker.start(disk, new SimClock(), scheduler);
+    Disk held =
+        new WatchedSyncs(
+            disk,
+            file -> {
+              if (file.toString().contains(PARTITION.toString())) {
+                markerSync.join();
+              }
+            });
+    broker =
+        TestBroker.start(
+            BrokerSettings.embedded(SimBroker.DIRECTORY),
+            new Surroundings(
+                held,
+                new SimClock(),
+                new SplittableRandom(1),
+                SimBroker.background(),
+                StoreEvents.SILENT));
     producer = new TransactionClient(broker.connect(), "id", NEWEST);
   }
 
   @AfterEach
   void stop() throws IOException {
-    scheduler.release();
+    markerSync.complete(null);
     producer.close();
     broker.close();
   }
@@ -78,7 +97,7 @@ class TransactionsWhileMarkersWaitTest {
   /** From now on the marker is not durable, and the transaction not complete. */
   private void commitWithTheMarkerHeldBack() throws IOException {
     assertThat(write(0)).isEqualTo(Errors.NONE);
-    scheduler.hold();
+    markerSync = new CompletableFuture<>();
     assertThat(producer.commit()).isEqualTo(Errors.NONE);
   }
 
@@ -91,7 +110,7 @@ class TransactionsWhileMarkersWaitTest {
     assertThat(producer.tryToAdd(PARTITION)).isEqualTo(Errors.CONCURRENT_TRANSACTIONS);
     assertThat(write(0)).isEqualTo(Errors.CONCURRENT_TRANSACTIONS);
 
-    scheduler.release();
+    markerSync.complete(null);
     assertThat(producer.abort()).isEqualTo(Errors.NONE);
     assertThat(producer.epoch()).isEqualTo((short) 2);
   }
@@ -101,7 +120,7 @@ class TransactionsWhileMarkersWaitTest {
     commitWithTheMarkerHeldBack();
     producer.goOnAs(producer.producerId(), producer.epoch() - 1);
     assertThat(producer.end(EndOf.COMMIT)).isEqualTo(Errors.CONCURRENT_TRANSACTIONS);
-    scheduler.release();
+    markerSync.complete(null);
     assertThat(producer.commit()).isEqualTo(Errors.NONE);
     assertThat(producer.epoch()).isEqualTo((short) 1);
   }
@@ -116,7 +135,7 @@ class TransactionsWhileMarkersWaitTest {
     assertThat(producer.tryToAdd(PARTITION)).isEqualTo(Errors.CONCURRENT_TRANSACTIONS);
     assertThat(producer.end(EndOf.ABORT)).isEqualTo(Errors.CONCURRENT_TRANSACTIONS);
 
-    scheduler.release();
+    markerSync.complete(null);
     assertThat(producer.add(PARTITION)).isEqualTo(Errors.NONE);
     assertThat(write(0)).isEqualTo(Errors.NONE);
     assertThat(producer.commit()).isEqualTo(Errors.NONE);
@@ -166,14 +185,14 @@ class TransactionsWhileMarkersWaitTest {
       for (int round = 0; round < 3; round++) {
         java.beginTransaction();
         java.send(new ProducerRecord<>("durable", "committed")).get();
-        scheduler.hold();
+        markerSync = new CompletableFuture<>();
         java.commitTransaction();
         java.beginTransaction();
         double before = retries(java);
         java.send(new ProducerRecord<>("durable", "aborted"));
         awaitRetry(java, before);
         CompletableFuture<Void> aborted = CompletableFuture.runAsync(java::abortTransaction);
-        scheduler.release();
+        markerSync.complete(null);
         aborted.get();
       }
     }

@@ -1,6 +1,7 @@
 package io.tidelog.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
 
 import io.tidelog.testkit.Sample;
 import java.util.ArrayList;
@@ -53,7 +54,6 @@ class SimulationTest {
             "five batches in flight",
             "epoch bump",
             "late sync",
-            "lost marker",
             "lost tail",
             "power cut of all brokers",
             "lost tail of a replicated partition",
@@ -117,6 +117,20 @@ class SimulationTest {
 
       assertThat(Seeds.violationOf(new Simulation(scenario, slowInquiries))).isNull();
     }
+  }
+
+  /** Few seeds have this fault, so a sample can miss it. */
+  @Test
+  void a_marker_that_every_replica_loses_changes_no_outcome() {
+    for (long seed = 0; seed < 50; seed++) {
+      Simulation sim =
+          new Simulation(BrokerFlaw.LETS_THE_NEXT_MARKER_DECIDE.scenario(seed), Flaw.NONE);
+      assertThat(Seeds.violationOf(sim)).as("seed %d", seed).isNull();
+      if (sim.events.counts().containsKey("lost marker")) {
+        return;
+      }
+    }
+    fail("No seed has lost a marker");
   }
 
   @Test

@@ -97,8 +97,9 @@ class ManySegmentsCostTest {
       lab.orders().append(batch.duplicate().putLong(0, 0), 0, AppendSource.CLIENT);
     }
     assertThat(lab.scheduler.runNext()).isTrue();
-    assertThat(lab.scheduler.runNext()).isFalse();
     assertThat(lab.orders().recoveryPoint()).isEqualTo(50);
+    assertThat(lab.scheduler.runNext()).as("the check for a due checkpoint").isTrue();
+    assertThat(lab.scheduler.runNext()).isFalse();
   }
 
   @Test

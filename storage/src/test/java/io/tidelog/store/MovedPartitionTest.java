@@ -163,6 +163,7 @@ class MovedPartitionTest {
   @Test
   void how_far_it_is_can_be_seen() throws IOException {
     append(20);
+    two.scheduler.runDue();
     begin();
     assertThat(two.store.moving())
         .containsExactly(new MovingLog(Lab.ORDERS, TwoDirectories.SECOND, 0, 20));

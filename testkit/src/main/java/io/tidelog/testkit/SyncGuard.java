@@ -21,15 +21,23 @@ public final class SyncGuard {
   public void beforeSync(Path path) {
     String thread = Thread.currentThread().getName();
     if (NEVER_SYNCS.matcher(thread).matches()
-        || (COORDINATOR.matcher(thread).matches() && !isPartOfAppend())) {
+        || (COORDINATOR.matcher(thread).matches() && !isListedException())) {
       violations.add(new AssertionError(thread + " has synced " + path));
     }
   }
 
-  /** An append syncs for flush.messages, as in Kafka, and at the first roll of a replica. */
-  private static boolean isPartOfAppend() {
+  /**
+   * An append syncs for flush.messages, as in Kafka, and at the first roll of a replica. Whoever
+   * finds corrupt or reused offsets records them before it goes on.
+   */
+  private static boolean isListedException() {
     return StackWalker.getInstance()
-        .walk(frames -> frames.anyMatch(at -> at.getMethodName().matches("flushIfDue|roll")));
+        .walk(
+            frames ->
+                frames.anyMatch(
+                    at ->
+                        at.getMethodName().matches("flushIfDue|roll")
+                            || at.getClassName().endsWith(".LostRanges")));
   }
 
   /** Fails with the stack trace of the first forbidden sync. */
