@@ -176,7 +176,11 @@ class ShareGroupStateTest {
     Partition log = server.topics.find(STATE).orElseThrow().partition(0).orElseThrow();
 
     server.time.advanceMs(300_000);
-    server.await(() -> log.offsets().start() > 0);
+    server.await(
+        () -> {
+          server.time.advanceMs(0); // Runs the job that the coordinator's thread submits.
+          return log.offsets().start() > 0;
+        });
     server = server.restart();
 
     assertThat(read(0).startOffset()).isEqualTo(8);
