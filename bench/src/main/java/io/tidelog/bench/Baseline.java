@@ -16,7 +16,7 @@ import io.tidelog.bench.run.Subject;
 import io.tidelog.bench.server.RunningServer;
 import io.tidelog.bench.server.Server;
 import io.tidelog.bench.server.TidelogServer;
-import io.tidelog.bench.server.WithEnvironment;
+import io.tidelog.bench.server.ChangedCommand;
 import io.tidelog.bench.verify.VerifyBench;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -123,7 +123,7 @@ public final class Baseline {
       return USAGE;
     }
     Server untuned =
-        new WithEnvironment(new TidelogServer(Checkout.LAUNCHER), "TIDELOG_COMPILER_TUNING", "off");
+        ChangedCommand.withVariable(new TidelogServer(Checkout.LAUNCHER), "TIDELOG_COMPILER_TUNING", "off");
     return run("no compiler options", Checkout.LAUNCHER, untuned, arguments);
   }
 

@@ -11,7 +11,7 @@ import io.tidelog.bench.run.Scratch;
 import io.tidelog.bench.server.KafkaServer;
 import io.tidelog.bench.server.Server;
 import io.tidelog.bench.server.TidelogServer;
-import io.tidelog.bench.server.WithEnvironment;
+import io.tidelog.bench.server.ChangedCommand;
 import io.tidelog.bench.wire.Pipeline;
 import io.tidelog.bench.wire.StoredState;
 import io.tidelog.bench.wire.StoredState.Kind;
@@ -65,12 +65,12 @@ public final class CapacityBench {
     Path java = Checkout.JAVA;
     // Otherwise the serial collector leaves garbage in place, which would count as live heap.
     Server compacting =
-        new WithEnvironment(
+        ChangedCommand.withVariable(
             new TidelogServer(Checkout.LAUNCHER), "_JAVA_OPTIONS", "-XX:MarkSweepDeadRatio=0");
-    Server tidelog = new WithEnvironment(compacting, "TIDELOG_HEAP", heapMiB + "m");
+    Server tidelog = ChangedCommand.withVariable(compacting, "TIDELOG_HEAP", heapMiB + "m");
     // This variable overrides the command line.
     Server kafka =
-        new WithEnvironment(
+        ChangedCommand.withVariable(
             new KafkaServer(java, System.getProperty("java.class.path")),
             "_JAVA_OPTIONS",
             "-Xms" + heapMiB + "m -Xmx" + heapMiB + "m -XX:+ExitOnOutOfMemoryError");

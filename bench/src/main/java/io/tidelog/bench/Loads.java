@@ -1,5 +1,6 @@
 package io.tidelog.bench;
 
+import io.tidelog.bench.load.LargeRequests;
 import io.tidelog.bench.life.Crash;
 import io.tidelog.bench.life.Restart;
 import io.tidelog.bench.life.Start;
@@ -121,6 +122,7 @@ final class Loads {
     all.add(new CatchUp(ONE));
     all.add(new CatchUp(EIGHT));
     all.add(new LongWrite());
+    all.add(new LargeRequests());
     all.add(new Compaction("compact", Compression.NONE));
     all.add(new Compaction("compact-lz4", Compression.lz4().build()));
     all.add(new Purge());

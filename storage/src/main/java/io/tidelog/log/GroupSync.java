@@ -1,6 +1,5 @@
 package io.tidelog.log;
 
-import java.io.IOException;
 import java.time.InstantSource;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -38,11 +37,6 @@ public final class GroupSync implements Commitment {
 
   private void sync(PartitionLog log) {
     waiting.remove(log);
-    try {
-      log.syncAndCommit();
-    } catch (IOException | LogClosedException e) {
-      log.syncs().retryAfter(e);
-    }
-    log.notifyListeners();
+    log.syncs().flushHere();
   }
 }

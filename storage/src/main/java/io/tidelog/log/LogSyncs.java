@@ -15,7 +15,7 @@ import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * The work of one log that waits for syncs. Its jobs run in order, one at a time, on the threads of
- * the {@link SyncService}. No method waits for the disk. Thread-safe. The invariants:
+ * the {@link SyncService}. Only {@link #flushHere} waits for the disk. Thread-safe. The invariants:
  *
  * <ul>
  *   <li>A flush covers what was appended before it was requested. So requests share a flush only
@@ -106,6 +106,16 @@ public final class LogSyncs {
   /** Like {@link #flush}, for a caller that does not wait. */
   public void flushSoon() {
     CompletableFuture<Void> unused = requestFlush(0, 0);
+  }
+
+  /** Flushes and commits on the caller's thread. The service repeats a flush that has failed. */
+  public void flushHere() {
+    try {
+      log.syncAndCommit();
+    } catch (IOException | LogClosedException e) {
+      retryAfter(e);
+    }
+    log.notifyListeners();
   }
 
   /** Flushes after a roll, so that recovery need not read the sealed segment. */
@@ -275,7 +285,7 @@ public final class LogSyncs {
   }
 
   /** Schedules another flush after one that has failed without closing the log. */
-  public void retryAfter(Throwable failure) {
+  private void retryAfter(Throwable failure) {
     if (log.isClosed()) {
       return;
     }

@@ -1180,8 +1180,8 @@ public final class PartitionLog implements Appender {
   /** Advances to the offset of {@link #planStart}, unless a truncation has withdrawn it. */
   @Internal
   public void applyPlannedStart() throws IOException {
+    savePlannedStart(); // Outside the lock, for which a flush may wait.
     if (hasPlannedStart()) {
-      host.saveStart(this); // Outside the lock, for which a flush may wait.
       holding(flushLock, () -> saveAndPublishStart(plannedStart));
       notifyListeners();
     }

@@ -9,7 +9,6 @@ import io.tidelog.disk.NioDisk;
 import io.tidelog.log.Decisions;
 import io.tidelog.log.DoubtedTransaction;
 import io.tidelog.log.FinalFlush;
-import io.tidelog.log.LogClosedException;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.LogSurroundings;
 import io.tidelog.log.PartitionLog;
@@ -434,19 +433,11 @@ public final class LogStore implements Closeable {
     try (ParallelWork work =
         ParallelWork.start(around.platform(), waitingThreads(unsynced.size()))) {
       for (PartitionLog log : unsynced) {
-        work.add(() -> syncAtStartup(log));
+        work.add(log.syncs()::flushHere);
       }
     }
     for (DataDirectory directory : online()) {
       directory.markDecisions(ofTopic.isPresent());
-    }
-  }
-
-  private static void syncAtStartup(PartitionLog log) {
-    try {
-      log.syncAndCommit();
-    } catch (IOException | LogClosedException e) {
-      log.syncs().retryAfter(e);
     }
   }
 

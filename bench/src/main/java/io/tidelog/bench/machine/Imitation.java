@@ -1,5 +1,6 @@
 package io.tidelog.bench.machine;
 
+import io.tidelog.bench.server.ChangedCommand;
 import io.tidelog.bench.server.Server;
 import java.io.IOException;
 import java.io.InputStream;
@@ -46,7 +47,28 @@ final class Imitation implements AutoCloseable {
 
   /** Each process of the result has a volume and a quota of its own. */
   Server of(Server server) {
-    return new Imitated(server);
+    return new ChangedCommand(server, this::imitate);
+  }
+
+  private void imitate(ProcessBuilder command, Path directory) {
+    Map<String, String> environment = command.environment();
+    environment.put("LD_PRELOAD", library.toString());
+    environment.put("SLOW_DIR", directory.resolve("data").toString());
+    environment.put("SLOW_CONTROL", control.toString());
+    environment.put("SLOW_LOG", "/dev/null");
+    if (machine == Machine.LARGE) {
+      environment.put("JAVA_TOOL_OPTIONS", "-XX:ActiveProcessorCount=8");
+    }
+    if (machine == Machine.HALF_CORE) {
+      try {
+        List<String> words = new ArrayList<>(List.of("sh", "-c", "echo $$ >\"$0\" && exec \"$@\""));
+        words.add(newHalfCore().toString());
+        words.addAll(command.command());
+        command.command(words);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
   }
 
   /** Returns the file that takes the ids of its processes. */
@@ -68,59 +90,6 @@ final class Imitation implements AutoCloseable {
   public void close() throws IOException {
     for (Path cgroup : cgroups) {
       Files.delete(cgroup);
-    }
-  }
-
-  private final class Imitated implements Server {
-    private final Server server;
-
-    Imitated(Server server) {
-      this.server = server;
-    }
-
-    @Override
-    public String name() {
-      return server.name();
-    }
-
-    @Override
-    public void prepare(Path directory, int port) throws IOException, InterruptedException {
-      server.prepare(directory, port);
-    }
-
-    @Override
-    public ProcessBuilder command(Path directory, int port) {
-      ProcessBuilder command = server.command(directory, port);
-      Map<String, String> environment = command.environment();
-      environment.put("LD_PRELOAD", library.toString());
-      environment.put("SLOW_DIR", directory.resolve("data").toString());
-      environment.put("SLOW_CONTROL", control.toString());
-      environment.put("SLOW_LOG", "/dev/null");
-      if (machine == Machine.LARGE) {
-        environment.put("JAVA_TOOL_OPTIONS", "-XX:ActiveProcessorCount=8");
-      }
-      if (machine == Machine.HALF_CORE) {
-        try {
-          List<String> words =
-              new ArrayList<>(List.of("sh", "-c", "echo $$ >\"$0\" && exec \"$@\""));
-          words.add(newHalfCore().toString());
-          words.addAll(command.command());
-          command.command(words);
-        } catch (IOException e) {
-          throw new UncheckedIOException(e);
-        }
-      }
-      return command;
-    }
-
-    @Override
-    public Map<String, String> durableTopic() {
-      return server.durableTopic();
-    }
-
-    @Override
-    public Map<String, String> headerTopic() {
-      return server.headerTopic();
     }
   }
 }

@@ -3,9 +3,21 @@ package io.tidelog.bench.server;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.function.BiConsumer;
 
-/** A server whose process gets one more environment variable. */
-public record WithEnvironment(Server server, String variable, String value) implements Server {
+/**
+ * A server whose process starts differently.
+ *
+ * @param change gets the server's command and its directory
+ */
+public record ChangedCommand(Server server, BiConsumer<ProcessBuilder, Path> change)
+    implements Server {
+
+  /** The process gets one more environment variable. */
+  public static Server withVariable(Server server, String variable, String value) {
+    return new ChangedCommand(
+        server, (command, directory) -> command.environment().put(variable, value));
+  }
 
   @Override
   public String name() {
@@ -20,7 +32,7 @@ public record WithEnvironment(Server server, String variable, String value) impl
   @Override
   public ProcessBuilder command(Path directory, int port) {
     ProcessBuilder command = server.command(directory, port);
-    command.environment().put(variable, value);
+    change.accept(command, directory);
     return command;
   }
 
