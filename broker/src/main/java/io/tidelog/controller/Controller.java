@@ -142,9 +142,9 @@ public final class Controller implements ControlPlane {
             .toArray(CompletableFuture<?>[]::new));
   }
 
-  /** Records topics whose single partition already exists under these ids, and waits for that. */
-  public void adoptTopics(Map<String, Uuid> topics) throws IOException {
-    write(image -> topicCreation.adopt(image, topics));
+  /** Records the topics and configs of logs that already exist, and waits for that. */
+  public void adoptTopics(List<AdoptedLog> logs) throws IOException {
+    write(image -> topicCreation.adopt(image, logs));
   }
 
   private void write(Function<MetadataImage, List<ApiMessageAndVersion>> records)

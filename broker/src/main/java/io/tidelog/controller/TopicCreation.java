@@ -1,7 +1,6 @@
 package io.tidelog.controller;
 
 import io.tidelog.checkpoint.DirectoryNames;
-import io.tidelog.checkpoint.PendingTopics;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.TopicNames;
 import io.tidelog.metadata.Ids;
@@ -74,15 +73,17 @@ final class TopicCreation {
     return new ControllerResult<>(records, outcomes);
   }
 
-  /** The records of topics whose single partition the library API has already created. */
-  List<ApiMessageAndVersion> adopt(MetadataImage image, Map<String, Uuid> topics) {
+  /** The records of topics that the library API has created, or has given options. */
+  List<ApiMessageAndVersion> adopt(MetadataImage image, List<AdoptedLog> logs) {
     List<ApiMessageAndVersion> records = new ArrayList<>();
-    topics.forEach(
-        (name, id) -> {
-          if (image.topics().getTopic(name) == null) {
-            record(image, name, new CreatedTopic(id, 1, PendingTopics.KEEP_ALL), records);
-          }
-        });
+    for (AdoptedLog log : logs) {
+      if (image.topics().getTopic(log.name()) == null) {
+        record(image, log.name(), new CreatedTopic(log.id(), 1, log.configs()), records);
+      } else {
+        log.configs()
+            .forEach((key, value) -> records.add(MetadataRecords.topicConfig(log.name(), key, value)));
+      }
+    }
     return records;
   }
 

@@ -1,5 +1,6 @@
 package io.tidelog.metadata;
 
+import java.util.HashMap;
 import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.checkpoint.PendingTopics;
 import io.tidelog.checkpoint.TopicId;
@@ -126,10 +127,11 @@ public final class StartupValidator {
     Optional<NodeIdentity> identity = IdentityFiles.read(disk, directories, OptionalInt.of(nodeId));
     IdentityFiles.requireClusterId(identity, server.clusterId());
     for (Path directory : directories) {
-      if (!new PendingTopics(disk, directory).read().isEmpty()) {
+      if (!new PendingTopics(disk, directory).read().isEmpty()
+          || !PendingTopics.topicConfigs(disk, List.of(directory), damage -> {}).isEmpty()) {
         throw new RejectedDirectoryException(
             Reason.SINGLE_NODE_DIRECTORY,
-            "%s holds logs of the library that have no topic yet. Serve it once as a single node, or use another directory."
+            "%s holds logs or options of the library that no topic has yet. Serve it once as a single node, or use another directory."
                 .formatted(directory));
       }
     }
@@ -196,7 +198,9 @@ public final class StartupValidator {
 
   /** A log without a topic keeps its records: the broker's default retention is not its own. */
   private Function<TopicPartition, LogSettings> logSettings(
-      int nodeId, MetadataImage image, Set<TopicPartition> found) {
+      int nodeId, MetadataImage image, Set<TopicPartition> found) throws IOException {
+    Map<String, Map<String, String>> options =
+        PendingTopics.topicConfigs(disk, directories, reportedByTheAdoption -> {});
     RetentionHold hold = RetentionHold.read(disk, directories, server.explicit());
     ConfigLookup lookup = new ConfigLookup(hold.settings(), nodeId);
     ConfigurationsImage configs = image.configs();
@@ -208,12 +212,15 @@ public final class StartupValidator {
     }
     Map<String, LogSettings> byTopic = new ConcurrentHashMap<>();
     Function<String, LogSettings> ofTopic =
-        topic ->
-            lookup.logSettings(
-                configs,
-                unknown.contains(topic)
-                    ? PendingTopics.KEEP_ALL
-                    : configs.configMapForResource(ConfigLookup.topic(topic)));
+        topic -> {
+          Map<String, String> own =
+              new HashMap<>(
+                  unknown.contains(topic)
+                      ? PendingTopics.KEEP_ALL
+                      : configs.configMapForResource(ConfigLookup.topic(topic)));
+          own.putAll(options.getOrDefault(topic, Map.of()));
+          return lookup.logSettings(configs, own);
+        };
     return partition ->
         partition.equals(TopicPartition.METADATA)
             ? server.metadataLog()

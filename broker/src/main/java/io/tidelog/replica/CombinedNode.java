@@ -117,7 +117,8 @@ public final class CombinedNode implements Closeable {
       Limits limits)
       throws IOException {
     MetadataCache cache = new MetadataCache(node, settings, limits);
-    MetadataPublisher publisher = new MetadataPublisher(cache, store, around.disk());
+    TopicAdoption adoption = new TopicAdoption(store, around.disk());
+    MetadataPublisher publisher = new MetadataPublisher(cache, store, around.disk(), adoption);
     MetadataLog log = MetadataLog.open(store, around, settings);
     MetadataImage image = log.replay().image();
     publisher.start(image, log.replay().deleted());
@@ -147,7 +148,7 @@ public final class CombinedNode implements Closeable {
           .payOrOwe(
               () -> {
                 controller.activate(cleanShutdown, logDirs::directoryIdOf);
-                TopicAdoption.run(store, around.disk(), cache, controller);
+                adoption.run(cache, controller);
               });
     } catch (IOException | RuntimeException e) {
       controller.close();

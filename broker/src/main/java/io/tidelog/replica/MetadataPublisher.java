@@ -1,5 +1,6 @@
 package io.tidelog.replica;
 
+import java.util.Map;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.controller.ChangePublisher;
 import io.tidelog.disk.Disk;
@@ -26,9 +27,11 @@ final class MetadataPublisher implements ChangePublisher {
   private final MetadataCache cache;
   private final LocalLogs logs;
   private final LogStore store;
+  private final TopicAdoption adoption;
   private final DynamicStoreConfig storeConfig;
 
-  MetadataPublisher(MetadataCache cache, LogStore store, Disk disk) {
+  MetadataPublisher(MetadataCache cache, LogStore store, Disk disk, TopicAdoption adoption) {
+    this.adoption = adoption;
     this.cache = cache;
     this.logs = new LocalLogs(store, disk, cache.limits());
     this.store = store;
@@ -139,9 +142,7 @@ final class MetadataPublisher implements ChangePublisher {
   }
 
   private LogSettings logSettings(MetadataImage image, String topic) {
-    return cache
-        .configs()
-        .logSettings(
-            image.configs(), image.configs().configMapForResource(ConfigLookup.topic(topic)));
+    Map<String, String> stored = image.configs().configMapForResource(ConfigLookup.topic(topic));
+    return cache.configs().logSettings(image.configs(), adoption.withOptions(topic, stored));
   }
 }

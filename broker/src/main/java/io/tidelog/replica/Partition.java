@@ -196,12 +196,7 @@ public sealed interface Partition
   }
 
   default void advanceStart(long offset) throws IOException {
-    try {
-      log().applyPlannedStart();
-      log().advanceStart(offset);
-    } finally {
-      log().applyPlannedStartSoon(); // After a failure the checkpoint may have the offset already.
-    }
+    log().advancePlannedStart(offset);
   }
 
   /**

@@ -165,6 +165,12 @@ public final class RecordCursor {
     bytes.get(keyStart, target, 0, keySize);
   }
 
+  /** Copies the value, which is not null, to the start of an array that is large enough. */
+  @Internal
+  public void copyValueTo(byte[] target) {
+    bytes.get(valueStart, target, 0, valueSize);
+  }
+
   /** Bytes of the value, -1 for null. */
   public int valueSizeBytes() {
     return valueSize;

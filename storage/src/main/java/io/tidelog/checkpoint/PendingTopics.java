@@ -1,5 +1,6 @@
 package io.tidelog.checkpoint;
 
+import java.util.function.Consumer;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.Internal;
 import java.io.IOException;
@@ -77,6 +78,34 @@ public final class PendingTopics {
       }
     }
     return found;
+  }
+
+  /**
+   * The topic configs that a broker must apply before it deletes anything, by topic: those of each
+   * log with {@link StoredOptions}, in the directories that the library has used last.
+   *
+   * @param corrupt hears of each corrupt file of options, whose log then keeps everything
+   */
+  public static SortedMap<String, Map<String, String>> topicConfigs(
+      Disk disk, List<Path> directories, Consumer<MalformedFileException> corrupt)
+      throws IOException {
+    SortedMap<String, Map<String, String>> configs = new TreeMap<>();
+    for (Path directory : directories) {
+      if (!new PendingTopics(disk, directory).exists()) {
+        continue;
+      }
+      for (Map.Entry<TopicPartition, Path> log : PartitionFolder.live(disk, directory).entrySet()) {
+        String topic = log.getKey().topic();
+        try {
+          StoredOptions.read(disk, log.getValue())
+              .ifPresent(options -> configs.put(topic, options.topicConfigs()));
+        } catch (MalformedFileException damage) {
+          corrupt.accept(damage);
+          configs.put(topic, KEEP_ALL);
+        }
+      }
+    }
+    return configs;
   }
 
   /** The store restores a missing or corrupt partition.metadata from the listed id. */

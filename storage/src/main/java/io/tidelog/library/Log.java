@@ -1,23 +1,20 @@
 package io.tidelog.library;
 
-import io.tidelog.log.AppendSource;
-import io.tidelog.log.Appended;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.OptionalLong;
+import java.util.Optional;
+import java.util.Objects;
+import java.util.Map;
+import java.util.ArrayList;
+import io.tidelog.checkpoint.TieredMarker;
+import io.tidelog.checkpoint.StoredOptions.Option;
 import io.tidelog.log.LogClosedException;
-import io.tidelog.log.LogView;
 import io.tidelog.log.OffsetAtTime;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;
-import io.tidelog.record.Codecs;
-import io.tidelog.record.InvalidBatchException;
-import io.tidelog.record.RecordBatch;
-import io.tidelog.record.RecordBatchWriter;
-import io.tidelog.record.compress.KafkaCodecs;
-import io.tidelog.store.LogStore;
 import java.io.IOException;
-import java.io.InterruptedIOException;
-import java.nio.ByteBuffer;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.List;
 
 /**
@@ -28,22 +25,25 @@ public final class Log {
   /** The largest encoded size of the records of one append: 64 MiB. */
   public static final int MAX_APPEND_BYTES = 64 << 20;
 
+  /** The most asynchronous appends of one log that wait for their sync. */
+  public static final int MAX_PENDING_APPENDS = 100_000;
+
   private final PartitionLog log;
-  private final LogStore store;
-  private final InstantSource clock;
+  private final Shared shared;
   private final OffsetWaiter waiter;
+  private final Cursors offsets;
+  private final Trimmer trimmer;
+  private final LogWriter writer;
+  private final Map<String, Cursor> cursors = new ConcurrentHashMap<>();
 
-  private Log(PartitionLog log, LogStore store, InstantSource clock, OffsetWaiter waiter) {
+  Log(PartitionLog log, Shared shared, Policy policy) throws IOException {
     this.log = log;
-    this.store = store;
-    this.clock = clock;
-    this.waiter = waiter;
-  }
-
-  static Log over(PartitionLog log, LogStore store, InstantSource clock) {
-    OffsetWaiter waiter = new OffsetWaiter(log);
+    this.shared = shared;
+    this.waiter = new OffsetWaiter(log);
+    this.offsets = Cursors.open(log, shared);
+    this.trimmer = new Trimmer(log, shared, offsets, policy.options().has(Option.DELETE_WHEN_READ));
+    this.writer = new LogWriter(log, shared, waiter, trimmer, policy);
     log.addListener(waiter);
-    return new Log(log, store, clock, waiter);
   }
 
   /** The name, which is the topic's name for a broker. */
@@ -66,6 +66,24 @@ public final class Log {
     return log.view().stable();
   }
 
+  /** The size of the segments, which a size cap limits. It includes deleted records among them. */
+  public long sizeBytes() {
+    return log.sizeBytes();
+  }
+
+  /**
+   * The stored options.
+   *
+   * @throws IOException if their file is corrupt. The log then keeps every record.
+   */
+  public LogOptions options() throws IOException {
+    Policy policy = writer.policy();
+    if (policy.origin() instanceof Policy.Corrupt corrupt) {
+      throw corrupt.damage();
+    }
+    return new LogOptions(policy.options());
+  }
+
   /** Appends a record with a key and a value in UTF-8, which may be null. Returns its offset. */
   public long append(String key, String value) throws IOException {
     return append(NewRecord.of(key, value));
@@ -83,63 +101,59 @@ public final class Log {
 
   /**
    * Appends records at consecutive offsets. A crash keeps all or none of them. When this returns,
-   * readers see them and they are as durable as was requested in {@link LogDirectory#open}.
+   * readers see them, and they are as durable as the log's options or its directory require.
    *
    * @return the offset of the first record
    * @throws IllegalArgumentException if there is no record, the records exceed {@link
-   *     #MAX_APPEND_BYTES}, or a timestamp is more than an hour ahead; nothing was written
-   * @throws IOException if the disk is full or fails, or the thread is interrupted while it waits
-   *     for the fsync. Except on a full disk, the records may still be in the log.
+   *     #MAX_APPEND_BYTES} or the log's size cap, a timestamp is more than an hour ahead, or a
+   *     compacted log gets no key; nothing was written
+   * @throws LogFullException if the log or its disk is full; nothing was written
+   * @throws IOException if the disk fails, or the thread is interrupted while it waits for the
+   *     fsync. The records may then be in the log, unless the interrupt came before the call.
    */
   public long appendAll(List<NewRecord> records) throws IOException {
-    ByteBuffer batch = encode(records);
-    requireNoOpenTransaction();
-    try {
-      // The epoch must not exceed the broker's, and the library does not know that one.
-      Appended appended = log.append(batch, Math.max(0, log.latestEpoch()), AppendSource.CLIENT);
-      while (!waiter.awaitBeyond(appended.lastOffset(), Long.MAX_VALUE)) {
-        // The wait ends with the fsync, or with an exception.
-      }
-      return appended.baseOffset();
-    } catch (InvalidBatchException e) {
-      throw new IllegalArgumentException("Cannot append to " + this + ": " + e.getMessage(), e);
-    } catch (LogClosedException e) {
-      throw failure(e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException(
-          "Interrupted before the fsync of " + this + ". The records are written but not durable.");
-    }
+    return writer.append(records, OptionalLong.empty());
   }
 
-  private ByteBuffer encode(List<NewRecord> records) {
-    if (records.isEmpty()) {
-      throw new IllegalArgumentException("Cannot append to " + this + ": the list is empty.");
-    }
-    long nowMs = clock.millis();
-    try (Codecs codecs = KafkaCodecs.create()) {
-      RecordBatchWriter writer = new RecordBatchWriter(codecs);
-      for (NewRecord record : records) {
-        if (writer.unpackedBytes() + record.payloadBytes() > MAX_APPEND_BYTES) {
-          throw new IllegalArgumentException(
-              "Cannot append to %s: the records exceed %d bytes."
-                  .formatted(this, MAX_APPEND_BYTES));
-        }
-        record.appendTo(writer, nowMs);
-      }
-      RecordBatch batch = writer.finish();
-      return batch.buffer().slice(batch.position(), batch.sizeBytes());
-    }
+  /**
+   * Like {@link #appendAll}, but only if the first record gets this offset. So nothing was appended
+   * since the caller read the log up to there.
+   *
+   * @throws OffsetConflictException if the log ends elsewhere; nothing was written
+   */
+  public long appendAt(long offset, List<NewRecord> records) throws IOException {
+    return writer.append(records, OptionalLong.of(offset));
   }
 
-  /** Only a broker can end a transaction, and no reader gets past an open one. */
-  private void requireNoOpenTransaction() throws IOException {
-    LogView view = log.view();
-    if (view.stable() < view.highWatermark()) {
-      throw new IOException(
-          "Cannot append to %s: a Kafka producer left a transaction open at offset %d. Run tidelog serve until the transaction ends or times out."
-              .formatted(this, view.stable()));
+  /** Like {@link #appendAllAsync} with one record. */
+  public CompletableFuture<Long> appendAsync(NewRecord record) throws IOException {
+    return writer.appendAsync(List.of(record));
+  }
+
+  /**
+   * Like {@link #appendAll}, but does not wait for the fsync, so the appends of one thread share
+   * them. The records are written when this returns, in the order of the calls. It throws at once
+   * if they are rejected, and waits if {@link #MAX_PENDING_APPENDS} are pending.
+   *
+   * @return completes with the first offset when the records are durable. One thread completes the
+   *     futures of a log in order, so a callback must not wait for a later one.
+   */
+  public CompletableFuture<Long> appendAllAsync(List<NewRecord> records) throws IOException {
+    return writer.appendAsync(records);
+  }
+
+  /**
+   * Reads the record at an offset, which takes one batch. Empty if it is deleted, compacted, part of
+   * a transaction that has not committed, or beyond the end.
+   *
+   * @throws IllegalArgumentException if the offset is negative
+   */
+  public Optional<LogRecord> read(long offset) throws IOException {
+    requireOpen(log);
+    if (offset >= endOffset()) {
+      return Optional.empty();
     }
+    return readFrom(offset).readFirstBatch().filter(record -> record.offset() == offset);
   }
 
   /**
@@ -176,34 +190,145 @@ public final class Log {
         : time.toEpochMilli();
   }
 
-  /** Makes all records so far durable. Only {@code PAGE_CACHE} durability needs this. */
-  public void flush() throws IOException {
+  /**
+   * Returns the cursor with this name. A new one begins at {@link #startOffset}, and is durable.
+   *
+   * @param name 1 to 200 bytes of UTF-8, without control characters
+   * @throws IOException if the log has 1,000 cursors, or their file is corrupt
+   */
+  public Cursor cursor(String name) throws IOException {
+    Cursor known = cursors.get(name);
+    if (known != null) {
+      return known;
+    }
     try {
-      log.flush();
+      Cursor opened = new Cursor(name, offsets.getOrCreate(name), this, offsets, trimmer, shared);
+      return Objects.requireNonNullElse(cursors.putIfAbsent(name, opened), opened);
     } catch (LogClosedException e) {
       throw failure(e);
     }
   }
 
   /**
-   * Durably deletes the records below an offset. Disk space is freed in whole segments.
+   * All cursors by name.
+   *
+   * @throws IOException if their file is corrupt
+   */
+  public List<Cursor> cursors() throws IOException {
+    List<Cursor> all = new ArrayList<>();
+    offsets.forEach(
+        (name, offset) ->
+            all.add(
+                cursors.computeIfAbsent(
+                    name, unused -> new Cursor(name, offset, this, offsets, trimmer, shared))));
+    return all;
+  }
+
+  /** Durably deletes a cursor, and returns whether it existed. */
+  public boolean deleteCursor(String name) throws IOException {
+    boolean existed = offsets.delete(name);
+    cursors.remove(name);
+    trimmer.cursorsMoved();
+    return existed;
+  }
+
+  boolean isCurrent(Cursor cursor) {
+    return cursor.equals(cursors.get(cursor.name()));
+  }
+
+  /** Makes all records and commits so far durable. A log that syncs each append needs no flush. */
+  public void flush() throws IOException {
+    try {
+      log.flush();
+      offsets.flush();
+    } catch (LogClosedException e) {
+      throw failure(e);
+    }
+  }
+
+  /**
+   * Durably deletes the records below an offset. Disk space is freed in whole segments, and a
+   * segment of 4 MiB or more ends when deletion reaches it.
    *
    * @throws IllegalArgumentException if the offset is negative or beyond {@link #endOffset}
    */
   public void deleteBefore(long offset) throws IOException {
     checkOffset(offset, endOffset());
     try {
-      log.advanceStart(offset);
+      log.planStart(offset);
+      log.advancePlannedStart(offset);
     } catch (LogClosedException e) {
       throw failure(e);
     }
-    store.enforceRetention();
+    shared.store().enforceRetention(log);
+  }
+
+  /**
+   * Compacts all records so far, and returns when that is done. Appends and reads continue. Without
+   * this call, a log is compacted when half of its sealed bytes are new.
+   *
+   * @throws IllegalStateException unless the log is {@linkplain LogOptions#compacted compacted}
+   */
+  public void compact() throws IOException, InterruptedException {
+    if (!log.settings().compacts()) {
+      throw new IllegalStateException(
+          "Cannot compact " + this + ": open it with LogOptions.compacted() first.");
+    }
+    try {
+      log.rollIfNotEmpty();
+      writer.commitAll();
+      shared.store().compactor().compactAndWait(log);
+    } catch (LogClosedException e) {
+      throw failure(e);
+    }
+  }
+
+  Policy policy() {
+    return writer.policy();
+  }
+
+  void apply(Policy policy) throws IOException {
+    requireOpen(log);
+    if (new TieredMarker(shared.disk(), log.directory()).exists()) {
+      throw new IllegalArgumentException(
+          this + " has records in a remote store, so only the broker can set its configs.");
+    }
+    try {
+      writer.apply(policy);
+    } catch (LogClosedException e) {
+      throw failure(e);
+    }
+  }
+
+  void delete() throws IOException {
+    offsets.excluding(() -> shared.store().delete(log.topicPartition()));
+  }
+
+  /** Syncs the pending appends and commits, before the store closes the log. */
+  void prepareClose() throws IOException {
+    try {
+      if (!log.isClosed()) {
+        writer.commitAll();
+        offsets.flush();
+      }
+    } catch (LogClosedException failedMeanwhile) {
+      // Closing the store reports it.
+    }
   }
 
   private void checkOffset(long offset, long end) {
     if (offset < 0 || offset > end) {
       throw new IllegalArgumentException(
           "Invalid offset %d for %s: expected 0 to %d.".formatted(offset, this, end));
+    }
+  }
+
+  /** Throws the {@link #failure} of a closed log. */
+  static void requireOpen(PartitionLog log) throws IOException {
+    try {
+      log.requireOpen();
+    } catch (LogClosedException e) {
+      throw failure(e);
     }
   }
 

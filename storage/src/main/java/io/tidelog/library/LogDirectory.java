@@ -1,5 +1,14 @@
 package io.tidelog.library;
 
+import java.util.function.Function;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.Executor;
+import java.io.UncheckedIOException;
+import io.tidelog.store.CleanerSettings;
+import io.tidelog.disk.Disk;
+import io.tidelog.checkpoint.StoredOptions;
 import io.tidelog.checkpoint.DirectoryNames;
 import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.PendingTopics;
@@ -18,7 +27,6 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -47,10 +55,12 @@ public final class LogDirectory implements Closeable {
   private static final System.Logger LOG = System.getLogger(LogDirectory.class.getName());
   private static final int BACKGROUND_THREADS = 3;
   private static final String INTERNAL_PREFIX = "__";
+  private static final long RETENTION_INTERVAL_MS = 30_000;
 
   private final LogStore store;
-  private final LogSettings settings;
-  private final InstantSource clock;
+  private final Shared shared;
+  private final Durability durability;
+  private final Policy withoutOptions;
   private final RandomGenerator random;
   private final PendingTopics pendingFile;
   private final DirectoryNames names;
@@ -64,28 +74,98 @@ public final class LogDirectory implements Closeable {
           path
               + " belongs to a node of a cluster, and its replicas must stay equal to the others. Use a Kafka client.");
     }
-    this.settings = settings(durability);
-    this.clock = around.clock();
+    this.durability = Objects.requireNonNull(durability, "durability");
+    this.withoutOptions = Policy.of(StoredOptions.NONE, new Policy.NoFile(), durability);
     this.random = new SplittableRandom(around.random().nextLong());
     this.names = new DirectoryNames(around.disk(), List.of(path));
     this.pendingFile = new PendingTopics(around.disk(), path);
     SortedMap<TopicPartition, TopicId> listed = Handover.prepare(around.disk(), path);
     this.pending = new TreeMap<>(listed);
+    Map<TopicPartition, Policy> policies = new ConcurrentHashMap<>();
+    try {
+      this.store =
+          LogStore.open(
+              List.of(path),
+              storeSettings(listed, key -> readPolicy(around.disk(), path, key, policies)),
+              around);
+    } catch (UncheckedIOException unreadableOptions) {
+      throw unreadableOptions.getCause();
+    }
+    this.shared = new Shared(store, new Encoders(), completionThreads());
+    try {
+      for (PartitionLog log : store.partitions()) {
+        if (!log.topicPartition().topic().startsWith(INTERNAL_PREFIX)) {
+          open(log, policies.getOrDefault(log.topicPartition(), withoutOptions));
+        }
+      }
+    } catch (IOException | RuntimeException e) {
+      try (store) {
+        throw e;
+      }
+    }
+  }
+
+  private LogSettings readPolicy(
+      Disk disk, Path path, TopicPartition key, Map<TopicPartition, Policy> policies) {
+    try {
+      Optional<Policy> stored = Policy.read(disk, path.resolve(key.folderName()), durability);
+      stored.ifPresent(policy -> policies.put(key, policy));
+      return stored.orElse(withoutOptions).settings();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static StoreSettings storeSettings(
+      Map<TopicPartition, TopicId> listed, Function<TopicPartition, LogSettings> logSettings) {
     StoreSettings defaults = StoreSettings.DEFAULTS;
-    LogSettings ofEachLog = settings;
-    StoreSettings storeSettings =
-        new StoreSettings(
-                partition -> ofEachLog,
-                defaults.flushCheckIntervalMs(),
-                defaults.retentionCheckIntervalMs(),
-                defaults.checkpointIntervalMs(),
-                defaults.recoveryThreads())
-            .withTopicIds(
-                partition ->
-                    partition.equals(TopicPartition.METADATA)
-                        ? TopicId.METADATA
-                        : listed.getOrDefault(partition, TopicId.ZERO));
-    this.store = LogStore.open(List.of(path), storeSettings, around);
+    CleanerSettings cleaner = defaults.cleaner();
+    return new StoreSettings(
+            logSettings,
+            defaults.flushCheckIntervalMs(),
+            RETENTION_INTERVAL_MS,
+            defaults.checkpointIntervalMs(),
+            defaults.recoveryThreads())
+        .withCleaner(
+            new CleanerSettings(
+                cleaner.schedule(),
+                cleaner.threads(),
+                Math.min(cleaner.keyBytes(), Runtime.getRuntime().maxMemory() / 8),
+                cleaner.keyLoad(),
+                cleaner.writeBytes(),
+                cleaner.maxBytesPerSecond(),
+                cleaner.backoffMs()))
+        .withTopicIds(
+            partition ->
+                partition.equals(TopicPartition.METADATA)
+                    ? TopicId.METADATA
+                    : listed.getOrDefault(partition, TopicId.ZERO));
+  }
+
+  /** They end by themselves, because a callback may be the one that closes the directory. */
+  private static Executor completionThreads() {
+    return new ThreadPoolExecutor(
+        0,
+        Integer.MAX_VALUE,
+        1,
+        TimeUnit.SECONDS,
+        new SynchronousQueue<>(),
+        work -> {
+          Thread thread = new Thread(work, "tidelog-appended");
+          thread.setDaemon(true);
+          return thread;
+        });
+  }
+
+  private Log open(PartitionLog log, Policy policy) throws IOException {
+    if (policy.origin() instanceof Policy.Corrupt corrupt) {
+      shared.warn(corrupt.damage().getMessage());
+    } else if (policy.origin() instanceof Policy.Stored && !store.wasStoppedCleanly()) {
+      shared.disk().syncDirectory(log.directory()); // The process may have just renamed the file.
+    }
+    Log opened = new Log(log, shared, policy);
+    logs.put(log.topicPartition(), opened);
+    return opened;
   }
 
   /** Like {@link #open(Path)}. */
@@ -145,21 +225,8 @@ public final class LogDirectory implements Closeable {
   }
 
   /**
-   * The library cannot read a broker's topic configs, so it expires nothing: no record of any log,
-   * and no producer state that the broker may still need.
-   */
-  private static LogSettings settings(Durability durability) {
-    Map<String, String> values = new HashMap<>(PendingTopics.KEEP_ALL);
-    values.put("tidelog.durability", Objects.requireNonNull(durability, "durability").name());
-    values.put("max.message.bytes", Integer.toString(Log.MAX_APPEND_BYTES));
-    values.put("producer.id.expiration.ms", Integer.toString(Integer.MAX_VALUE));
-    values.put("file.delete.delay.ms", "0");
-    return LogSettings.of(values);
-  }
-
-  /**
    * Returns the log with this name, after creating it durably if it is missing. For a broker's
-   * topic this is partition 0.
+   * topic this is partition 0. A log keeps its stored options, and without any it deletes nothing.
    *
    * @param name 1 to 249 of the characters a-z, A-Z, 0-9, dot, underscore and dash; it must not
    *     start with two underscores
@@ -169,6 +236,61 @@ public final class LogDirectory implements Closeable {
   public Log log(String name) throws IOException {
     Optional<Log> found = find(name, 0);
     return found.isPresent() ? found.get() : create(new TopicPartition(name, 0));
+  }
+
+  /**
+   * Like {@link #log(String)}, and durably replaces the log's options. They apply to the records
+   * that it already has too, and become topic configs when a broker serves the directory.
+   *
+   * @throws IllegalArgumentException if the codec's jar is missing, or the log is to be compacted
+   *     but has a record without a key
+   */
+  public Log log(String name, LogOptions options) throws IOException {
+    Optional<Log> found = find(name, 0);
+    Policy current = found.map(Log::policy).orElse(withoutOptions);
+    if (current.origin() instanceof Policy.Stored && current.options().equals(options.stored())) {
+      return found.orElseThrow();
+    }
+    Policy wanted = Policy.of(options.stored(), new Policy.Stored(), durability);
+    try (Encoders.Encoder encoder = shared.encoders().borrow()) {
+      encoder.requireCodec(wanted.packing());
+    }
+    Log log = log(name);
+    requireMarked();
+    log.apply(wanted);
+    return log;
+  }
+
+  /** A broker looks for options only if the list exists, which a full disk may have prevented. */
+  private synchronized void requireMarked() throws IOException {
+    requireOpen();
+    if (!pendingFile.exists()) {
+      pendingFile.write(pending);
+    }
+  }
+
+  /**
+   * Durably deletes a log with its options and cursors, and returns whether it existed. Its readers
+   * and writers then throw {@link IllegalStateException}.
+   *
+   * @throws IOException if a broker has served the log. The library cannot change the broker's list
+   *     of topics.
+   */
+  public synchronized boolean delete(String name) throws IOException {
+    Optional<Log> found = find(name, 0);
+    if (found.isEmpty()) {
+      return false;
+    }
+    TopicPartition key = new TopicPartition(name, 0);
+    if (!pending.containsKey(key)) {
+      throw new IOException(
+          "Cannot delete log %s: it is a broker's topic. Serve the directory and run tidelog topics delete, or free its space with deleteBefore."
+              .formatted(name));
+    }
+    logs.remove(key);
+    pending.remove(key); // An entry without its directory does not count, so the file can keep it.
+    found.get().delete();
+    return true;
   }
 
   /**
@@ -183,29 +305,20 @@ public final class LogDirectory implements Closeable {
       throw new IllegalArgumentException(
           "Invalid log name " + name + ": names that start with __ are reserved for the broker.");
     }
-    return store.find(key).map(this::logOf);
+    return Optional.ofNullable(logs.get(key));
   }
 
   /** All logs by name and partition, without the broker's internal topics. */
   public List<Log> logs() {
     requireOpen();
-    return store.partitions().stream()
-        .map(PartitionLog::topicPartition)
-        .filter(key -> !key.topic().startsWith(INTERNAL_PREFIX))
-        .sorted()
-        .map(key -> logOf(store.find(key).orElseThrow()))
-        .toList();
-  }
-
-  private Log logOf(PartitionLog log) {
-    return logs.computeIfAbsent(log.topicPartition(), key -> Log.over(log, store, clock));
+    return List.copyOf(new TreeMap<>(logs).values());
   }
 
   private synchronized Log create(TopicPartition key) throws IOException {
     requireOpen();
-    Optional<PartitionLog> createdMeanwhile = store.find(key);
-    if (createdMeanwhile.isPresent()) {
-      return logOf(createdMeanwhile.get());
+    Log createdMeanwhile = logs.get(key);
+    if (createdMeanwhile != null) {
+      return createdMeanwhile;
     }
     checkNew(key.topic());
     TopicId id = TopicId.random(random);
@@ -213,9 +326,9 @@ public final class LogDirectory implements Closeable {
     SortedMap<TopicPartition, TopicId> next = new TreeMap<>(pending);
     next.put(key, id);
     pendingFile.write(next);
-    PartitionLog log = store.create(key, id, settings);
+    PartitionLog log = store.create(key, id, withoutOptions.settings());
     pending.put(key, id);
-    return logOf(log);
+    return open(log, withoutOptions);
   }
 
   private void checkNew(String name) throws IOException {
@@ -258,6 +371,12 @@ public final class LogDirectory implements Closeable {
   @Override
   public synchronized void close() throws IOException {
     isClosed = true;
-    store.close();
+    try (store) {
+      for (Log log : logs.values()) {
+        log.prepareClose();
+      }
+    } finally {
+      shared.encoders().close();
+    }
   }
 }

@@ -64,6 +64,10 @@ public final class NewRecord {
     return new NewRecord(key, value, headers, time.toEpochMilli());
   }
 
+  boolean hasKey() {
+    return key != null;
+  }
+
   /** A lower bound of the encoded size. */
   long payloadBytes() {
     long bytes = Bytes.length(key) + Bytes.length(value);
@@ -74,7 +78,7 @@ public final class NewRecord {
   }
 
   void appendTo(RecordBatchWriter writer, long nowMs) {
-    List<RecordHeader> encoded = new ArrayList<>(headers.size());
+    List<RecordHeader> encoded = headers.isEmpty() ? List.of() : new ArrayList<>();
     for (Header header : headers) {
       encoded.add(RecordHeader.of(header.key(), header.value()));
     }

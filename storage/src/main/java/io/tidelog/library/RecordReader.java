@@ -1,5 +1,6 @@
 package io.tidelog.library;
 
+import io.tidelog.segment.LostOffsetsException;
 import io.tidelog.log.LogClosedException;
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.OffsetOutOfRangeException;
@@ -33,12 +34,13 @@ import java.util.concurrent.TimeUnit;
  * file and needs no closing. For one thread at a time.
  */
 public final class RecordReader implements Iterable<LogRecord> {
-  private static final int READ_BYTES = 256 << 10;
+  /** A reader may want only one record or a few, so its reads grow to this size. */
+  private static final int MAX_READ_BYTES = 256 << 10;
+
+  private static final int SECOND_READ_BYTES = 8 << 10;
 
   /** Bounds the heap that a highly compressed batch can take. */
   private static final int MAX_BUFFERED_BYTES = 16 << 20;
-
-  private static final int RECORD_OVERHEAD_BYTES = 100;
 
   private final PartitionLog log;
   private final OffsetWaiter waiter;
@@ -47,6 +49,24 @@ public final class RecordReader implements Iterable<LogRecord> {
 
   /** The offset after the buffered records. */
   private long readTo;
+
+  /** The first read takes one batch, and decodes one record of it. */
+  private boolean isFirstRead = true;
+
+  private int readBytes = SECOND_READ_BYTES;
+  private long missed;
+
+  /** A batch that cannot be decoded. */
+  private static final class InvalidBatch extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    final long nextOffset;
+
+    InvalidBatch(String message, InvalidBatchException cause, long nextOffset) {
+      super(message, cause);
+      this.nextOffset = nextOffset;
+    }
+  }
 
   RecordReader(PartitionLog log, OffsetWaiter waiter, long offset) {
     this.log = log;
@@ -107,35 +127,86 @@ public final class RecordReader implements Iterable<LogRecord> {
     return poll(Duration.ofNanos(Long.MAX_VALUE)).orElseThrow();
   }
 
+  /**
+   * Moves past the corrupt records at the position, after a read has thrown. They stay in the file.
+   *
+   * @return the number of offsets that were skipped; 0 if the next record is not corrupt
+   * @throws IOException if reading fails for another reason
+   */
+  public long skipCorrupt() throws IOException {
+    long next;
+    try {
+      fill();
+      return 0;
+    } catch (LostOffsetsException lost) {
+      next = Math.min(lost.stretch().part().endOffset(), log.view().stable());
+    } catch (InvalidBatch invalid) {
+      next = invalid.nextOffset;
+    }
+    long skipped = Math.max(0, next - readTo);
+    readTo += skipped;
+    return skipped;
+  }
+
+  /** The deleted offsets that were passed since the last call. */
+  long takeMissed() {
+    long count = missed;
+    missed = 0;
+    return count;
+  }
+
+  /** Removes the record that {@link #fill} has found. */
+  LogRecord remove() {
+    return buffered.remove();
+  }
+
+  /** For a new reader: its first record, if the first batch has one. */
+  Optional<LogRecord> readFirstBatch() throws IOException {
+    read();
+    return Optional.ofNullable(buffered.poll());
+  }
+
   /** Reads until a record is buffered. Returns false at the end of the log. */
-  private boolean fill() throws IOException {
+  boolean fill() throws IOException {
     while (buffered.isEmpty()) {
-      readTo = Math.max(readTo, log.view().localStart());
-      long stable = log.view().stable();
-      LogSlice slice;
-      try {
-        slice = log.read(readTo, READ_BYTES, ReadUpTo.LAST_STABLE_OFFSET);
-      } catch (OffsetOutOfRangeException e) {
-        if (readTo < log.view().localStart()) {
-          continue; // The records were deleted meanwhile.
-        }
-        throw e;
-      } catch (LogClosedException e) {
-        throw Log.failure(e);
-      }
-      ByteBuffer batches;
-      try {
-        batches = ByteBuffer.allocate(slice.sizeBytes());
-        slice.read(batches, 0);
-      } finally {
-        slice.release();
-      }
-      if (!batches.flip().hasRemaining()) {
-        readTo = Math.max(readTo, stable); // Compaction may have removed the last offsets.
+      if (!read()) {
         return false;
       }
-      decode(batches, slice.aborted());
     }
+    return true;
+  }
+
+  /** Returns false at the end of the log. */
+  private boolean read() throws IOException {
+    long start = log.view().localStart();
+    missed += Math.max(0, start - readTo);
+    readTo = Math.max(readTo, start);
+    long stable = log.view().stable();
+    LogSlice slice;
+    try {
+      slice = log.read(readTo, isFirstRead ? 1 : readBytes, ReadUpTo.LAST_STABLE_OFFSET);
+    } catch (OffsetOutOfRangeException e) {
+      if (readTo < log.view().localStart()) {
+        return true; // The records were deleted meanwhile.
+      }
+      throw e;
+    } catch (LogClosedException e) {
+      throw Log.failure(e);
+    }
+    ByteBuffer batches;
+    try {
+      batches = ByteBuffer.allocate(slice.sizeBytes());
+      slice.read(batches, 0);
+    } finally {
+      slice.release();
+    }
+    if (!batches.flip().hasRemaining()) {
+      readTo = Math.max(readTo, stable); // Compaction may have removed the last offsets.
+      return false;
+    }
+    decode(batches, slice.aborted());
+    readBytes = isFirstRead ? readBytes : Math.min(MAX_READ_BYTES, 4 * readBytes);
+    isFirstRead = false;
     return true;
   }
 
@@ -145,21 +216,34 @@ public final class RecordReader implements Iterable<LogRecord> {
       RecordCursor cursor = new RecordCursor(codecs);
       for (int position = 0; position < batches.limit(); ) {
         RecordBatch batch = RecordBatch.at(batches, position);
-        if (!batch.isControl() && !isAborted(batch, aborted) && !buffer(batch, cursor)) {
+        if (!batch.isControl() && !isAborted(batch, aborted) && !tryBuffer(batch, cursor)) {
           return;
         }
         readTo = Math.max(readTo, batch.nextOffset());
         position += batch.sizeBytes();
       }
+    }
+  }
+
+  /** The records before an unreadable one come first. The next read meets it again. */
+  private boolean tryBuffer(RecordBatch batch, RecordCursor cursor) throws IOException {
+    try {
+      return buffer(batch, cursor);
     } catch (InvalidBatchException e) {
-      // The records before the invalid one come first. The next read meets it again.
       if (buffered.isEmpty()) {
-        throw new IOException(
-            "Cannot read %s at offset %d: %s. Run tidelog verify."
-                .formatted(log.directory(), readTo, e.getMessage()),
-            e);
+        String message = cannotRead(e.getMessage()) + " Run tidelog verify.";
+        throw new InvalidBatch(message, e, batch.nextOffset());
+      }
+    } catch (LinkageError e) {
+      if (buffered.isEmpty()) {
+        throw new IOException(cannotRead(Encoders.missingCodec(e)), e);
       }
     }
+    return false;
+  }
+
+  private String cannotRead(String reason) {
+    return "Cannot read %s at offset %d: %s.".formatted(log.directory(), readTo, reason);
   }
 
   /** Returns false if the buffer is full before the end of the batch. */
@@ -167,11 +251,12 @@ public final class RecordReader implements Iterable<LogRecord> {
     cursor.open(batch, UnpackLimits.DEFAULT);
     while (cursor.next()) {
       if (cursor.offset() >= readTo) {
-        if (bufferedBytes >= MAX_BUFFERED_BYTES) {
+        if (bufferedBytes >= (isFirstRead ? 1 : MAX_BUFFERED_BYTES)) {
           return false;
         }
-        buffered.add(LogRecord.copyOf(cursor));
-        bufferedBytes += (long) cursor.sizeBytes() + RECORD_OVERHEAD_BYTES;
+        LogRecord record = LogRecord.copyOf(cursor);
+        buffered.add(record);
+        bufferedBytes += record.heapBytes();
         readTo = cursor.offset() + 1;
       }
     }

@@ -1,5 +1,6 @@
 /**
- * Job: the simple API over the engine: a directory of named logs, with append, read and wait. It
+ * Job: the simple API over the engine: a directory of named logs, with options, appends, readers and
+ * cursors. It
  * needs no Kafka jar, and the broker can serve its directories.
  *
  * <p>Start reading at: {@link io.tidelog.library.LogDirectory}, then {@link
@@ -8,6 +9,7 @@
  * <p>Uses: checkpoint, disk, log, record, record.compress, segment, store.
  *
  * <p>Threads: any thread may use a directory and its logs. A reader belongs to one thread at a
- * time. The store's daemon threads do the fsyncs of appends and write the checkpoints.
+ * time, and so does a cursor. A lone writer syncs on its own thread. The store's daemon threads do
+ * the shared fsyncs, retention, compaction and checkpoints.
  */
 package io.tidelog.library;

@@ -1,5 +1,6 @@
 package io.tidelog.log;
 
+import io.tidelog.disk.Internal;
 /** A bug in Tidelog: a change would violate an invariant of the log, and is not published. */
 public final class BrokenInvariant extends IllegalStateException {
   private static final long serialVersionUID = 1L;
@@ -8,7 +9,8 @@ public final class BrokenInvariant extends IllegalStateException {
     super(message);
   }
 
-  static void check(boolean holds, String invariant, long found, long bound) {
+  @Internal
+  public static void check(boolean holds, String invariant, long found, long bound) {
     if (!holds) {
       throw new BrokenInvariant(
           "Invariant violated: " + invariant + ": " + found + " and " + bound);

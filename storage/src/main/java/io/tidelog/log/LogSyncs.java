@@ -15,7 +15,7 @@ import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * The work of one log that waits for syncs. Its jobs run in order, one at a time, on the threads of
- * the {@link SyncService}. Only {@link #flushHere} waits for the disk. Thread-safe. The invariants:
+ * the {@link SyncService}. Only {@link #flushHere} and {@link #flushAppend} wait for the disk. Thread-safe. The invariants:
  *
  * <ul>
  *   <li>A flush covers what was appended before it was requested. So requests share a flush only
@@ -116,6 +116,43 @@ public final class LogSyncs {
       retryAfter(e);
     }
     log.notifyListeners();
+  }
+
+  /** Like {@link #flushSoon}, for one append that waits for it. */
+  public void flushAppendSoon() {
+    CompletableFuture<Void> unused = requestFlush(1, 0);
+  }
+
+  /**
+   * Like {@link #flushAppendSoon}, for a thread that will only wait. If it is the log's only writer,
+   * it runs the job itself, which saves two hand-overs.
+   */
+  public void flushAppend() {
+    if (!tryTakeTurn()) {
+      flushAppendSoon();
+      return;
+    }
+    try {
+      runJob();
+    } finally {
+      endTurn();
+    }
+  }
+
+  private boolean tryTakeTurn() {
+    lock.lock();
+    try {
+      if (!jobs.isEmpty() || nextFlush.isPresent() || expectedAppends > 1) {
+        return false;
+      }
+      CompletableFuture<Void> done = new CompletableFuture<>();
+      waitingAppends++;
+      nextFlush = Optional.of(done);
+      jobs.add(() -> runFlush(done));
+      return true;
+    } finally {
+      lock.unlock();
+    }
   }
 
   /** Flushes after a roll, so that recovery need not read the sealed segment. */

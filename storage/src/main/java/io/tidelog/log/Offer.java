@@ -51,6 +51,12 @@ public final class Offer {
     this.guard = guard;
   }
 
+  /** An offer that is pending without a validation. */
+  Offer(RecordBatch valid, int leaderEpoch) {
+    this(valid.buffer(), leaderEpoch);
+    this.batch = valid;
+  }
+
   Offer(EndTransactionMarker marker, int leaderEpoch) {
     this.produced = null;
     this.marker = marker;

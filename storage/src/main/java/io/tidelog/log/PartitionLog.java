@@ -215,6 +215,12 @@ public final class PartitionLog implements Appender {
     return flusher.recoveryPoint();
   }
 
+  /** The offset below which the records are durable, even if their indexes are not. */
+  @Internal
+  public long syncedEnd() {
+    return flusher.syncedEnd();
+  }
+
   /** The log start offset that a checkpoint must hold: the current one, or a pending newer one. */
   public long startToSave() {
     long pending = pendingStart; // Read first: it is cleared only after the view is published.
@@ -292,7 +298,11 @@ public final class PartitionLog implements Appender {
     return view;
   }
 
-  private void requireOpen() {
+  /**
+   * @throws LogClosedException the log is closed or has failed
+   */
+  @Internal
+  public void requireOpen() {
     if (closed != null) {
       throw closed;
     }
@@ -415,6 +425,21 @@ public final class PartitionLog implements Appender {
     Offer offer = new Offer(produced, leaderEpoch, source, guard);
     appendOffers(true, offer);
     return offer.outcome();
+  }
+
+  /**
+   * Appends a batch that this process has built, without validating it. It may be larger than a
+   * segment. With fsync durability, the caller requests the flush from {@link #syncs}.
+   */
+  @Internal
+  public Appended appendOwn(RecordBatch batch, int leaderEpoch) throws IOException {
+    Offer offer = new Offer(batch, leaderEpoch);
+    write(new Offer[] {offer}, 0, 1, true, around.clock().millis());
+    Appended appended = offer.outcome();
+    if (appended.lastOffset() < view.highWatermark()) {
+      notifyListeners();
+    }
+    return appended;
   }
 
   /**
@@ -784,7 +809,14 @@ public final class PartitionLog implements Appender {
       }
     }
     sealed.seal();
-    producers.takeSnapshot(before.end());
+    try {
+      producers.takeSnapshot(before.end());
+    } catch (DiskFullException full) {
+      if (!producers.states().all().isEmpty()) {
+        throw full;
+      }
+      // It would be empty, and only a roll lets a deletion free the last segment.
+    }
     publish(before.withActive(Segment.create(segmentSetting(directory()), before.end())));
     rollRule.drawJitter(settings);
     syncs.rolled(sealed.sizeBytes());
@@ -1172,8 +1204,26 @@ public final class PartitionLog implements Appender {
    */
   @Internal
   public void savePlannedStart() throws IOException {
-    if (hasPlannedStart()) {
-      host.saveStart(this);
+    try {
+      if (hasPlannedStart()) {
+        host.saveStart(this);
+      }
+    } catch (DiskFullException full) {
+      dropSegmentsBelow(plannedStart); // That frees the space for a retry.
+      if (hasPlannedStart()) {
+        throw full;
+      }
+    }
+  }
+
+  /** Like {@link #advanceStart}, after {@link #planStart}. A failure is retried in the background. */
+  @Internal
+  public void advancePlannedStart(long offset) throws IOException {
+    try {
+      applyPlannedStart();
+      advanceStart(offset);
+    } finally {
+      applyPlannedStartSoon(); // After a failure the checkpoint may have the offset already.
     }
   }
 

@@ -62,7 +62,7 @@ final class BackgroundTasks {
     retention.run(logs.get());
   }
 
-  /** Runs retention on one log, after its compaction has finished. */
+  /** Runs retention on one log, even if it waits for a retry. */
   void enforceRetentionOf(PartitionLog log) {
     retention.run(List.of(log));
   }

@@ -1,5 +1,6 @@
 package io.tidelog.store;
 
+import io.tidelog.disk.Internal;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.compaction.CompactionPlan;
 import io.tidelog.compaction.Workspace;
@@ -29,6 +30,8 @@ import java.util.function.Predicate;
  * cannot be compacted does not block the others.
  */
 public final class Compactor implements Closeable {
+  private static final long CLOSED_CHECK_MS = 1000;
+
   private final Surroundings around;
   private final LogSurroundings logSurroundings;
   private final Map<TopicPartition, PartitionLog> logs;
@@ -110,6 +113,39 @@ public final class Compactor implements Closeable {
       requested.add(partition);
       around.scheduler().execute(this::startDue);
     }
+  }
+
+  /**
+   * Like {@link #compact}, and returns when the segments that are sealed now have been compacted.
+   *
+   * @throws IOException if the log cannot be compacted, or the attempt has failed
+   */
+  @Internal
+  public synchronized void compactAndWait(PartitionLog log)
+      throws IOException, InterruptedException {
+    TopicPartition partition = log.topicPartition();
+    long target = planOf(log).firstUncleanableOffset();
+    compact(partition);
+    while (planOf(log).firstDirtyOffset() < target) {
+      log.requireOpen();
+      Optional<String> problem = whyNot(log);
+      if (problem.isPresent()) {
+        throw new IOException("Cannot compact " + partition + ": " + problem.get());
+      }
+      requested.add(partition); // A run that began earlier ends the request too.
+      startDue();
+      wait(CLOSED_CHECK_MS);
+    }
+  }
+
+  private Optional<String> whyNot(PartitionLog log) {
+    if (!log.settings().compacts() || log.awaitsRestore()) {
+      return Optional.of("it lacks offsets, or is no longer compacted");
+    }
+    return uncleanable
+        .find(log)
+        .map(Uncleanable::reason)
+        .or(() -> failures.reason(Task.COMPACTION, log.topicPartition()));
   }
 
   /** Returns a partition's compaction status; empty if the partition does not exist. */
@@ -267,6 +303,7 @@ public final class Compactor implements Closeable {
   }
 
   private synchronized void gone(CompactionRun run) {
+    notifyAll();
     if (!running.remove(run.log().topicPartition(), run)) {
       return;
     }

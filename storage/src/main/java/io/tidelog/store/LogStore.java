@@ -108,13 +108,13 @@ public final class LogStore implements Closeable {
             cleanOffsets,
             failures,
             moves::isMoving,
-            this::wasCompacted);
+            this::enforceRetention);
     this.backgroundTasks =
         new BackgroundTasks(
             around,
             this::partitions,
             failures,
-            new RetentionPass(around, failures, compactor::isRunning),
+            new RetentionPass(around, space, failures, compactor::isRunning),
             this::saveCheckpoints);
   }
 
@@ -264,10 +264,6 @@ public final class LogStore implements Closeable {
         space.payOrOwe(directory::rewriteCheckpoints);
       }
     }
-  }
-
-  private void wasCompacted(PartitionLog log) {
-    backgroundTasks.enforceRetentionOf(log);
   }
 
   /** The data directories, in the order given. */
@@ -562,6 +558,12 @@ public final class LogStore implements Closeable {
   /** Runs retention now, as the background does every log.retention.check.interval.ms. */
   public void enforceRetention() {
     backgroundTasks.enforceRetention();
+  }
+
+  /** Runs retention now on one log, unless it is being compacted. */
+  @Internal
+  public void enforceRetention(PartitionLog log) {
+    backgroundTasks.enforceRetentionOf(log);
   }
 
   /**

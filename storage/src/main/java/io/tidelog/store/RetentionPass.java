@@ -1,5 +1,6 @@
 package io.tidelog.store;
 
+import io.tidelog.disk.DiskFullException;
 import io.tidelog.log.LogView;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.SegmentInfo;
@@ -22,15 +23,20 @@ final class RetentionPass {
   /** After a crash, recovery keeps copies of the segments of one unfinished group at most. */
   private static final int GROUP_LOGS = 256;
 
+  /** An active segment with deleted records is worth a roll from this size on. */
+  private static final int MIN_ROLLED_BYTES = 4 << 20;
+
   private final Surroundings around;
+  private final DiskSpace space;
   private final TaskFailures failures;
   private final Predicate<PartitionLog> isBusy;
 
   /**
    * @param isBusy whether a log is being compacted, so that retention has to wait
    */
-  RetentionPass(Surroundings around, TaskFailures failures, Predicate<PartitionLog> isBusy) {
+  RetentionPass(Surroundings around, DiskSpace space, TaskFailures failures, Predicate<PartitionLog> isBusy) {
     this.around = around;
+    this.space = space;
     this.failures = failures;
     this.isBusy = isBusy;
   }
@@ -54,6 +60,7 @@ final class RetentionPass {
     if (log.healing() != null && log.healing().holdsProducers()) {
       return; // A new leader is restoring ranges, whose records may not have expired.
     }
+    rollIfDeletedFrom(log);
     LogView view = log.view();
     List<SegmentInfo> segments = log.segmentInfos();
     // Read after the segments, so that a concurrent deletion cannot make the log seem too large.
@@ -76,6 +83,20 @@ final class RetentionPass {
       failures.clear(Task.RETENTION, log.topicPartition());
     } else {
       group.put(log, condemned.get(count - 1));
+    }
+  }
+
+  /** Only a sealed segment frees its space, and a full disk would never fill the active one. */
+  private void rollIfDeletedFrom(PartitionLog log) throws IOException {
+    List<SegmentInfo> segments = log.segmentInfos();
+    SegmentInfo active = segments.get(segments.size() - 1);
+    try {
+      if (log.view().start() > active.baseOffset()
+          && (active.sizeBytes() >= MIN_ROLLED_BYTES || space.isFull(log.directory().getParent()))) {
+        log.rollIfNotEmpty();
+      }
+    } catch (DiskFullException full) {
+      // The sealed segments can still be deleted, which frees space.
     }
   }
 

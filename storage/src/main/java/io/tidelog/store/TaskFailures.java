@@ -1,5 +1,6 @@
 package io.tidelog.store;
 
+import java.util.Optional;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.log.LogClosedException;
 import io.tidelog.log.PartitionLog;
@@ -102,6 +103,11 @@ final class TaskFailures {
     long elapsedMs = around.elapsedMs() - mark.failedMs;
     long delayMs = task.firstDelayMs << Math.min(mark.failure.attempts() - 1, MAX_DOUBLINGS);
     return elapsedMs >= delayMs;
+  }
+
+  /** Why the last attempt has failed, if it waits for a retry. */
+  Optional<String> reason(Task task, TopicPartition partition) {
+    return Optional.ofNullable(marks.get(new Key(task, partition))).map(mark -> mark.failure.reason());
   }
 
   void clear(Task task, TopicPartition partition) {

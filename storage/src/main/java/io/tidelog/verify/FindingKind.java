@@ -322,6 +322,14 @@ public enum FindingKind {
       Severity.DAMAGE,
       "pending-topics is corrupt, so the broker cannot adopt the logs that the library created",
       "restore or correct the file; each log's partition.metadata has its topic id"),
+  OPTIONS_UNREADABLE(
+      Severity.DAMAGE,
+      "log-options is corrupt, so the library and the broker keep every record of this log",
+      "open the log with its options in your program, which replaces the file; or delete the file"),
+  CURSORS_UNREADABLE(
+      Severity.DAMAGE,
+      "log-cursors is corrupt, so the library opens no cursor of this log and deletes no read record",
+      "restore the file, or delete it so that every cursor starts at the first record again"),
   REPLICAS_DIFFER(
       Severity.DAMAGE,
       "two replicas of a partition have different batches below their high watermarks",

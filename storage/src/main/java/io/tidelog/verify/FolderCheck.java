@@ -1,5 +1,7 @@
 package io.tidelog.verify;
 
+import io.tidelog.checkpoint.StoredCursors;
+import io.tidelog.checkpoint.StoredOptions;
 import io.tidelog.checkpoint.LeaderEpochCheckpoint;
 import io.tidelog.checkpoint.LossTimes;
 import io.tidelog.checkpoint.MalformedFileException;
@@ -28,6 +30,8 @@ final class FolderCheck {
           PartitionMetadata.FILE_NAME,
           TieredMarker.FILE_NAME,
           LossTimes.FILE_NAME,
+          StoredOptions.FILE_NAME,
+          StoredCursors.FILE_NAME,
           "share-epochs");
   private static final List<String> CACHES =
       List.of(SegmentFiles.OFFSET_INDEX, SegmentFiles.TIME_INDEX, SegmentFiles.TXN_INDEX);
@@ -55,8 +59,17 @@ final class FolderCheck {
    */
   void check(long end) {
     checkTopic();
+    Path folder = context.files().folder();
+    checkReadable(
+        StoredOptions.FILE_NAME,
+        FindingKind.OPTIONS_UNREADABLE,
+        () -> StoredOptions.read(context.disk(), folder));
+    checkReadable(
+        StoredCursors.FILE_NAME,
+        FindingKind.CURSORS_UNREADABLE,
+        () -> new StoredCursors(context.disk(), folder).read());
     for (String name : context.files().sizes().keySet()) {
-      Path path = context.files().folder().resolve(name);
+      Path path = folder.resolve(name);
       if (LEFTOVER.matcher(name).matches() && !isKnown(name)) {
         report(FindingKind.LEFTOVER, path, "a temporary file", "no such file");
       } else if (CUT.matcher(name).matches()) {
@@ -70,6 +83,24 @@ final class FolderCheck {
       } else {
         checkLogOf(name, path, end);
       }
+    }
+  }
+
+  /** Parses a file. */
+  @FunctionalInterface
+  private interface Reading {
+    void run() throws IOException;
+  }
+
+  private void checkReadable(String name, FindingKind ifCorrupt, Reading reading) {
+    try {
+      if (context.files().sizes().containsKey(name)) {
+        reading.run();
+      }
+    } catch (MalformedFileException damage) {
+      findings.add(Malformed.finding(ifCorrupt, damage));
+    } catch (IOException unreadable) {
+      findings.add(Unreadable.finding(context.files().folder().resolve(name), unreadable));
     }
   }
 

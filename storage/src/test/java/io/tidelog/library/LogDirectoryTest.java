@@ -156,11 +156,12 @@ class LogDirectoryTest {
     Surroundings around = around(new SimDisk(1), clock, scheduler);
     try (LogDirectory directory = LogDirectory.open(SIMULATED, Durability.FSYNC, around)) {
       Log log = directory.log("orders");
+      var unused = log.appendAsync(NewRecord.of("k", "first")); // So the next one is not alone.
       FutureTask<Long> append = blocked(log, () -> log.append("k", "v"));
       assertThat(values(log.readFrom(0))).isEmpty();
       scheduler.runDue();
-      assertThat(append.get()).isZero();
-      assertThat(values(log.readFrom(0))).containsExactly("v");
+      assertThat(append.get()).isEqualTo(1);
+      assertThat(values(log.readFrom(0))).containsExactly("first", "v");
     }
   }
 

@@ -1,5 +1,7 @@
 package io.tidelog.cli.dump;
 
+import io.tidelog.checkpoint.StoredCursors;
+import io.tidelog.checkpoint.StoredOptions;
 import io.tidelog.checkpoint.CleanShutdownMarker;
 import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.checkpoint.LeaderEpochCheckpoint;
@@ -36,6 +38,8 @@ final class SideFileDump {
       case LeaderEpochCheckpoint.FILE_NAME -> Optional.of(rows -> epochs(disk, directory, rows));
 
       case PartitionMetadata.FILE_NAME -> Optional.of(rows -> topicId(disk, directory, rows));
+      case StoredOptions.FILE_NAME -> Optional.of(rows -> options(disk, directory, rows));
+      case StoredCursors.FILE_NAME -> Optional.of(rows -> cursors(disk, directory, rows));
       case MetaProperties.FILE_NAME -> Optional.of(rows -> owner(disk, directory, rows));
       case CleanShutdownMarker.FILE_NAME -> Optional.of(rows -> cleanStop(disk, directory, rows));
       default ->
@@ -77,6 +81,22 @@ final class SideFileDump {
   private static void topicId(Disk disk, Path directory, Rows rows) throws IOException {
     Optional<TopicId> id = new PartitionMetadata(disk, directory).read();
     id.ifPresent(found -> rows.row(Row.of("topic").with("topicId", found.toString())));
+  }
+
+  private static void options(Disk disk, Path directory, Rows rows) throws IOException {
+    StoredOptions.read(disk, directory)
+        .orElse(StoredOptions.NONE)
+        .values()
+        .forEach(
+            (option, value) ->
+                rows.row(Row.of("option").with("name", option.key()).with("value", value)));
+  }
+
+  private static void cursors(Disk disk, Path directory, Rows rows) throws IOException {
+    new StoredCursors(disk, directory)
+        .read()
+        .forEach(
+            (name, offset) -> rows.row(Row.of("cursor").with("name", name).with("offset", offset)));
   }
 
   private static void owner(Disk disk, Path directory, Rows rows) throws IOException {

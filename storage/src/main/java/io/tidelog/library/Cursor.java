@@ -1,0 +1,177 @@
+package io.tidelog.library;
+
+import io.tidelog.log.LogClosedException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A named position in a log that survives a restart. After a crash it continues at its last commit,
+ * so a record may be returned twice, but is never skipped.
+ *
+ * <pre>{@code
+ * Cursor uplink = outbox.cursor("uplink");
+ * send(uplink.poll(500, Duration.ofSeconds(1)));
+ * uplink.commit();
+ * }</pre>
+ *
+ * <p>For one thread at a time, except for {@link #name}, {@link #committed} and {@link #lag}.
+ */
+public final class Cursor {
+  private static final int MAX_POLL_BYTES = 4 << 20;
+
+  private final String name;
+  private final Log log;
+  private final Cursors cursors;
+  private final Trimmer trimmer;
+  private final Shared shared;
+  private RecordReader reader;
+  private long missed;
+  private volatile long committed;
+
+  /** False after a commit has failed, because the file may then have either offset. */
+  private boolean isStored = true;
+
+  Cursor(String name, long offset, Log log, Cursors cursors, Trimmer trimmer, Shared shared) {
+    this.name = name;
+    this.log = log;
+    this.cursors = cursors;
+    this.trimmer = trimmer;
+    this.shared = shared;
+    this.reader = log.readFrom(offset);
+    this.committed = offset;
+  }
+
+  public String name() {
+    return name;
+  }
+
+  /**
+   * Returns the next records, and waits only if there is none. It stops after 4 MiB of them.
+   *
+   * @return an empty list if no record is appended in time
+   * @throws IOException if the next record cannot be read; see {@link #skipCorrupt}
+   * @throws IllegalStateException if the directory is closed, also during the wait
+   */
+  public List<LogRecord> poll(int maxRecords, Duration timeout)
+      throws IOException, InterruptedException {
+    if (maxRecords < 1) {
+      throw new IllegalArgumentException(
+          "Invalid number of records " + maxRecords + ": expected 1 or more.");
+    }
+    List<LogRecord> records = new ArrayList<>();
+    try {
+      reader.poll(timeout).ifPresent(records::add);
+      if (!records.isEmpty()) {
+        addAvailable(records, maxRecords);
+      }
+    } finally {
+      noteMissed();
+    }
+    return records;
+  }
+
+  private void addAvailable(List<LogRecord> records, int maxRecords) {
+    long bytes = records.get(0).heapBytes();
+    try {
+      while (records.size() < maxRecords && bytes < MAX_POLL_BYTES && reader.fill()) {
+        LogRecord record = reader.remove();
+        records.add(record);
+        bytes += record.heapBytes();
+      }
+    } catch (IOException thrownByTheNextPoll) {
+      // The position is past these records, so the caller must get them.
+    }
+  }
+
+  private void noteMissed() {
+    long count = reader.takeMissed();
+    if (count > 0) {
+      missed += count;
+      shared.warn(
+          "Cursor %s of %s has missed %d offsets, which were deleted before it read them."
+              .formatted(name, log, count));
+    }
+  }
+
+  /**
+   * How many offsets were deleted before this cursor reached them, since the directory was opened.
+   * A poll that passes such offsets also logs a warning. Compacted records do not count.
+   */
+  public long missed() {
+    return missed;
+  }
+
+  /** Like {@link RecordReader#skipCorrupt}. */
+  public long skipCorrupt() throws IOException {
+    return reader.skipCorrupt();
+  }
+
+  /** The offset after the last record that was returned. */
+  public long position() {
+    return reader.position();
+  }
+
+  /** Stores the {@link #position}. It costs one sync at most, and needs no free space. */
+  public void commit() throws IOException {
+    commit(position());
+  }
+
+  /**
+   * Stores the offset at which to continue after a restart, for a caller that has not finished all
+   * returned records. The position stays.
+   *
+   * @param offset that of the first unfinished record
+   * @throws IllegalArgumentException if it is negative or beyond the {@link #position}
+   * @throws IllegalStateException if the cursor was deleted, or the directory is closed
+   */
+  public void commit(long offset) throws IOException {
+    if (offset < 0 || offset > position()) {
+      throw new IllegalArgumentException(
+          "Invalid offset %d for cursor %s: expected 0 to %d.".formatted(offset, name, position()));
+    }
+    if (!log.isCurrent(this)) {
+      throw new IllegalStateException("Cursor " + name + " was deleted.");
+    }
+    if (isStored && offset == committed) {
+      return;
+    }
+    isStored = false;
+    try {
+      cursors.commit(name, offset);
+    } catch (LogClosedException e) {
+      throw Log.failure(e);
+    }
+    isStored = true;
+    committed = offset;
+    trimmer.cursorsMoved();
+  }
+
+  /** The offset of the last commit. */
+  public long committed() {
+    return committed;
+  }
+
+  /**
+   * Moves the position without a commit. {@code seek(committed())} returns the uncommitted records
+   * again.
+   *
+   * @throws IllegalArgumentException if the offset is negative or beyond the end of the log
+   */
+  public void seek(long offset) {
+    noteMissed();
+    reader = log.readFrom(offset);
+  }
+
+  /** The number of offsets that the log has from the last commit on. */
+  public long lag() {
+    return Math.max(0, log.endOffset() - Math.max(committed, log.startOffset()));
+  }
+
+  /** The name, committed offset and lag, for people to read. */
+  @Override
+  public String toString() {
+    return "%s at %d, lag %d".formatted(name, committed, lag());
+  }
+}
