@@ -25,20 +25,25 @@ size_memory() {
   direct_mib=$((direct_mib > 1024 ? 1024 : direct_mib < 16 ? 16 : direct_mib))
 }
 
-# Sets collector, and the options for its sizes and its young generation, from TIDELOG_HEAP or heap_mib.
+# choose_collector OPTIONS: sets collector, and the options for its sizes and its young generation.
+# The last -Xmx of these options decides, or else heap_mib.
 choose_collector() {
-  local mib
+  local mib=$heap_mib last='.*-Xmx([0-9]+)([kKmMgGtT]?)'
   case ${TIDELOG_HEAP:-} in
-    '') mib=$heap_mib ;;
     *[!0-9]*[!0-9]* | [!0-9]* | *[!0-9kKmMgG])
       say "TIDELOG_HEAP is \"$TIDELOG_HEAP\", expected a size such as 256m or 1g"
       exit 2
       ;;
-    *[gG]) mib=$((10#${TIDELOG_HEAP%?} << 10)) ;;
-    *[mM]) mib=$((10#${TIDELOG_HEAP%?})) ;;
-    *[kK]) mib=$((10#${TIDELOG_HEAP%?} >> 10)) ;;
-    *) mib=$((10#$TIDELOG_HEAP >> 20)) ;;
   esac
+  if [[ $1 =~ $last ]]; then
+    mib=$((10#${BASH_REMATCH[1]}))
+    case ${BASH_REMATCH[2]} in
+      [tT]) mib=$((mib << 20)) ;;
+      [gG]) mib=$((mib << 10)) ;;
+      [kK]) mib=$((mib >> 10)) ;;
+      '') mib=$((mib >> 20)) ;;
+    esac
+  fi
   if [ "$mib" -le 256 ]; then
     # It wastes least of a small heap, and collects all of that in a fraction of a second.
     collector='-XX:+UseSerialGC -XX:NewRatio=9' sizes='' young=''

@@ -4,11 +4,12 @@
 # Sets options for this start, and training_options for the runs that create class archives.
 # archive_options are those training options that an archive does not work without.
 set_options() {
-  local users=" ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${TIDELOG_JAVA_OPTS:-} ${_JAVA_OPTIONS:-}"
-  local option collector sizes young heap_mib direct_mib
+  local earlier=" ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-}" later=" ${TIDELOG_JAVA_OPTS:-} ${_JAVA_OPTIONS:-}"
+  local users=$earlier$later option collector sizes young heap_mib direct_mib
   case $app in *:*) give_up "$app contains a colon, which Java does not accept in a class path; move Tidelog elsewhere" ;; esac
   size_memory ''
-  choose_collector
+  # The last -Xmx counts, and TIDELOG_HEAP stands between the two groups of variables.
+  choose_collector "$earlier ${TIDELOG_HEAP:+-Xmx$TIDELOG_HEAP}$later"
   # Without a locale, Java on Linux cannot name files with letters outside ASCII.
   case $OSTYPE/${LC_ALL:-${LC_CTYPE:-${LANG:-C}}} in linux*/C | linux*/POSIX) export LC_ALL=C.UTF-8 ;; esac
   # Receive buffers have a limit of their own; what a long frame has outgrown counts until it is collected.
@@ -43,15 +44,17 @@ set_options() {
   # The JVM does not start with two collectors, and a file of options may name one.
   case $users in
     *-XX:+UseG1GC*) collector='' ;;
-    *GC* | *AggressiveHeap* | *[[:space:]]@* | *-XX:Flags=* | *-XX:VMOptionsFile=*) collector='' young='' sizes=$initial ;;
+    *UseSerialGC* | *UseParallelGC* | *UseG1GC* | *UseZGC* | *UseShenandoahGC* | *UseEpsilonGC* | *AggressiveHeap* | \
+      *[[:space:]]@* | *-XX:Flags=* | *-XX:VMOptionsFile=*) collector='' young='' sizes=$initial ;;
   esac
   case $users in *-Xmn* | *NewSize* | *NewRatio*) young='' ;; esac
   case $users in *HeapFreeRatio=* | *-Xm[ai][nx]f* | *GCTimeRatio=*) sizes=$initial ;; esac
   # shellcheck disable=SC2206
   case $users in
-    *-Xm[xs]* | *-XX:M??HeapSize=* | *-XX:InitialHeapSize=* | *-XX:MaxRAM* | *RAMPercentage=*)
+    *-Xms* | *-XX:M??HeapSize=* | *-XX:InitialHeapSize=* | *-XX:MaxRAM* | *RAMPercentage=*)
       options+=(${TIDELOG_HEAP:+"-Xmx$TIDELOG_HEAP"})
       ;;
+    *-Xmx*) options+=(${TIDELOG_HEAP:+"-Xmx$TIDELOG_HEAP"} ${sizes#"$initial"} $young) ;;
     *) options+=("-Xmx${TIDELOG_HEAP:-${heap_mib}m}" $sizes $young) ;;
   esac
   # An archive that does not fit, for example beside an agent, only makes startup slower.

@@ -1,5 +1,6 @@
 package io.tidelog.controller;
 
+import java.nio.file.Path;
 import io.tidelog.config.ConfigEdit;
 import io.tidelog.protocol.Request;
 import java.util.List;
@@ -34,6 +35,11 @@ public interface ClusterControl extends ControlPlane {
   /** The ids of the voters in this node's copy of the metadata log; empty if they are unknown. */
   default List<Integer> voters() {
     return List.of();
+  }
+
+  /** How long this node's copy of the metadata log has been waiting for its disk, by directory. */
+  default Map<Path, Long> pendingSyncsMs() {
+    return Map.of();
   }
 
   /** The level of kraft.version, which is not in the metadata image. */

@@ -1,5 +1,8 @@
 package io.tidelog.health;
 
+import java.util.function.BiConsumer;
+import java.util.TreeMap;
+import io.tidelog.log.SyncService;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.Build;
 import io.tidelog.config.ClusterSettings;
@@ -49,7 +52,6 @@ public final class Reporter {
   private static final long IDLE_TRANSACTION_MS = 60_000;
 
   /** A sync that has been pending for this long is reported. */
-  private static final long STALLED_SYNC_MS = 10_000;
 
   /** Of the damaged replicas, and of the open transactions. */
   static final int MAX_ENTRIES = 1_000;
@@ -131,8 +133,7 @@ public final class Reporter {
           "Give the node its earlier settings, or choose a value with `tidelog configs set --broker-defaults NAME=VALUE`.";
       all.add(new Problem(Kind.RETENTION_WAITS, "", "retention waits: " + why, advice));
     }
-    node.store()
-        .pendingSyncsMs()
+    pendingSyncsMs()
         .forEach((directory, waitMs) -> syncProblem(directory, waitMs).ifPresent(all::add));
     replicas().forEach(replica -> flushProblem(replica).ifPresent(all::add));
     replicas().forEach(replica -> addLosses(replica, all));
@@ -175,16 +176,26 @@ public final class Reporter {
                 .formatted(BOOTSTRAP_SERVERS)));
   }
 
+  /** Of the partitions and of the quorum's log. */
+  private Map<Path, Long> pendingSyncsMs() {
+    Map<Path, Long> longest = new TreeMap<>();
+    BiConsumer<Path, Long> add =
+        (directory, waitMs) -> longest.merge(directory.toAbsolutePath(), waitMs, Math::max);
+    node.store().pendingSyncsMs().forEach(add);
+    node.cluster().ifPresent(cluster -> cluster.pendingSyncsMs().forEach(add));
+    return longest;
+  }
+
   private static Optional<Problem> syncProblem(Path directory, long waitMs) {
-    return waitMs < STALLED_SYNC_MS
+    return waitMs < SyncService.STALLED_MS
         ? Optional.empty()
         : Optional.of(
             new Problem(
                 Kind.SYNC_STALLED,
                 "",
                 "a sync in %s has been pending for %d s"
-                    .formatted(directory.toAbsolutePath(), waitMs / 1000),
-                "The disk hangs or is saturated. Check the kernel's log and the limits of the volume. Nothing is lost, and what waits for the sync continues when it ends."));
+                    .formatted(directory, waitMs / 1000),
+                "The disk hangs or is saturated. Check the kernel's log and the limits of the volume. What waits for the sync continues when it ends. If it does not end, stop this broker so that other replicas take over; its process may stay until the disk responds."));
   }
 
   private static Optional<Problem> flushProblem(Partition replica) {

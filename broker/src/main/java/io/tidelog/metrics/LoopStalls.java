@@ -1,5 +1,7 @@
 package io.tidelog.metrics;
 
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -13,12 +15,14 @@ import org.jspecify.annotations.Nullable;
  * stalled, usually in a write. A loop is stalled after the first second of a round. Thread-safe.
  */
 public final class LoopStalls {
+  private static final Logger LOG = LoggerFactory.getLogger(LoopStalls.class);
   private static final long STALLED_AFTER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** A busy machine alone causes shorter rounds. */
   private static final long LONG_ROUND_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  private static final long RECENT_NANOS = TimeUnit.MINUTES.toNanos(10);
+  /** Longer than the shipped alert waits for a warning. */
+  private static final long RECENT_NANOS = TimeUnit.MINUTES.toNanos(15);
 
   /** A round that lasted 5 s or more. It may still be running. */
   public record LongRound(long lengthSeconds, long secondsAgo) {}
@@ -52,7 +56,7 @@ public final class LoopStalls {
     return TimeUnit.NANOSECONDS.toMillis(counted.get().totalNanos);
   }
 
-  /** The latest long round of the last 10 minutes. */
+  /** The latest long round of the last 15 minutes. */
   public Optional<LongRound> recentLongRound() {
     update();
     Round round = lastLongRound;
@@ -74,6 +78,11 @@ public final class LoopStalls {
   void roundEnds(long lengthNanos) {
     if (lengthNanos > STALLED_AFTER_NANOS) {
       update();
+    }
+    if (lengthNanos >= LONG_ROUND_NANOS) {
+      LOG.warn(
+          "An event loop read no requests for {} s. The usual cause is a write that the disk held up",
+          TimeUnit.NANOSECONDS.toSeconds(lengthNanos));
     }
   }
 

@@ -64,13 +64,13 @@ class LoopStallsTest {
   }
 
   @Test
-  void a_round_of_five_seconds_is_remembered_for_ten_minutes() {
+  void a_round_of_five_seconds_is_remembered_for_fifteen_minutes() {
     runRound(first, 4999);
     assertThat(stalls.recentLongRound()).isEmpty();
     runRound(first, 5000);
     runRound(second, 2000);
-    pass(597_000);
-    assertThat(stalls.recentLongRound()).contains(new LoopStalls.LongRound(5, 599));
+    pass(897_000);
+    assertThat(stalls.recentLongRound()).contains(new LoopStalls.LongRound(5, 899));
     pass(1000);
 
     assertThat(stalls.recentLongRound()).isEmpty();

@@ -1,5 +1,17 @@
 package io.tidelog.cluster;
 
+import io.tidelog.controller.ClusterControl;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import org.junit.jupiter.api.Test;
+import org.apache.kafka.server.common.ApiMessageAndVersion;
+import org.apache.kafka.raft.RaftClient;
+import java.lang.reflect.Proxy;
+import java.lang.reflect.Field;
+import io.tidelog.log.PartitionLog;
+import io.tidelog.health.Reporter;
+import io.tidelog.health.Finding;
+import io.tidelog.cluster.raft.RaftNode;
+import io.tidelog.broker.BrokerInternals;
 import static io.tidelog.cluster.Clients.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -28,9 +40,10 @@ class HeldSyncTest {
   private final CompletableFuture<Void> reached = new CompletableFuture<>();
   private final CompletableFuture<Void> released = new CompletableFuture<>();
   private volatile boolean holds;
+  private volatile String heldFile = ".*held-0.\\d+\\.log";
 
   private void beforeSync(Path file) {
-    if (holds && file.toString().matches(".*held-0.\\d+\\.log")) {
+    if (holds && file.toString().matches(heldFile)) {
       reached.complete(null);
       released.join();
     }
@@ -76,6 +89,106 @@ class HeldSyncTest {
 
         held.get();
         eventually().until(() -> values(cluster, "held").equals(List.of("before", "during")));
+      }
+    }
+  }
+
+  @Test
+  void a_topic_is_deleted_and_created_again_while_the_sync_of_its_records_is_held()
+      throws Exception {
+    try (TestCluster cluster = new TestCluster(root, 1, Map.of())) {
+      cluster.useDisk(1, new WatchedSyncs(new NioDisk(), this::beforeSync));
+      cluster.start(1);
+      NewTopic topic = new NewTopic("held", 1, (short) 1);
+      cluster.admin().createTopics(List.of(topic)).all().get();
+      produce(cluster, "old", 1);
+      holds = true;
+      CompletableFuture<Void> flush = log(cluster, 1).syncs().flush();
+      try {
+        reached.get();
+        holds = false;
+        cluster.admin().deleteTopics(List.of("held")).all().get();
+        cluster.admin().createTopics(List.of(topic)).all().get();
+        produce(cluster, "new", 1);
+      } finally {
+        released.complete(null);
+      }
+
+      assertThat(catchThrowable(flush::get)).isNotNull();
+      assertThat(values(cluster, "held")).containsExactly("new");
+    }
+  }
+
+  @Test
+  void a_follower_changes_its_role_while_the_sync_of_its_first_roll_is_held() throws Exception {
+    try (TestCluster cluster = new TestCluster(root, 2, Map.of())) {
+      cluster.useDisk(2, new WatchedSyncs(new NioDisk(), this::beforeSync));
+      cluster.start(1, 2);
+      NewTopic topic = new NewTopic("held", LED_BY_1).configs(Map.of("segment.bytes", "1048576"));
+      cluster.admin().createTopics(List.of(topic)).all().get();
+      heldFile = ".*held-0.leader-epoch-checkpoint.*";
+      holds = true;
+      try {
+        produce(cluster, "v".repeat(600_000), 2);
+        reached.get();
+        log(cluster, 2).replica().resign();
+      } finally {
+        released.complete(null);
+      }
+    }
+  }
+
+  /** Kafka's Raft client syncs past the node's disk, so a listener holds its thread instead. */
+  @Test
+  void a_broker_stays_unfenced_while_its_own_controller_waits_for_the_disk() throws Exception {
+    Map<String, String> settings =
+        Map.of("broker.heartbeat.interval.ms", "200", "broker.session.timeout.ms", "5000");
+    try (TestCluster cluster = TestCluster.start(root, 3, settings)) {
+      int active = cluster.admin().describeMetadataQuorum().quorumInfo().get().leaderId();
+      BrokerInternals stuck = cluster.broker(active).internals();
+      ClusterControl control = stuck.node().cluster().orElseThrow();
+      Field raft = control.getClass().getDeclaredField("raft");
+      raft.setAccessible(true);
+      ((RaftNode) raft.get(control)).client().register(blockingListener());
+      try {
+        Reporter reporter = new Reporter(stuck.node(), stuck.transactions(), stuck.around());
+        eventually()
+            .until(
+                () ->
+                    reporter.report(List.of()).features().problems().stream()
+                        .anyMatch(problem -> problem.kind().equals(Finding.Kind.SYNC_STALLED)));
+
+        ClusterControl other =
+            cluster.broker(active % 3 + 1).internals().node().cluster().orElseThrow();
+        eventually().until(() -> other.activeController().orElse(active) != active);
+        eventually().until(() -> control.whyNotReady().isEmpty());
+      } finally {
+        released.complete(null);
+      }
+    }
+  }
+
+  @SuppressWarnings("unchecked")
+  private RaftClient.Listener<ApiMessageAndVersion> blockingListener() {
+    return (RaftClient.Listener<ApiMessageAndVersion>)
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            new Class<?>[] {RaftClient.Listener.class},
+            (proxy, method, arguments) ->
+                method.getDeclaringClass() == Object.class
+                    ? method.invoke(this, arguments)
+                    : released.join());
+  }
+
+  private static PartitionLog log(TestCluster cluster, int node) {
+    return cluster.broker(node).internals().store().partitions().iterator().next();
+  }
+
+  private static void produce(TestCluster cluster, String value, int times) throws Exception {
+    Map<String, Object> configs = Map.of("acks", "1", "enable.idempotence", false);
+    try (KafkaProducer<String, String> producer = Clients.producer(cluster.bootstrap(), configs)) {
+      for (int i = 0; i < times; i++) {
+        producer.send(new ProducerRecord<>("held", value)).get();
       }
     }
   }

@@ -169,7 +169,7 @@ class BlockedWriteTest {
   }
 
   @Test
-  void healthz_responds_during_the_stall_and_health_reports_it_for_ten_minutes() throws Exception {
+  void healthz_responds_during_the_stall_and_health_reports_it_for_fifteen_minutes() throws Exception {
     ApiClient http = new ApiClient(console.url().orElseThrow());
     holdLoop();
     pass(8000);
@@ -183,7 +183,7 @@ class BlockedWriteTest {
         .extracting(Problem::detail)
         .asString()
         .matches("an event loop read no requests for \\d+ s, until \\d+ s ago");
-    pass(Duration.ofMinutes(9).toMillis());
+    pass(Duration.ofMinutes(14).toMillis());
     assertThat(problems()).noneMatch(problem -> problem.kind() == Kind.LOOP_BLOCKED);
   }
 

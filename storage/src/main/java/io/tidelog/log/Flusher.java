@@ -1,5 +1,6 @@
 package io.tidelog.log;
 
+import java.util.concurrent.atomic.AtomicBoolean;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFullException;
 import io.tidelog.segment.Segment;
@@ -10,7 +11,8 @@ import java.util.function.LongConsumer;
 
 /**
  * Makes a view of a log durable and tracks the recovery point. Guarded by the log's flush lock,
- * except for {@link #recoveryPoint}, {@link #syncedEnd}, {@link #isDue} and the decisions.
+ * except for {@link #recoveryPoint}, {@link #syncedEnd}, {@link #isDue}, the decisions and
+ * {@link #abandonRecordSync}.
  */
 final class Flusher {
   private static final long NO_NAMES = -1;
@@ -20,6 +22,7 @@ final class Flusher {
   private final LeaderEpochs epochs;
   private final LogProducers producers;
 
+  private final AtomicBoolean isSyncingRecords = new AtomicBoolean();
   private volatile long recoveryPoint;
   private volatile long lastFlushMs;
 
@@ -228,12 +231,32 @@ final class Flusher {
   }
 
   /** An fsync that hits a full disk is fatal too: what it wrote is unknown. */
-  private static void syncLog(Segment segment) throws IOException {
+  private void syncLog(Segment segment) throws IOException {
+    boolean isAbandoned;
+    isSyncingRecords.set(true);
     try {
       segment.syncLog();
     } catch (java.io.SyncFailedException e) {
       throw new SyncFailedException(e);
+    } finally {
+      isAbandoned = !isSyncingRecords.getAndSet(false);
     }
+    if (isAbandoned) {
+      throw new LogClosedException(segment + " was abandoned during its sync", null);
+    }
+  }
+
+  /** Whether a flush is in the fsync of a segment, which may take long. */
+  boolean isSyncingRecords() {
+    return isSyncingRecords.get();
+  }
+
+  /**
+   * Makes a flush end right after its fsync of a segment. It then touches no file by its name,
+   * which may belong to a new log. Returns false if no such fsync is running.
+   */
+  boolean abandonRecordSync() {
+    return isSyncingRecords.getAndSet(false);
   }
 
   private void syncNames(LogView view) throws IOException {

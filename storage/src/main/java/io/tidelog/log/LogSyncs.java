@@ -233,6 +233,10 @@ public final class LogSyncs {
     host.later(FIRST_RETRY_MS, attempt);
   }
 
+  void reportStall(long tookMs) {
+    host.noticed("a sync in %s was pending for %d s".formatted(log.directory(), tookMs / 1000));
+  }
+
   void runJob() {
     Runnable job;
     lock.lock();

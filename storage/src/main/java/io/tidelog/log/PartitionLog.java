@@ -127,7 +127,7 @@ public final class PartitionLog implements Appender {
   private volatile boolean hasInheritedTail;
   private volatile Optional<IOException> flushFailure = Optional.empty();
 
-  private boolean isReleased;
+  private final AtomicBoolean isReleased = new AtomicBoolean();
 
   /**
    * Identifies a log.
@@ -801,13 +801,7 @@ public final class PartitionLog implements Appender {
     NonBlocking.check();
     LogView before = view;
     Segment sealed = before.active();
-    if (replica != null && before.segmentCount() == 1) {
-      try {
-        epochs.save(); // Nothing else would show that this segment is missing.
-      } catch (DiskFullException full) {
-        // Retention must be able to roll, and the next flush saves them.
-      }
-    }
+    saveEpochsForFirstRoll();
     sealed.seal();
     try {
       producers.takeSnapshot(before.end());
@@ -820,6 +814,17 @@ public final class PartitionLog implements Appender {
     publish(before.withActive(Segment.create(segmentSetting(directory()), before.end())));
     rollRule.drawJitter(settings);
     syncs.rolled(sealed.sizeBytes());
+  }
+
+  /** Nothing else would show that a replica's first segment is missing. */
+  void saveEpochsForFirstRoll() throws IOException {
+    try {
+      if (replica != null && view.segmentCount() == 1) {
+        epochs.save();
+      }
+    } catch (DiskFullException full) {
+      // Retention must be able to roll, and the next flush saves them.
+    }
   }
 
   /** Rolls unless the active segment is empty. */
@@ -1608,6 +1613,9 @@ public final class PartitionLog implements Appender {
   int appendFetched(Kind role, int leaderEpoch, List<RecordBatch> batches, int first)
       throws IOException {
     RecordBatch head = batches.get(first);
+    if (view.segmentCount() == 1 && isRollDueFor(head)) {
+      saveEpochsForFirstRoll(); // Outside the lock, which a change of role needs.
+    }
     lock.lock();
     try {
       requireOpen();
@@ -1635,6 +1643,16 @@ public final class PartitionLog implements Appender {
       }
       writeFetched(active, batches.subList(first, end));
       return end;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private boolean isRollDueFor(RecordBatch fetched) throws IOException {
+    lock.lock();
+    try {
+      requireOpen();
+      return !rollRule.allowsFetched(view.active(), fetched, settings, 0, 0);
     } finally {
       lock.unlock();
     }
@@ -2285,7 +2303,7 @@ public final class PartitionLog implements Appender {
         flushLock,
         () -> {
           markClosedForShutdown();
-          if (!isReleased) {
+          if (!isReleased.get()) {
             finalFlush();
             release();
           }
@@ -2299,7 +2317,7 @@ public final class PartitionLog implements Appender {
         flushLock,
         () -> {
           markClosedForShutdown();
-          if (!isReleased && closed.getCause() == null) {
+          if (!isReleased.get() && closed.getCause() == null) {
             closeIfSyncFails(() -> step.run(flusher, view));
           }
         });
@@ -2339,18 +2357,22 @@ public final class PartitionLog implements Appender {
 
   /** Like {@link #abandon()}; later calls throw the given exception. */
   void abandon(LogClosedException reason) throws IOException {
-    holding(
-        flushLock,
-        () -> {
-          markClosed(reason);
-          release();
-        });
+    // A deletion runs on the thread that applies all metadata, and a large flush takes seconds.
+    if (flusher.isSyncingRecords() && markClosed(reason) && flusher.abandonRecordSync()) {
+      release();
+    } else {
+      holding(
+          flushLock,
+          () -> {
+            markClosed(reason);
+            release();
+          });
+    }
     notifyListeners();
   }
 
   private void release() throws IOException {
-    if (!isReleased) {
-      isReleased = true;
+    if (!isReleased.getAndSet(true)) {
       limitProducers(null);
       limitSegments(null);
       for (Segment segment : view.segments()) {

@@ -27,6 +27,9 @@ public final class SyncService {
   /** The jobs of one queue that run at once. Most volumes serve that many in the time of one. */
   public static final int PLACES = 32;
 
+  /** A job that is pending for this long is reported. */
+  public static final long STALLED_MS = 10_000;
+
   private final Executor threads;
   private final LongSupplier elapsedMs;
   private final LongSupplier nanoTime;
@@ -91,6 +94,10 @@ public final class SyncService {
     } finally {
       passOn(places, turn).ifPresent(next -> start(places, next));
       turn.log.endTurn();
+    }
+    long tookMs = elapsedMs.getAsLong() - turn.sinceMs;
+    if (tookMs >= STALLED_MS) {
+      turn.log.reportStall(tookMs);
     }
   }
 

@@ -6,7 +6,6 @@ import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.store.Lab;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.Scheduler;
-import io.tidelog.store.StoreEvents;
 import io.tidelog.store.StoreSettings;
 import io.tidelog.store.Surroundings;
 import io.tidelog.testkit.DiskCall;
@@ -36,6 +35,7 @@ class SyncServiceTest {
   private final List<Runnable> underWay = new ArrayList<>();
   private final List<Runnable> periodic = new ArrayList<>();
   private final Map<Long, Runnable> delayed = new HashMap<>();
+  private final List<String> events = new ArrayList<>();
   private boolean hasThreads = true;
   private LogStore store;
 
@@ -76,7 +76,7 @@ class SyncServiceTest {
             List.of(ONE, TWO),
             StoreSettings.DEFAULTS.withReservedBytes(0),
             new Surroundings(
-                disk, clock, new SplittableRandom(1), new ByHand(), StoreEvents.SILENT));
+                disk, clock, new SplittableRandom(1), new ByHand(), (kind, line) -> events.add(line)));
     underWay.clear();
     delayed.clear();
   }
@@ -104,6 +104,17 @@ class SyncServiceTest {
 
     assertThat(other.view().highWatermark()).isOne();
     assertThat(held.view().highWatermark()).isZero();
+  }
+
+  @Test
+  void a_sync_that_was_pending_for_ten_seconds_leaves_a_line_in_the_log() throws IOException {
+    for (long tookMs : new long[] {9_999, 10_000}) {
+      written(ONE, FSYNC);
+      clock.advanceMs(tookMs);
+      underWay.remove(0).run();
+    }
+
+    assertThat(events).containsExactly("a sync in /one/t-1 was pending for 10 s");
   }
 
   @Test

@@ -94,7 +94,8 @@ public final class KraftControl implements ClusterControl {
     this.raft = raft;
     feed = new MetadataFeed(context);
     // A controller serves a connection's requests in order, and no request may delay a heartbeat.
-    heartbeats = new ControllerChannel(context, "heartbeats", raft::leader);
+    // A broker that is fenced without hearing of it would acknowledge records that are lost.
+    heartbeats = ControllerChannel.searching(context, "heartbeats", raft::possibleLeaders);
     changes = new ControllerChannel(context, "partition-changes", raft::leader);
     forwarder = new Forwarder(context, raft, feed);
     lifecycle = new BrokerLifecycle(context, heartbeats, feed);
@@ -254,6 +255,11 @@ public final class KraftControl implements ClusterControl {
   @Override
   public List<Integer> voters() {
     return raft.voters();
+  }
+
+  @Override
+  public Map<Path, Long> pendingSyncsMs() {
+    return raft.pendingSyncsMs();
   }
 
   @Override

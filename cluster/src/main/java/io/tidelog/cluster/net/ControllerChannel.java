@@ -1,5 +1,6 @@
 package io.tidelog.cluster.net;
 
+import java.util.concurrent.atomic.AtomicInteger;
 import java.io.Closeable;
 import java.util.List;
 import java.util.Optional;
@@ -25,18 +26,31 @@ public final class ControllerChannel implements Closeable {
   private static final long LEADER_CHECK_MS = 100;
 
   private final NodeContext context;
-  private final Supplier<Optional<Node>> leader;
+  private final Supplier<List<Node>> candidates;
   private final Sender sender;
   private final Set<CompletableFuture<AbstractResponse>> pending = ConcurrentHashMap.newKeySet();
   private volatile boolean isClosed;
+
+  /** Chooses among several candidates, and moves on after each failure. */
+  private final AtomicInteger failures = new AtomicInteger();
 
   /**
    * @param purpose names the thread and the client
    * @param leader the active controller, if one is known
    */
   public ControllerChannel(NodeContext context, String purpose, Supplier<Optional<Node>> leader) {
+    this(() -> leader.get().stream().toList(), context, purpose);
+  }
+
+  /** A channel that tries several nodes in turn, and stays with one that responds as the leader. */
+  public static ControllerChannel searching(
+      NodeContext context, String purpose, Supplier<List<Node>> candidates) {
+    return new ControllerChannel(candidates, context, purpose);
+  }
+
+  private ControllerChannel(Supplier<List<Node>> candidates, NodeContext context, String purpose) {
     this.context = context;
-    this.leader = leader;
+    this.candidates = candidates;
     String name = context.threadPrefix() + purpose;
     this.sender = context.connector().toControllers(context, name);
   }
@@ -64,12 +78,13 @@ public final class ControllerChannel implements Closeable {
       result.completeExceptionally(isClosed ? closed() : new TimeoutException(lastProblem));
       return;
     }
-    Node node = leader.get().orElse(null);
-    if (node == null) {
+    List<Node> nodes = candidates.get();
+    if (nodes.isEmpty()) {
       context.after(
           RETRY_MS, () -> attempt(request, deadlineMs, result, "The quorum has no known leader."));
       return;
     }
+    Node node = nodes.get(Math.floorMod(failures.get(), nodes.size()));
     CompletableFuture<AbstractResponse> sent = sender.send(node, request, remainingMs);
     watch(node, sent);
     sent.whenComplete(
@@ -81,6 +96,7 @@ public final class ControllerChannel implements Closeable {
               && !response.errorCounts().containsKey(Errors.NOT_CONTROLLER)) {
             result.complete(response);
           } else {
+            failures.incrementAndGet();
             String problem =
                 failure == null
                     ? RequestSender.addressOf(node) + " is not the active controller."
@@ -96,7 +112,8 @@ public final class ControllerChannel implements Closeable {
         context.after(
             LEADER_CHECK_MS,
             () -> {
-              if (leader.get().filter(now -> now.id() != node.id()).isPresent()) {
+              List<Node> nodes = candidates.get();
+              if (!nodes.isEmpty() && nodes.stream().noneMatch(now -> now.id() == node.id())) {
                 sender.disconnect(node);
               }
               if (!sent.isDone()) {

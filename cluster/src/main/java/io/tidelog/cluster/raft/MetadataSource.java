@@ -1,5 +1,7 @@
 package io.tidelog.cluster.raft;
 
+import java.util.Map;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.Node;
@@ -14,6 +16,19 @@ public interface MetadataSource {
 
   /** The active controller, if this node knows one and its address. */
   Optional<Node> leader();
+
+  /**
+   * Like {@link #leader}. But while this copy waits for its disk, it cannot know of an election, and
+   * any other voter may lead.
+   */
+  default List<Node> possibleLeaders() {
+    return leader().stream().toList();
+  }
+
+  /** How long this copy has been waiting for its disk, by directory. */
+  default Map<Path, Long> pendingSyncsMs() {
+    return Map.of();
+  }
 
   LeaderAndEpoch leaderAndEpoch();
 

@@ -71,6 +71,9 @@ public final class RaftNode implements MetadataSource, Closeable {
   /** Long enough to vote for the successor. The last voter would wait in vain. */
   private static final int SUCCESSION_MS = 1000;
 
+  /** After this, the other voters may be electing a leader that this node cannot hear of. */
+  private static final long STALLED_MS = 1000;
+
   private final NodeContext context;
   private final Path logDirectory;
   private final VoteGuard votes;
@@ -81,6 +84,7 @@ public final class RaftNode implements MetadataSource, Closeable {
   private final MetadataLoader loader;
   private final QuorumMetrics metrics;
   private final Thread thread;
+  private final PollStall stall;
   private final Parts parts = new Parts();
   private final AtomicReference<String> snapshotsDisabled = new AtomicReference<>();
   private volatile MetadataImage image = MetadataImage.EMPTY;
@@ -95,6 +99,7 @@ public final class RaftNode implements MetadataSource, Closeable {
   public RaftNode(NodeContext context, Path directory, VoteGuard votes) throws IOException {
     this.context = context;
     this.votes = votes;
+    this.stall = new PollStall(context.time()::hiResClockMs);
     this.metrics = new QuorumMetrics(context.metrics());
     this.logDirectory = directory.toAbsolutePath().resolve(PARTITION.toString());
     this.listener = new ListenerName(context.cluster().toControllers().listener());
@@ -269,6 +274,7 @@ public final class RaftNode implements MetadataSource, Closeable {
       while (!isStopped && client.isRunning()) {
         client.poll();
         votes.persist(client.leaderAndEpoch().isLeader(context.nodeId()));
+        stall.pollEnded();
       }
     } catch (IOException | RuntimeException | Error e) {
       context.fatal().handleFault("The Raft client of " + logDirectory + " failed", e);
@@ -326,6 +332,25 @@ public final class RaftNode implements MetadataSource, Closeable {
   public Optional<Node> leader() {
     OptionalInt id = client.leaderAndEpoch().leaderId();
     return id.isPresent() ? client.voterNode(id.getAsInt(), listener) : Optional.empty();
+  }
+
+  @Override
+  public List<Node> possibleLeaders() {
+    List<Node> known = leader().stream().toList();
+    if (stall.sampleMs(thread.getState()) < STALLED_MS) {
+      return known;
+    }
+    List<Node> others =
+        voters().stream()
+            .filter(id -> id != context.nodeId())
+            .flatMap(id -> client.voterNode(id, listener).stream())
+            .toList();
+    return others.isEmpty() ? known : others;
+  }
+
+  @Override
+  public Map<Path, Long> pendingSyncsMs() {
+    return Map.of(logDirectory.getParent(), stall.sampleMs(thread.getState()));
   }
 
   /** The Raft client does not list its voters, but says whether an id is one. */
