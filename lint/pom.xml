@@ -45,6 +45,10 @@
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit5</artifactId></dependency>
     <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId><version>2.2.2</version></dependency>
     <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId><version>1.37</version></dependency>
+    <dependency>
+      <groupId>net.openhft</groupId><artifactId>chronicle-queue</artifactId><version>2026.4</version>
+      <exclusions><exclusion><groupId>net.openhft</groupId><artifactId>chronicle-analytics</artifactId></exclusion></exclusions>
+    </dependency>
     <dependency><groupId>org.springframework</groupId><artifactId>spring-test</artifactId></dependency>
     <dependency><groupId>org.springframework</groupId><artifactId>spring-context</artifactId></dependency>
     <dependency><groupId>org.springframework.kafka</groupId><artifactId>spring-kafka-test</artifactId></dependency>
@@ -103,6 +107,8 @@
             <root>${project.basedir}/../examples/junit/src/test/java</root>
             <root>${project.basedir}/../examples/library/src/main/java</root>
             <root>${project.basedir}/../examples/library/src/test/java</root>
+            <root>${project.basedir}/../examples/outbox/src/main/java</root>
+            <root>${project.basedir}/../examples/outbox/src/test/java</root>
             <root>${project.basedir}/../it/src/test/java</root>
             <root>${project.basedir}/../bench/src/main/java</root>
             <root>${project.basedir}/../bench/src/test/java</root>

@@ -18,6 +18,12 @@
       <groupId>io.tidelog</groupId>
       <artifactId>tidelog-storage</artifactId>
       <version>${tidelog.version}</version>
+      <!-- Only Codec.ZSTD, LZ4 and SNAPPY need these. -->
+      <exclusions>
+        <exclusion><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId></exclusion>
+        <exclusion><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId></exclusion>
+        <exclusion><groupId>org.xerial.snappy</groupId><artifactId>snappy-java</artifactId></exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

@@ -13,10 +13,10 @@ import io.tidelog.bench.run.Pairs;
 import io.tidelog.bench.run.Plan;
 import io.tidelog.bench.run.Scratch;
 import io.tidelog.bench.run.Subject;
+import io.tidelog.bench.server.ChangedCommand;
 import io.tidelog.bench.server.RunningServer;
 import io.tidelog.bench.server.Server;
 import io.tidelog.bench.server.TidelogServer;
-import io.tidelog.bench.server.ChangedCommand;
 import io.tidelog.bench.verify.VerifyBench;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -123,7 +123,8 @@ public final class Baseline {
       return USAGE;
     }
     Server untuned =
-        ChangedCommand.withVariable(new TidelogServer(Checkout.LAUNCHER), "TIDELOG_COMPILER_TUNING", "off");
+        ChangedCommand.withVariable(
+            new TidelogServer(Checkout.LAUNCHER), "TIDELOG_COMPILER_TUNING", "off");
     return run("no compiler options", Checkout.LAUNCHER, untuned, arguments);
   }
 

@@ -8,6 +8,7 @@ import io.tidelog.bench.console.ResetBench;
 import io.tidelog.bench.embedded.EmbeddedBench;
 import io.tidelog.bench.embedded.SpringBench;
 import io.tidelog.bench.growth.GrowthBench;
+import io.tidelog.bench.library.LibraryBench;
 import io.tidelog.bench.machine.MachinesBench;
 import io.tidelog.bench.result.Chart;
 import io.tidelog.bench.run.Checkout;
@@ -163,6 +164,11 @@ public final class Benchmarks implements Callable<Integer> {
   @Command(description = "Metrics and pages with 10,000 partitions, or on three nodes.")
   int console(@Parameters(paramLabel = "try|cluster") List<String> words) throws Exception {
     return ConsoleBench.run(orNone(words));
+  }
+
+  @Command(description = "The library, beside a bare file, RocksDB, SQLite and Chronicle Queue.")
+  int library(@Parameters(paramLabel = "try", arity = "0..1") Length length) throws Exception {
+    return LibraryBench.run(length == Length.TRY);
   }
 
   @Command(description = "The consumers of a share group.")

@@ -1,6 +1,5 @@
 package io.tidelog.bench;
 
-import io.tidelog.bench.load.LargeRequests;
 import io.tidelog.bench.life.Crash;
 import io.tidelog.bench.life.Restart;
 import io.tidelog.bench.life.Start;
@@ -17,6 +16,7 @@ import io.tidelog.bench.load.JavaCommits;
 import io.tidelog.bench.load.JavaConsume;
 import io.tidelog.bench.load.JavaProduce;
 import io.tidelog.bench.load.JavaTransactions;
+import io.tidelog.bench.load.LargeRequests;
 import io.tidelog.bench.load.LongWrite;
 import io.tidelog.bench.load.Purge;
 import io.tidelog.bench.load.RawFetch;

@@ -1,8 +1,8 @@
 package io.tidelog.controller;
 
-import java.nio.file.Path;
 import io.tidelog.config.ConfigEdit;
 import io.tidelog.protocol.Request;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

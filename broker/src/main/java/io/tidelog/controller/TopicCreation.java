@@ -81,7 +81,8 @@ final class TopicCreation {
         record(image, log.name(), new CreatedTopic(log.id(), 1, log.configs()), records);
       } else {
         log.configs()
-            .forEach((key, value) -> records.add(MetadataRecords.topicConfig(log.name(), key, value)));
+            .forEach(
+                (key, value) -> records.add(MetadataRecords.topicConfig(log.name(), key, value)));
       }
     }
     return records;

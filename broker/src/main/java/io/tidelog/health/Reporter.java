@@ -1,8 +1,5 @@
 package io.tidelog.health;
 
-import java.util.function.BiConsumer;
-import java.util.TreeMap;
-import io.tidelog.log.SyncService;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.Build;
 import io.tidelog.config.ClusterSettings;
@@ -17,6 +14,7 @@ import io.tidelog.health.NodeReport.OpenTransaction;
 import io.tidelog.log.LogHealing;
 import io.tidelog.log.SegmentInfo;
 import io.tidelog.log.SourceId;
+import io.tidelog.log.SyncService;
 import io.tidelog.metrics.LoopStalls;
 import io.tidelog.metrics.snapshot.DirectoryStats;
 import io.tidelog.producer.ActiveProducer;
@@ -35,7 +33,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.kafka.common.internals.Topic;
@@ -193,8 +193,7 @@ public final class Reporter {
             new Problem(
                 Kind.SYNC_STALLED,
                 "",
-                "a sync in %s has been pending for %d s"
-                    .formatted(directory, waitMs / 1000),
+                "a sync in %s has been pending for %d s".formatted(directory, waitMs / 1000),
                 "The disk hangs or is saturated. Check the kernel's log and the limits of the volume. What waits for the sync continues when it ends. If it does not end, stop this broker so that other replicas take over; its process may stay until the disk responds."));
   }
 

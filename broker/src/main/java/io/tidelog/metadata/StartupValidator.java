@@ -1,6 +1,5 @@
 package io.tidelog.metadata;
 
-import java.util.HashMap;
 import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.checkpoint.PendingTopics;
 import io.tidelog.checkpoint.TopicId;
@@ -20,6 +19,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;

@@ -1,7 +1,5 @@
 package io.tidelog.metrics;
 
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -9,6 +7,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The time in which some clients could not reach a broker, because one of its event loops was

@@ -1,6 +1,5 @@
 package io.tidelog.replica;
 
-import java.util.Map;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.controller.ChangePublisher;
 import io.tidelog.disk.Disk;
@@ -10,6 +9,7 @@ import io.tidelog.store.NewPartition;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;

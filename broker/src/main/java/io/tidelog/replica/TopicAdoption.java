@@ -1,23 +1,23 @@
 package io.tidelog.replica;
 
-import org.apache.kafka.image.TopicImage;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.HashMap;
-import java.util.ArrayList;
-import io.tidelog.controller.AdoptedLog;
 import io.tidelog.checkpoint.PendingTopics;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.controller.AdoptedLog;
 import io.tidelog.controller.Controller;
 import io.tidelog.disk.Disk;
 import io.tidelog.metadata.Ids;
 import io.tidelog.store.LogStore;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.image.TopicImage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,7 +47,9 @@ final class TopicAdoption {
                 disk, store.directories(), damage -> LOG.warn("{}", damage.getMessage())));
   }
 
-  /** The configs that a topic's logs go by. A full disk postpones the adoption, but no retention. */
+  /**
+   * The configs that a topic's logs go by. A full disk postpones the adoption, but no retention.
+   */
   Map<String, String> withOptions(String topic, Map<String, String> stored) {
     Map<String, String> configs = new HashMap<>(stored);
     configs.putAll(options.getOrDefault(topic, Map.of()));

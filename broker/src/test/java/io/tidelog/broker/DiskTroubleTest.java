@@ -99,6 +99,24 @@ class DiskTroubleTest {
   }
 
   @Test
+  void deleting_all_records_frees_the_only_segment_of_a_disk_without_a_free_byte()
+      throws IOException {
+    SimDisk disk = new SimDisk(1);
+    try (TestBroker broker = SimBroker.start(disk);
+        DataClient client = broker.dataClient()) {
+      Topic topic = broker.create("full");
+      client.produce(topic, 0, Batches.sized(100, 1000));
+      disk.limitSpace(0);
+
+      delete(client, "full", 100);
+
+      assertThat(broker.log(topic, 0).sizeBytes()).isZero();
+      assertThat(client.listOffsets(topic, 0, -2).offset()).isEqualTo(100);
+      disk.limitSpace(1 << 30);
+    }
+  }
+
+  @Test
   void deleted_records_stay_deleted_through_a_power_cut() throws IOException {
     for (long seed = 1; seed <= 10; seed++) {
       SimDisk disk = new SimDisk(seed);

@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tidelog.checkpoint.PartitionMetadata;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.disk.DiskFile;
+import io.tidelog.library.Codec;
 import io.tidelog.library.LogDirectory;
+import io.tidelog.library.LogOptions;
 import io.tidelog.library.LogRecord;
 import io.tidelog.library.NewRecord;
 import io.tidelog.log.Durability;
@@ -20,8 +22,10 @@ import io.tidelog.verify.FindingKind;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
@@ -37,6 +41,8 @@ class LibraryAdoptionCrashTest {
   private static final Path METADATA = DATA.resolve("__cluster_metadata-0");
   private static final NewRecord OLD =
       NewRecord.of("k", "v").withTimestamp(Instant.ofEpochMilli(1));
+  private static final LogOptions FOREVER =
+      LogOptions.defaults().compacted().compression(Codec.GZIP);
   private static final AtomicLong SEEDS = new AtomicLong();
 
   /** Runs an fsync on the caller's thread, so that a power cut reaches the caller. */
@@ -160,7 +166,12 @@ class LibraryAdoptionCrashTest {
         .startingWith(
             disk -> {
               prepare(disk, wasServed);
-              write(disk, name -> {}, "a", "b");
+              if (wasServed) {
+                prepareChangedOptions(disk);
+              } else {
+                write(disk, name -> {}, "a");
+              }
+              write(disk, name -> {}, "b");
             })
         .seeds(2)
         .afterEachCut((disk, acknowledged) -> assertServed(disk, List.of("a", "b")));
@@ -197,6 +208,72 @@ class LibraryAdoptionCrashTest {
       tasks.runAll();
       assertThat(broker.topics().find("a")).isPresent();
     }
+    assertServed(disk, List.of("a"));
+  }
+
+  /** A topic that would delete its record, until the library has given its log other options. */
+  private static void prepareChangedOptions(SimDisk disk) throws IOException {
+    try (LogDirectory directory = library(disk)) {
+      directory.log("a", LogOptions.defaults().keepFor(Duration.ofMillis(1)));
+    }
+    broker(disk).close();
+    try (LogDirectory directory = library(disk)) {
+      directory.log("a", FOREVER).append(OLD);
+    }
+  }
+
+  @Test
+  void options_become_the_configs_of_a_new_topic_and_of_an_existing_one() throws IOException {
+    SimDisk disk = new SimDisk(1);
+    prepareChangedOptions(disk);
+    try (LogDirectory directory = library(disk)) {
+      directory.log("b", LogOptions.defaults().dropAbove(64 << 20).fsync(true));
+      assertThatThrownBy(() -> directory.delete("a")).hasMessageContaining("tidelog topics delete");
+      directory.log("deleted").append(OLD);
+      directory.delete("deleted");
+    }
+    broker(disk).close();
+    try (TestBroker broker = broker(disk)) {
+      assertThat(settingsOf(broker, "a"))
+          .containsEntry("retention.ms", "-1")
+          .containsEntry("cleanup.policy", "compact")
+          .containsEntry("compression.type", "gzip");
+      assertThat(settingsOf(broker, "b"))
+          .containsEntry("retention.bytes", Integer.toString(48 << 20))
+          .containsEntry("segment.bytes", Integer.toString(8 << 20))
+          .containsEntry("tidelog.durability", "fsync");
+      assertThat(broker.topics().find("deleted")).isEmpty();
+    }
+  }
+
+  private static Map<String, String> settingsOf(TestBroker broker, String topic) {
+    return broker.log(broker.topics().find(topic).orElseThrow(), 0).settings().values();
+  }
+
+  @Test
+  void the_old_configs_delete_nothing_while_a_full_disk_postpones_the_options() throws IOException {
+    SimDisk disk = new SimDisk(1);
+    prepareChangedOptions(disk);
+    disk.limitSpace(0);
+    ByHand tasks = new ByHand();
+    try (TestBroker broker = broker(disk, tasks)) {
+      tasks.runAll();
+      assertThat(settingsOf(broker, "a")).containsEntry("retention.ms", "-1");
+      disk.limitSpace(1L << 40);
+      tasks.runAll();
+    }
+    assertServed(disk, List.of("a"));
+  }
+
+  @Test
+  void the_old_configs_delete_nothing_if_the_options_are_corrupt() throws IOException {
+    SimDisk disk = new SimDisk(1);
+    prepareChangedOptions(disk);
+    try (DiskFile options = disk.open(DATA.resolve("a-0/log-options"))) {
+      options.truncate(5);
+    }
+    broker(disk).leaving(FindingKind.OPTIONS_UNREADABLE).close();
+    disk.delete(DATA.resolve("a-0/log-options"));
     assertServed(disk, List.of("a"));
   }
 

@@ -169,7 +169,8 @@ class BlockedWriteTest {
   }
 
   @Test
-  void healthz_responds_during_the_stall_and_health_reports_it_for_fifteen_minutes() throws Exception {
+  void healthz_responds_during_the_stall_and_health_reports_it_for_fifteen_minutes()
+      throws Exception {
     ApiClient http = new ApiClient(console.url().orElseThrow());
     holdLoop();
     pass(8000);

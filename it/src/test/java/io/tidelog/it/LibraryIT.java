@@ -8,8 +8,10 @@ import static org.awaitility.Awaitility.await;
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.disk.Disk;
+import io.tidelog.library.Codec;
 import io.tidelog.library.Log;
 import io.tidelog.library.LogDirectory;
+import io.tidelog.library.LogOptions;
 import io.tidelog.library.LogRecord;
 import io.tidelog.library.NewRecord;
 import io.tidelog.record.RecordBatch;
@@ -34,6 +36,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -192,6 +195,63 @@ class LibraryIT {
     }
     Files.writeString(work.resolve("pending-topics"), "0\n1\norders\n");
     assertThat(Told.by(work)).extracting(Told::code).containsExactly("pending-topics-unreadable");
+  }
+
+  @Test
+  void verify_and_dump_know_the_options_and_the_cursors() throws Exception {
+    try (LogDirectory directory = LogDirectory.open(work)) {
+      directory.log("orders", LogOptions.defaults().rejectAbove(1 << 20)).cursor("up link");
+    }
+    assertVerified();
+    Path options = work.resolve("orders-0/log-options");
+    Path cursors = work.resolve("orders-0/log-cursors");
+    assertThat(Told.run("dump", "--json", options.toString(), cursors.toString()).output())
+        .contains("\"reject.above.bytes\"", "1048576", "\"up link\"");
+    for (Path file : List.of(options, cursors)) {
+      Files.writeString(file, Files.readString(file).replaceFirst("0", "1"));
+    }
+    assertThat(Told.by(work))
+        .extracting(Told::code)
+        .containsExactlyInAnyOrder("options-unreadable", "cursors-unreadable");
+  }
+
+  @Test
+  @Tag("long")
+  void records_options_and_cursors_return_from_the_broker_and_from_kafka() throws Exception {
+    Path data = work.resolve("data");
+    LogOptions options =
+        LogOptions.defaults().compacted().compression(Codec.ZSTD).deleteWhenRead().fsync(true);
+    try (LogDirectory directory = LogDirectory.open(data)) {
+      Log log = directory.log("orders", options);
+      log.appendAll(
+          List.of(NewRecord.of("a", "old"), NewRecord.of("a", "1"), NewRecord.of("b", "2")));
+      log.compact();
+      log.cursor("reader").seek(2);
+      log.cursor("reader").commit();
+    }
+    try (BrokerProcess tidelog = BrokerProcess.start(BrokerProcess.Options.of(data))) {
+      assertThat(values(tidelog.bootstrap(), "orders")).containsExactly("1", "2");
+      assertThat(tidelog.stop()).isZero();
+    }
+    try (KafkaProcess kafka = KafkaProcess.start(data, KafkaProcess.quick())) {
+      try (Admin admin = Admin.create(Map.of("bootstrap.servers", kafka.bootstrap()));
+          var producer = producer(kafka.bootstrap(), null, "none")) {
+        ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, "orders");
+        Config config = admin.describeConfigs(List.of(topic)).all().get().get(topic);
+        assertThat(config.get("cleanup.policy").value()).isEqualTo("compact");
+        producer.send(new ProducerRecord<>("orders", "c", "by Kafka")).get();
+      }
+      assertThat(values(kafka.bootstrap(), "orders")).containsExactly("1", "2", "by Kafka");
+      kafka.stop();
+    }
+    try (LogDirectory directory = LogDirectory.open(data)) {
+      Log log = directory.log("orders");
+      assertThat(log.options()).isEqualTo(options);
+      assertThat(log.cursor("reader").poll(9, Duration.ZERO))
+          .extracting(LogRecord::valueAsString)
+          .containsExactly("2", "by Kafka");
+    }
+    assertThat(Told.by(data, "--deep")).noneMatch(Told::isHarmful);
   }
 
   @Test

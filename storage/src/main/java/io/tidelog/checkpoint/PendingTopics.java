@@ -1,6 +1,5 @@
 package io.tidelog.checkpoint;
 
-import java.util.function.Consumer;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.Internal;
 import java.io.IOException;
@@ -10,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /**
  * The file {@code pending-topics} of a data directory: the logs that the library API created and

@@ -1,8 +1,8 @@
 package io.tidelog.library;
 
 /**
- * How the records of one append are compressed. {@code GZIP} comes with Java, and each of the others
- * needs its own jar.
+ * How the records of one append are compressed. {@code GZIP} comes with Java, and each of the
+ * others needs its own jar.
  */
 public enum Codec {
   GZIP,

@@ -1,21 +1,21 @@
 package io.tidelog.library;
 
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.OptionalLong;
-import java.util.Optional;
-import java.util.Objects;
-import java.util.Map;
-import java.util.ArrayList;
-import io.tidelog.checkpoint.TieredMarker;
 import io.tidelog.checkpoint.StoredOptions.Option;
+import io.tidelog.checkpoint.TieredMarker;
 import io.tidelog.log.LogClosedException;
 import io.tidelog.log.OffsetAtTime;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * An append-only sequence of records, each at its own offset. Thread-safe. After its directory is
@@ -143,8 +143,8 @@ public final class Log {
   }
 
   /**
-   * Reads the record at an offset, which takes one batch. Empty if it is deleted, compacted, part of
-   * a transaction that has not committed, or beyond the end.
+   * Reads the record at an offset, which takes one batch. Empty if it is deleted, compacted, part
+   * of a transaction that has not committed, or beyond the end.
    *
    * @throws IllegalArgumentException if the offset is negative
    */

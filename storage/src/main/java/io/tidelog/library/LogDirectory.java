@@ -1,23 +1,17 @@
 package io.tidelog.library;
 
-import java.util.function.Function;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.SynchronousQueue;
-import java.util.concurrent.Executor;
-import java.io.UncheckedIOException;
-import io.tidelog.store.CleanerSettings;
-import io.tidelog.disk.Disk;
-import io.tidelog.checkpoint.StoredOptions;
 import io.tidelog.checkpoint.DirectoryNames;
 import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.PendingTopics;
+import io.tidelog.checkpoint.StoredOptions;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.disk.Disk;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.log.Durability;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
+import io.tidelog.store.CleanerSettings;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.StoreEvents;
 import io.tidelog.store.StoreSettings;
@@ -25,6 +19,7 @@ import io.tidelog.store.Surroundings;
 import io.tidelog.store.ThreadScheduler;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
@@ -35,6 +30,11 @@ import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
 /**

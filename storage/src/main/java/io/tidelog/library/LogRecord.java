@@ -17,7 +17,13 @@ public final class LogRecord {
   private final byte[] value;
   private final List<Header> headers;
 
-  private LogRecord(long offset, long timestampMs, byte[] key, byte[] value, List<Header> headers, int encodedBytes) {
+  private LogRecord(
+      long offset,
+      long timestampMs,
+      byte[] key,
+      byte[] value,
+      List<Header> headers,
+      int encodedBytes) {
     this.encodedBytes = encodedBytes;
     this.offset = offset;
     this.timestampMs = timestampMs;

@@ -1,6 +1,5 @@
 package io.tidelog.library;
 
-import io.tidelog.segment.LostOffsetsException;
 import io.tidelog.log.LogClosedException;
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.OffsetOutOfRangeException;
@@ -13,6 +12,7 @@ import io.tidelog.record.RecordCursor;
 import io.tidelog.record.UnpackLimits;
 import io.tidelog.record.compress.KafkaCodecs;
 import io.tidelog.segment.AbortedTransaction;
+import io.tidelog.segment.LostOffsetsException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

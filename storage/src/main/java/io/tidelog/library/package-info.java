@@ -1,7 +1,6 @@
 /**
- * Job: the simple API over the engine: a directory of named logs, with options, appends, readers and
- * cursors. It
- * needs no Kafka jar, and the broker can serve its directories.
+ * Job: the simple API over the engine: a directory of named logs, with options, appends, readers
+ * and cursors. It needs no Kafka jar, and the broker can serve its directories.
  *
  * <p>Start reading at: {@link io.tidelog.library.LogDirectory}, then {@link
  * io.tidelog.library.Log}.

@@ -1,6 +1,7 @@
 package io.tidelog.log;
 
 import io.tidelog.disk.Internal;
+
 /** A bug in Tidelog: a change would violate an invariant of the log, and is not published. */
 public final class BrokenInvariant extends IllegalStateException {
   private static final long serialVersionUID = 1L;

@@ -1,18 +1,18 @@
 package io.tidelog.log;
 
-import java.util.concurrent.atomic.AtomicBoolean;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFullException;
 import io.tidelog.segment.Segment;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongConsumer;
 
 /**
  * Makes a view of a log durable and tracks the recovery point. Guarded by the log's flush lock,
- * except for {@link #recoveryPoint}, {@link #syncedEnd}, {@link #isDue}, the decisions and
- * {@link #abandonRecordSync}.
+ * except for {@link #recoveryPoint}, {@link #syncedEnd}, {@link #isDue}, the decisions and {@link
+ * #abandonRecordSync}.
  */
 final class Flusher {
   private static final long NO_NAMES = -1;

@@ -15,7 +15,8 @@ import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * The work of one log that waits for syncs. Its jobs run in order, one at a time, on the threads of
- * the {@link SyncService}. Only {@link #flushHere} and {@link #flushAppend} wait for the disk. Thread-safe. The invariants:
+ * the {@link SyncService}. Only {@link #flushHere} and {@link #flushAppend} wait for the disk.
+ * Thread-safe. The invariants:
  *
  * <ul>
  *   <li>A flush covers what was appended before it was requested. So requests share a flush only
@@ -124,8 +125,8 @@ public final class LogSyncs {
   }
 
   /**
-   * Like {@link #flushAppendSoon}, for a thread that will only wait. If it is the log's only writer,
-   * it runs the job itself, which saves two hand-overs.
+   * Like {@link #flushAppendSoon}, for a thread that will only wait. If it is the log's only
+   * writer, it runs the job itself, which saves two hand-overs.
    */
   public void flushAppend() {
     if (!tryTakeTurn()) {

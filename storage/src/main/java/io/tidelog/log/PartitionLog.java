@@ -1221,7 +1221,9 @@ public final class PartitionLog implements Appender {
     }
   }
 
-  /** Like {@link #advanceStart}, after {@link #planStart}. A failure is retried in the background. */
+  /**
+   * Like {@link #advanceStart}, after {@link #planStart}. A failure is retried in the background.
+   */
   @Internal
   public void advancePlannedStart(long offset) throws IOException {
     try {

@@ -1,9 +1,9 @@
 package io.tidelog.store;
 
-import io.tidelog.disk.Internal;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.compaction.CompactionPlan;
 import io.tidelog.compaction.Workspace;
+import io.tidelog.disk.Internal;
 import io.tidelog.disk.NotAFileException;
 import io.tidelog.log.LogSurroundings;
 import io.tidelog.log.LogView;

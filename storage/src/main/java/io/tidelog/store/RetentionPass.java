@@ -34,7 +34,8 @@ final class RetentionPass {
   /**
    * @param isBusy whether a log is being compacted, so that retention has to wait
    */
-  RetentionPass(Surroundings around, DiskSpace space, TaskFailures failures, Predicate<PartitionLog> isBusy) {
+  RetentionPass(
+      Surroundings around, DiskSpace space, TaskFailures failures, Predicate<PartitionLog> isBusy) {
     this.around = around;
     this.space = space;
     this.failures = failures;
@@ -92,7 +93,8 @@ final class RetentionPass {
     SegmentInfo active = segments.get(segments.size() - 1);
     try {
       if (log.view().start() > active.baseOffset()
-          && (active.sizeBytes() >= MIN_ROLLED_BYTES || space.isFull(log.directory().getParent()))) {
+          && (active.sizeBytes() >= MIN_ROLLED_BYTES
+              || space.isFull(log.directory().getParent()))) {
         log.rollIfNotEmpty();
       }
     } catch (DiskFullException full) {

@@ -1,6 +1,5 @@
 package io.tidelog.store;
 
-import java.util.Optional;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.log.LogClosedException;
 import io.tidelog.log.PartitionLog;
@@ -8,6 +7,7 @@ import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
@@ -107,7 +107,8 @@ final class TaskFailures {
 
   /** Why the last attempt has failed, if it waits for a retry. */
   Optional<String> reason(Task task, TopicPartition partition) {
-    return Optional.ofNullable(marks.get(new Key(task, partition))).map(mark -> mark.failure.reason());
+    return Optional.ofNullable(marks.get(new Key(task, partition)))
+        .map(mark -> mark.failure.reason());
   }
 
   void clear(Task task, TopicPartition partition) {

@@ -1,13 +1,13 @@
 package io.tidelog.verify;
 
-import io.tidelog.checkpoint.StoredCursors;
-import io.tidelog.checkpoint.StoredOptions;
 import io.tidelog.checkpoint.LeaderEpochCheckpoint;
 import io.tidelog.checkpoint.LossTimes;
 import io.tidelog.checkpoint.MalformedFileException;
 import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.PartitionMetadata;
 import io.tidelog.checkpoint.SideFile;
+import io.tidelog.checkpoint.StoredCursors;
+import io.tidelog.checkpoint.StoredOptions;
 import io.tidelog.checkpoint.TieredMarker;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.segment.SegmentFiles;

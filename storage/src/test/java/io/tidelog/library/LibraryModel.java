@@ -177,7 +177,8 @@ final class LibraryModel {
     List<NewRecord> records = new ArrayList<>();
     int offset = written.size();
     for (int i = 0; i <= number % 4; i++) {
-      Written record = new Written("k" + (number + i) % KEYS, appends++ + "v".repeat(number % 1500));
+      Written record =
+          new Written("k" + (number + i) % KEYS, appends++ + "v".repeat(number % 1500));
       records.add(NewRecord.of(record.key, record.value));
       written.add(record);
     }
@@ -264,7 +265,9 @@ final class LibraryModel {
     library.disk = disk;
     library.syncsAtOnce = true;
     log = library.open().log("log");
-    assertThat(library.warnings).as("a cursor beyond the log").noneMatch(w -> w.contains("but the"));
+    assertThat(library.warnings)
+        .as("a cursor beyond the log")
+        .noneMatch(w -> w.contains("but the"));
     assertThat(log.options()).isIn(options);
     checkStart();
     options.retainAll(Set.of(log.options()));
@@ -317,7 +320,10 @@ final class LibraryModel {
     if (start > maxStart) {
       assertThat(mayHave(Option.DROP_ABOVE_BYTES)).as("deleted to %d", start).isTrue();
       long keptBytes =
-          written.stream().skip(start).mapToLong(r -> r.value.length() + RECORD_OVERHEAD_BYTES).sum();
+          written.stream()
+              .skip(start)
+              .mapToLong(r -> r.value.length() + RECORD_OVERHEAD_BYTES)
+              .sum();
       assertThat(keptBytes).isGreaterThanOrEqualTo(CAP_BYTES - 2 * SEGMENT_BYTES);
       maxStart = start;
     }

@@ -174,7 +174,8 @@ class LogOptionsTest {
     Path folder = DATA.resolve("log-0");
     for (long at = library.disk.sizeBytes(folder.resolve("log-options")) - 1; at >= 0; at--) {
       library.corrupt("log-0/log-options", at);
-      assertThatThrownBy(() -> StoredOptions.read(library.disk, folder)).hasMessageContaining("line");
+      assertThatThrownBy(() -> StoredOptions.read(library.disk, folder))
+          .hasMessageContaining("line");
       library.corrupt("log-0/log-options", at);
     }
     library.corrupt("log-0/log-options", 11);

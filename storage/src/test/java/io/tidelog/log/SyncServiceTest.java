@@ -76,7 +76,11 @@ class SyncServiceTest {
             List.of(ONE, TWO),
             StoreSettings.DEFAULTS.withReservedBytes(0),
             new Surroundings(
-                disk, clock, new SplittableRandom(1), new ByHand(), (kind, line) -> events.add(line)));
+                disk,
+                clock,
+                new SplittableRandom(1),
+                new ByHand(),
+                (kind, line) -> events.add(line)));
     underWay.clear();
     delayed.clear();
   }

@@ -37,7 +37,7 @@ import picocli.CommandLine.Parameters;
       "Needs no broker and changes nothing. The file name determines the format: .log, .index,"
           + " .timeindex, .txnindex, .snapshot and .checkpoint files (also with a suffix such as"
           + " .deleted or .cut), the offset and leader epoch checkpoints, partition.metadata,"
-          + " meta.properties and .kafka_cleanshutdown.",
+          + " meta.properties, .kafka_cleanshutdown, log-options and log-cursors.",
       "",
       "Records of __cluster_metadata, __consumer_offsets, __transaction_state, __share_group_state"
           + " and __remote_log_metadata are decoded. On a terminal their raw bytes are omitted.",

@@ -1,7 +1,5 @@
 package io.tidelog.cli.dump;
 
-import io.tidelog.checkpoint.StoredCursors;
-import io.tidelog.checkpoint.StoredOptions;
 import io.tidelog.checkpoint.CleanShutdownMarker;
 import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.checkpoint.LeaderEpochCheckpoint;
@@ -10,6 +8,8 @@ import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.PartitionMetadata;
 import io.tidelog.checkpoint.SideFile;
+import io.tidelog.checkpoint.StoredCursors;
+import io.tidelog.checkpoint.StoredOptions;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Rows;

@@ -1,8 +1,8 @@
 package io.tidelog.cluster.raft;
 
-import java.util.Map;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.image.MetadataImage;
@@ -18,8 +18,8 @@ public interface MetadataSource {
   Optional<Node> leader();
 
   /**
-   * Like {@link #leader}. But while this copy waits for its disk, it cannot know of an election, and
-   * any other voter may lead.
+   * Like {@link #leader}. But while this copy waits for its disk, it cannot know of an election,
+   * and any other voter may lead.
    */
   default List<Node> possibleLeaders() {
     return leader().stream().toList();

@@ -29,10 +29,14 @@ final class PollStall {
   }
 
   /** A poll that has nothing to do waits with a timeout, and one in a sync does not. */
-  synchronized long sampleMs(Thread.State state) {
+  long sampleMs(Thread thread) {
+    return sampleMs(thread.isAlive() && thread.getState() != Thread.State.TIMED_WAITING);
+  }
+
+  synchronized long sampleMs(boolean isBusy) {
     long nowMs = clockMs.getAsLong();
     long poll = polls.get();
-    if (state == Thread.State.TIMED_WAITING || state == Thread.State.TERMINATED) {
+    if (!isBusy) {
       busySinceMs = OptionalLong.empty();
     } else if (poll != sampledPoll || busySinceMs.isEmpty()) {
       busySinceMs = OptionalLong.of(nowMs);

@@ -337,7 +337,7 @@ public final class RaftNode implements MetadataSource, Closeable {
   @Override
   public List<Node> possibleLeaders() {
     List<Node> known = leader().stream().toList();
-    if (stall.sampleMs(thread.getState()) < STALLED_MS) {
+    if (stall.sampleMs(thread) < STALLED_MS) {
       return known;
     }
     List<Node> others =
@@ -350,7 +350,7 @@ public final class RaftNode implements MetadataSource, Closeable {
 
   @Override
   public Map<Path, Long> pendingSyncsMs() {
-    return Map.of(logDirectory.getParent(), stall.sampleMs(thread.getState()));
+    return Map.of(logDirectory.getParent(), stall.sampleMs(thread));
   }
 
   /** The Raft client does not list its voters, but says whether an id is one. */

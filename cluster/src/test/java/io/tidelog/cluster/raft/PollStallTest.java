@@ -1,7 +1,5 @@
 package io.tidelog.cluster.raft;
 
-import static java.lang.Thread.State.RUNNABLE;
-import static java.lang.Thread.State.TIMED_WAITING;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.concurrent.atomic.AtomicLong;
@@ -15,12 +13,12 @@ class PollStallTest {
 
   @Test
   void only_the_busy_time_of_one_poll_counts() {
-    assertThat(stall.sampleMs(TIMED_WAITING)).isZero();
-    assertThat(stall.sampleMs(TIMED_WAITING)).isZero();
-    assertThat(stall.sampleMs(RUNNABLE)).isZero();
-    assertThat(stall.sampleMs(RUNNABLE)).isEqualTo(1000);
-    assertThat(stall.sampleMs(RUNNABLE)).isEqualTo(2000);
+    assertThat(stall.sampleMs(false)).isZero();
+    assertThat(stall.sampleMs(false)).isZero();
+    assertThat(stall.sampleMs(true)).isZero();
+    assertThat(stall.sampleMs(true)).isEqualTo(1000);
+    assertThat(stall.sampleMs(true)).isEqualTo(2000);
     stall.pollEnded();
-    assertThat(stall.sampleMs(RUNNABLE)).isZero();
+    assertThat(stall.sampleMs(true)).isZero();
   }
 }
