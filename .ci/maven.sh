@@ -12,14 +12,14 @@ maven() {
     ${maven_wrapper[@]+"${maven_wrapper[@]}"} "$mvn" -B -ntp "$@"
 }
 
-# Every file of this commit passes ./dev check. Move it forward after a full check, to keep the gate short.
-checked_commit=31ad16001bde
+# Every file of this commit has passed these checks. Move it forward after a gate has passed, to keep the gate short.
+checked_commit=0a9fa5e74225
 
 # files_to_check [quick]: a regular expression for the paths of all Java files, or of those that differ from that commit.
 files_to_check() {
   # This also fails in a clone that lacks the commit.
   if [ "$1" != quick ] || ! git diff --quiet -G'[eE]rror[pP]rone|google.*[fF]ormat' "$checked_commit" -- pom.xml lint/pom.xml 2>/dev/null; then
-    echo '.*'
+    echo '.*[.]java'
     return
   fi
   echo ".*/($({ git diff --name-only "$checked_commit" && git ls-files --others --exclude-standard; } |
