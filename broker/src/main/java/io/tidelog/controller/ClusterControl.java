@@ -37,6 +37,11 @@ public interface ClusterControl extends ControlPlane {
     return List.of();
   }
 
+  /** Whether this node's copy of the metadata log has waited a second or more for its disk. */
+  default boolean isMetadataStalled() {
+    return false;
+  }
+
   /** How long this node's copy of the metadata log has been waiting for its disk, by directory. */
   default Map<Path, Long> pendingSyncsMs() {
     return Map.of();

@@ -34,6 +34,11 @@ public record LeaderReplica(
   }
 
   @Override
+  public boolean mayBeDeposed() {
+    return state.replicas.length > 1 && leader.mayMissElection();
+  }
+
+  @Override
   public boolean isFenced() {
     return log.replica().ledEpoch() != state.leaderEpoch || log.isClosed();
   }

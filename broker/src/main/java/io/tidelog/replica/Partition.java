@@ -219,6 +219,11 @@ public sealed interface Partition
 
   // ---- Committing
 
+  /** Whether another broker may lead by now, although this one's metadata does not say so. */
+  default boolean mayBeDeposed() {
+    return false;
+  }
+
   /**
    * Call this before an append that will wait for its commit.
    *

@@ -200,6 +200,11 @@ final class Roles implements LeaderHost {
   }
 
   @Override
+  public boolean isMetadataStalled() {
+    return control.isMetadataStalled();
+  }
+
+  @Override
   public long maxLagMs() {
     return maxLagMs;
   }

@@ -209,6 +209,11 @@ public final class Leader {
     advance();
   }
 
+  /** Whether an election could have happened without this node hearing of it. */
+  public boolean mayMissElection() {
+    return host.isMetadataStalled();
+  }
+
   /** Whether the ISR is smaller than min.insync.replicas. The high watermark then stands still. */
   public boolean isUnderMinIsr() {
     return isUnderMinIsr;

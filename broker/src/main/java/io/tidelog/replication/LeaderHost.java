@@ -12,6 +12,11 @@ public interface LeaderHost {
   /** The time in milliseconds from any origin; it should not follow steps of the wall clock. */
   long nowMs();
 
+  /** Whether this node waits for the disk of its metadata log, and so hears of no election. */
+  default boolean isMetadataStalled() {
+    return false;
+  }
+
   /** replica.lag.time.max.ms. */
   long maxLagMs();
 

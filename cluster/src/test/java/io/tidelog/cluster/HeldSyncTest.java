@@ -24,6 +24,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.raft.RaftClient;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.junit.jupiter.api.Test;
@@ -140,11 +141,15 @@ class HeldSyncTest {
 
   /** Kafka's Raft client syncs past the node's disk, so a listener holds its thread instead. */
   @Test
-  void a_broker_stays_unfenced_while_its_own_controller_waits_for_the_disk() throws Exception {
+  void a_broker_whose_metadata_log_hangs_stays_unfenced_and_acknowledges_only_while_it_leads()
+      throws Exception {
     Map<String, String> settings =
         Map.of("broker.heartbeat.interval.ms", "200", "broker.session.timeout.ms", "5000");
     try (TestCluster cluster = TestCluster.start(root, 3, settings)) {
       int active = cluster.admin().describeMetadataQuorum().quorumInfo().get().leaderId();
+      List<Integer> replicas = List.of(active, active % 3 + 1);
+      cluster.admin().createTopics(List.of(new NewTopic("held", Map.of(0, replicas)))).all().get();
+      produce(cluster, "before", 1);
       BrokerInternals stuck = cluster.broker(active).internals();
       ClusterControl control = stuck.node().cluster().orElseThrow();
       Field raft = control.getClass().getDeclaredField("raft");
@@ -162,6 +167,17 @@ class HeldSyncTest {
             cluster.broker(active % 3 + 1).internals().node().cluster().orElseThrow();
         eventually().until(() -> other.activeController().orElse(active) != active);
         eventually().until(() -> control.whyNotReady().isEmpty());
+        produce(cluster, "while it leads", 1);
+
+        // As after an election that the leader has not heard of.
+        log(cluster, replicas.get(1)).replica().resign();
+        Map<String, Object> once =
+            Map.of(
+                "acks", "1", "enable.idempotence", false, "retries", 0, "request.timeout.ms", 2000);
+        try (KafkaProducer<String, String> producer = Clients.producer(cluster.bootstrap(), once)) {
+          assertThat(catchThrowable(producer.send(new ProducerRecord<>("held", "lost"))::get))
+              .hasCauseInstanceOf(RetriableException.class);
+        }
       } finally {
         released.complete(null);
       }

@@ -165,9 +165,15 @@ final class PartitionAppend implements Pipeline {
     }
   }
 
-  /** With fsync, acks=1 also promises that the batch survives a power loss and an election. */
+  /**
+   * With fsync, acks=1 also promises that the batch survives a power loss and an election. A leader
+   * that may be deposed learns from its followers that it still leads.
+   */
   private boolean needsCommit(short acks) {
-    return acks == -1 || (acks == 1 && partition().settings().durability() == Durability.FSYNC);
+    return acks == -1
+        || (acks == 1
+            && (partition().settings().durability() == Durability.FSYNC
+                || partition().mayBeDeposed()));
   }
 
   private void createOffer(TransactionGuard verifiedGuard) {

@@ -196,7 +196,9 @@ public final class KraftControl implements ClusterControl {
   public void handOver() {
     long startMs = context.time().hiResClockMs();
     CompletableFuture<?> done =
-        lifecycle.askToShutDown().thenCompose(allowed -> feed.when(this::isFencedIn));
+        lifecycle
+            .askToShutDown()
+            .thenCompose(allowed -> feed.when(image -> isFencedIn(image) || raft.isStalled()));
     while (!context.host().fault().isDone()) {
       try {
         context.around().platform().await(done, HANDOVER_POLL_MS);
@@ -255,6 +257,11 @@ public final class KraftControl implements ClusterControl {
   @Override
   public List<Integer> voters() {
     return raft.voters();
+  }
+
+  @Override
+  public boolean isMetadataStalled() {
+    return raft.isStalled();
   }
 
   @Override

@@ -25,6 +25,11 @@ public interface MetadataSource {
     return leader().stream().toList();
   }
 
+  /** Whether this copy has waited a second or more for its disk. It takes no lock. */
+  default boolean isStalled() {
+    return false;
+  }
+
   /** How long this copy has been waiting for its disk, by directory. */
   default Map<Path, Long> pendingSyncsMs() {
     return Map.of();

@@ -89,6 +89,7 @@ public final class RaftNode implements MetadataSource, Closeable {
   private final AtomicReference<String> snapshotsDisabled = new AtomicReference<>();
   private volatile MetadataImage image = MetadataImage.EMPTY;
   private volatile boolean isStopped;
+  private volatile boolean isStalled;
 
   /**
    * Recovers the log and starts the Raft client.
@@ -119,6 +120,21 @@ public final class RaftNode implements MetadataSource, Closeable {
     client.register(new FlushBeforeRemoval(loader));
     thread = new Thread(this::run, context.threadPrefix() + "raft");
     thread.start();
+    if (context.cluster().isBroker()) {
+      watchThread();
+    }
+  }
+
+  private void watchThread() {
+    isStalled = stall.sampleMs(thread) >= STALLED_MS;
+    if (!isStopped) {
+      context.after(STALLED_MS / 4, this::watchThread);
+    }
+  }
+
+  @Override
+  public boolean isStalled() {
+    return isStalled;
   }
 
   /** The settings of one of Kafka's definitions, with Tidelog's defaults where it has any. */
@@ -337,7 +353,7 @@ public final class RaftNode implements MetadataSource, Closeable {
   @Override
   public List<Node> possibleLeaders() {
     List<Node> known = leader().stream().toList();
-    if (stall.sampleMs(thread) < STALLED_MS) {
+    if (!isStalled) {
       return known;
     }
     List<Node> others =
