@@ -9,6 +9,7 @@ import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.disk.Disk;
 import io.tidelog.library.Codec;
+import io.tidelog.library.Cursor;
 import io.tidelog.library.Log;
 import io.tidelog.library.LogDirectory;
 import io.tidelog.library.LogOptions;
@@ -155,6 +156,8 @@ class LibraryIT {
       assertThatThrownBy(() -> log.append("k", "v"))
           .hasMessageContaining("transaction open at offset 0");
       assertThat(directory.log("orders").append("k", "v")).isZero();
+      assertThatThrownBy(() -> directory.log("orders", LogOptions.defaults().compacted()))
+          .hasMessageContaining("several partitions");
     }
     assertVerified();
   }
@@ -226,8 +229,9 @@ class LibraryIT {
       log.appendAll(
           List.of(NewRecord.of("a", "old"), NewRecord.of("a", "1"), NewRecord.of("b", "2")));
       log.compact();
-      log.cursor("reader").seek(2);
-      log.cursor("reader").commit();
+      Cursor reader = log.cursor("reader");
+      reader.seek(2);
+      reader.commit();
     }
     try (BrokerProcess tidelog = BrokerProcess.start(BrokerProcess.Options.of(data))) {
       assertThat(values(tidelog.bootstrap(), "orders")).containsExactly("1", "2");

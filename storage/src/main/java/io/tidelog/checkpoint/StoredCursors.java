@@ -92,7 +92,7 @@ public final class StoredCursors {
         line,
         found,
         expected,
-        "Restore the file, or delete it so that every cursor starts at the first record again.");
+        "Restore the file, or delete it and create every cursor again before any of them commits.");
   }
 
   /** Durably adds a cursor, or moves it. */

@@ -164,9 +164,8 @@ public record StoredOptions(SortedMap<Option, String> values) {
     if (has(Option.COMPRESSION)) {
       configs.put("compression.type", values.get(Option.COMPRESSION));
     }
-    if (has(Option.FSYNC)) {
-      boolean syncs = Boolean.parseBoolean(values.get(Option.FSYNC));
-      configs.put("tidelog.durability", syncs ? "fsync" : "page-cache");
+    if ("true".equals(values.get(Option.FSYNC))) { // The opposite must not outlive its option.
+      configs.put("tidelog.durability", "fsync");
     }
     return configs;
   }

@@ -16,35 +16,30 @@ import java.util.List;
  * uplink.commit();
  * }</pre>
  *
- * <p>For one thread at a time, except for {@link #name}, {@link #committed} and {@link #lag}.
+ * <p>Each object has its own position, which starts at the last commit. It is for one thread at a
+ * time, except for {@link #name}, {@link #committed}, {@link #lag} and {@link #missed}.
  */
 public final class Cursor {
   private static final int MAX_POLL_BYTES = 4 << 20;
 
-  private final String name;
+  private final CursorState state;
   private final Log log;
   private final Cursors cursors;
   private final Trimmer trimmer;
   private final Shared shared;
   private RecordReader reader;
-  private long missed;
-  private volatile long committed;
 
-  /** False after a commit has failed, because the file may then have either offset. */
-  private boolean isStored = true;
-
-  Cursor(String name, long offset, Log log, Cursors cursors, Trimmer trimmer, Shared shared) {
-    this.name = name;
+  Cursor(CursorState state, Log log, Cursors cursors, Trimmer trimmer, Shared shared) {
+    this.state = state;
     this.log = log;
     this.cursors = cursors;
     this.trimmer = trimmer;
     this.shared = shared;
-    this.reader = log.readFrom(offset);
-    this.committed = offset;
+    this.reader = log.readFrom(state.committed, this::miss);
   }
 
   public String name() {
-    return name;
+    return state.name;
   }
 
   /**
@@ -52,7 +47,7 @@ public final class Cursor {
    *
    * @return an empty list if no record is appended in time
    * @throws IOException if the next record cannot be read; see {@link #skipCorrupt}
-   * @throws IllegalStateException if the directory is closed, also during the wait
+   * @throws IllegalStateException if the cursor was deleted, or the directory is closed
    */
   public List<LogRecord> poll(int maxRecords, Duration timeout)
       throws IOException, InterruptedException {
@@ -60,14 +55,11 @@ public final class Cursor {
       throw new IllegalArgumentException(
           "Invalid number of records " + maxRecords + ": expected 1 or more.");
     }
+    cursors.requireExists(state);
     List<LogRecord> records = new ArrayList<>();
-    try {
-      reader.poll(timeout).ifPresent(records::add);
-      if (!records.isEmpty()) {
-        addAvailable(records, maxRecords);
-      }
-    } finally {
-      noteMissed();
+    reader.poll(timeout).ifPresent(records::add);
+    if (!records.isEmpty()) {
+      addAvailable(records, maxRecords);
     }
     return records;
   }
@@ -85,13 +77,12 @@ public final class Cursor {
     }
   }
 
-  private void noteMissed() {
-    long count = reader.takeMissed();
+  private void miss(long from, long to) {
+    long count = state.miss(from, to);
     if (count > 0) {
-      missed += count;
       shared.warn(
           "Cursor %s of %s has missed %d offsets, which were deleted before it read them."
-              .formatted(name, log, count));
+              .formatted(name(), log, count));
     }
   }
 
@@ -100,7 +91,7 @@ public final class Cursor {
    * A poll that passes such offsets also logs a warning. Compacted records do not count.
    */
   public long missed() {
-    return missed;
+    return state.missed();
   }
 
   /** Like {@link RecordReader#skipCorrupt}. */
@@ -129,49 +120,46 @@ public final class Cursor {
   public void commit(long offset) throws IOException {
     if (offset < 0 || offset > position()) {
       throw new IllegalArgumentException(
-          "Invalid offset %d for cursor %s: expected 0 to %d.".formatted(offset, name, position()));
+          "Invalid offset %d for cursor %s: expected 0 to %d."
+              .formatted(offset, name(), position()));
     }
-    if (!log.isCurrent(this)) {
-      throw new IllegalStateException("Cursor " + name + " was deleted.");
-    }
-    if (isStored && offset == committed) {
-      return;
-    }
-    isStored = false;
     try {
-      cursors.commit(name, offset);
+      cursors.commit(state, offset);
     } catch (LogClosedException e) {
       throw Log.failure(e);
     }
-    isStored = true;
-    committed = offset;
     trimmer.cursorsMoved();
   }
 
   /** The offset of the last commit. */
   public long committed() {
-    return committed;
+    return state.committed;
   }
 
   /**
-   * Moves the position without a commit. {@code seek(committed())} returns the uncommitted records
-   * again.
+   * Moves the position back to the last commit, so that the next poll repeats what came after it.
+   */
+  public void rewind() {
+    seek(committed());
+  }
+
+  /**
+   * Moves the position without a commit.
    *
    * @throws IllegalArgumentException if the offset is negative or beyond the end of the log
    */
   public void seek(long offset) {
-    noteMissed();
-    reader = log.readFrom(offset);
+    reader = log.readFrom(offset, this::miss);
   }
 
   /** The number of offsets that the log has from the last commit on. */
   public long lag() {
-    return Math.max(0, log.endOffset() - Math.max(committed, log.startOffset()));
+    return Math.max(0, log.endOffset() - Math.max(committed(), log.startOffset()));
   }
 
   /** The name, committed offset and lag, for people to read. */
   @Override
   public String toString() {
-    return "%s at %d, lag %d".formatted(name, committed, lag());
+    return "%s at %d, lag %d".formatted(name(), committed(), lag());
   }
 }

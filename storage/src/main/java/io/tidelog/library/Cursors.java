@@ -8,13 +8,13 @@ import io.tidelog.log.PartitionLog;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
-import java.util.function.BiConsumer;
 
 /**
  * The committed offsets of one log's cursors. Thread-safe. The invariants:
@@ -29,7 +29,7 @@ import java.util.function.BiConsumer;
 final class Cursors {
   private final PartitionLog log;
   private final StoredCursors file;
-  private final SortedMap<String, Long> committed = new ConcurrentSkipListMap<>();
+  private final SortedMap<String, CursorState> states = new ConcurrentSkipListMap<>();
 
   /** Commits and deletions of segments share it. Changing the set of cursors excludes them. */
   private final ReadWriteLock members = new ReentrantReadWriteLock();
@@ -64,33 +64,30 @@ final class Cursors {
                 .formatted(cursor.getKey(), log.topicPartition(), cursor.getValue(), end));
         file.move(cursor.getKey(), end);
       }
-      committed.put(cursor.getKey(), Math.min(end, cursor.getValue()));
+      states.put(
+          cursor.getKey(), new CursorState(cursor.getKey(), Math.min(end, cursor.getValue())));
     }
-    if (!committed.isEmpty()) {
+    if (!states.isEmpty()) {
       file.sync();
     }
   }
 
-  /** Visits each name and its offset, in order. Throws if the file is corrupt. */
-  void forEach(BiConsumer<String, Long> visitor) throws IOException {
-    Lock lock = lock(members.readLock());
-    try {
-      file.read();
-      committed.forEach(visitor);
-    } finally {
-      lock.unlock();
-    }
+  /** All cursors by name. Throws if the file is corrupt. */
+  List<CursorState> all() throws IOException {
+    Log.requireOpen(log);
+    file.read();
+    return List.copyOf(states.values());
   }
 
-  /** Durably creates a cursor at the log's start offset, unless it exists. Returns its offset. */
-  long getOrCreate(String name) throws IOException {
+  /** Durably creates a cursor at the log's start offset, unless it exists. */
+  CursorState getOrCreate(String name) throws IOException {
     requireValid(name);
     Lock lock = lock(members.writeLock());
     try {
-      if (!committed.containsKey(name)) {
+      if (!states.containsKey(name)) {
         create(name);
       }
-      return committed.get(name);
+      return states.get(name);
     } finally {
       lock.unlock();
     }
@@ -118,7 +115,7 @@ final class Cursors {
     long start = stored.getOrDefault(name, log.view().localStart());
     syncLogTo(start);
     file.add(name, start);
-    committed.put(name, start);
+    states.put(name, new CursorState(name, start));
   }
 
   /** Durably deletes a cursor, and returns whether it existed. */
@@ -128,7 +125,7 @@ final class Cursors {
       if (file.read().containsKey(name)) {
         file.remove(name);
       }
-      return committed.remove(name) != null;
+      return states.remove(name) != null;
     } finally {
       lock.unlock();
     }
@@ -138,26 +135,38 @@ final class Cursors {
    * Stores an offset with one sync. In a log that does not sync its appends, the records may need
    * that one, and a power cut can then take the cursor back.
    */
-  void commit(String name, long offset) throws IOException {
+  void commit(CursorState cursor, long offset) throws IOException {
     Lock lock = lock(members.readLock());
+    cursor.committing.lock();
     try {
-      if (!committed.containsKey(name)) {
-        throw new IllegalStateException("Cursor " + name + " was deleted.");
+      requireExists(cursor);
+      if (!cursor.isStored || offset != cursor.committed) {
+        cursor.isStored = false;
+        store(cursor.name, offset);
+        cursor.committed = offset;
+        cursor.isStored = true;
       }
-      boolean hasSynced = syncLogTo(offset);
-      BrokenInvariant.check(
-          offset <= log.syncedEnd(), "cursor <= synced end offset", offset, log.syncedEnd());
-      file.move(name, offset);
-      if (hasSynced
-          && offset > committed.get(name)
-          && log.settings().durability() == Durability.PAGE_CACHE) {
-        isDirty = true;
-      } else {
-        file.sync();
-      }
-      committed.put(name, offset);
     } finally {
+      cursor.committing.unlock();
       lock.unlock();
+    }
+  }
+
+  private void store(String name, long offset) throws IOException {
+    boolean hasSynced = syncLogTo(offset); // Then the offset is above every earlier one.
+    BrokenInvariant.check(
+        offset <= log.syncedEnd(), "cursor <= synced end offset", offset, log.syncedEnd());
+    file.move(name, offset);
+    if (hasSynced && log.settings().durability() == Durability.PAGE_CACHE) {
+      isDirty = true;
+    } else {
+      file.sync();
+    }
+  }
+
+  void requireExists(CursorState cursor) {
+    if (!cursor.equals(states.get(cursor.name))) {
+      throw new IllegalStateException("Cursor " + cursor.name + " was deleted.");
     }
   }
 
@@ -175,7 +184,7 @@ final class Cursors {
     Lock lock = members.writeLock();
     lock.lock();
     try {
-      if (isDirty && !committed.isEmpty()) {
+      if (isDirty && !states.isEmpty()) {
         file.sync();
       }
       isDirty = false;
@@ -186,7 +195,7 @@ final class Cursors {
 
   /** The offset that all cursors have passed; 0 if there is none. */
   long lowestCommitted() {
-    return committed.values().stream().mapToLong(Long::longValue).min().orElse(0);
+    return states.values().stream().mapToLong(cursor -> cursor.committed).min().orElse(0);
   }
 
   /** Deletes the segments that end at or below every cursor and a limit. */

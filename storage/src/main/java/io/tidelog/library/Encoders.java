@@ -75,7 +75,8 @@ final class Encoders implements AutoCloseable {
       try {
         writer.begin().packing(packing).append(0, null, null).finish();
       } catch (LinkageError missing) {
-        throw new IllegalArgumentException(missingCodec(missing), missing);
+        throw new IllegalArgumentException(
+            "Cannot compress a log: " + missingCodec(missing) + ".", missing);
       }
     }
 

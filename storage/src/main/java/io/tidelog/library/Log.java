@@ -8,14 +8,10 @@ import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;
 import java.io.IOException;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * An append-only sequence of records, each at its own offset. Thread-safe. After its directory is
@@ -34,7 +30,6 @@ public final class Log {
   private final Cursors offsets;
   private final Trimmer trimmer;
   private final LogWriter writer;
-  private final Map<String, Cursor> cursors = new ConcurrentHashMap<>();
 
   Log(PartitionLog log, Shared shared, Policy policy) throws IOException {
     this.log = log;
@@ -122,6 +117,7 @@ public final class Log {
    * @throws OffsetConflictException if the log ends elsewhere; nothing was written
    */
   public long appendAt(long offset, List<NewRecord> records) throws IOException {
+    checkOffset(offset, Long.MAX_VALUE);
     return writer.append(records, OptionalLong.of(offset));
   }
 
@@ -162,8 +158,12 @@ public final class Log {
    * @throws IllegalArgumentException if the offset is negative or beyond the end of the log
    */
   public RecordReader readFrom(long offset) {
+    return readFrom(offset, RecordReader.Deleted.IGNORED);
+  }
+
+  RecordReader readFrom(long offset, RecordReader.Deleted deleted) {
     checkOffset(offset, log.view().end());
-    return new RecordReader(log, waiter, offset);
+    return new RecordReader(log, waiter, offset, deleted);
   }
 
   /**
@@ -191,19 +191,15 @@ public final class Log {
   }
 
   /**
-   * Returns the cursor with this name. A new one begins at {@link #startOffset}, and is durable.
+   * Opens the cursor with this name at its last commit, or durably creates it at {@link
+   * #startOffset}. Keep the object: each call returns a new one, with a position of its own.
    *
    * @param name 1 to 200 bytes of UTF-8, without control characters
    * @throws IOException if the log has 1,000 cursors, or their file is corrupt
    */
   public Cursor cursor(String name) throws IOException {
-    Cursor known = cursors.get(name);
-    if (known != null) {
-      return known;
-    }
     try {
-      Cursor opened = new Cursor(name, offsets.getOrCreate(name), this, offsets, trimmer, shared);
-      return Objects.requireNonNullElse(cursors.putIfAbsent(name, opened), opened);
+      return open(offsets.getOrCreate(name));
     } catch (LogClosedException e) {
       throw failure(e);
     }
@@ -215,25 +211,18 @@ public final class Log {
    * @throws IOException if their file is corrupt
    */
   public List<Cursor> cursors() throws IOException {
-    List<Cursor> all = new ArrayList<>();
-    offsets.forEach(
-        (name, offset) ->
-            all.add(
-                cursors.computeIfAbsent(
-                    name, unused -> new Cursor(name, offset, this, offsets, trimmer, shared))));
-    return all;
+    return offsets.all().stream().map(this::open).toList();
+  }
+
+  private Cursor open(CursorState state) {
+    return new Cursor(state, this, offsets, trimmer, shared);
   }
 
   /** Durably deletes a cursor, and returns whether it existed. */
   public boolean deleteCursor(String name) throws IOException {
     boolean existed = offsets.delete(name);
-    cursors.remove(name);
     trimmer.cursorsMoved();
     return existed;
-  }
-
-  boolean isCurrent(Cursor cursor) {
-    return cursor.equals(cursors.get(cursor.name()));
   }
 
   /** Makes all records and commits so far durable. A log that syncs each append needs no flush. */
@@ -304,12 +293,23 @@ public final class Log {
     offsets.excluding(() -> shared.store().delete(log.topicPartition()));
   }
 
-  /** Syncs the pending appends and commits, before the store closes the log. */
+  /** Deletes what it may, for an append to any log that has found the disk full. */
+  void freeSpace() {
+    trimmer.trimNow();
+  }
+
+  /** The futures of its asynchronous appends. */
+  PendingAppends pending() {
+    return writer.pending();
+  }
+
+  /** Ends the appends, and syncs those that are pending, before the store closes the log. */
   void prepareClose() throws IOException {
     try {
       if (!log.isClosed()) {
-        writer.commitAll();
+        writer.close();
         offsets.flush();
+        trimmer.trimSealed(); // A short program would never reach the periodic retention.
       }
     } catch (LogClosedException failedMeanwhile) {
       // Closing the store reports it.

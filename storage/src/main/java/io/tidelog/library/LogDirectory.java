@@ -39,8 +39,8 @@ import java.util.random.RandomGenerator;
 
 /**
  * A directory of named logs in Kafka's format. It is locked while it is open. Afterwards {@code
- * tidelog serve} can serve each log as a topic. No record is deleted except by {@link
- * Log#deleteBefore}.
+ * tidelog serve} can serve each log as a topic. No record is deleted except by a log's {@link
+ * LogOptions} or by {@link Log#deleteBefore}.
  *
  * <pre>{@code
  * try (var directory = LogDirectory.open("data")) {
@@ -91,7 +91,12 @@ public final class LogDirectory implements Closeable {
     } catch (UncheckedIOException unreadableOptions) {
       throw unreadableOptions.getCause();
     }
-    this.shared = new Shared(store, new Encoders(), completionThreads());
+    this.shared =
+        new Shared(
+            store,
+            new Encoders(),
+            completionThreads(),
+            () -> logs.values().forEach(Log::freeSpace));
     try {
       for (PartitionLog log : store.partitions()) {
         if (!log.topicPartition().topic().startsWith(INTERNAL_PREFIX)) {
@@ -219,9 +224,13 @@ public final class LogDirectory implements Closeable {
   }
 
   private static void report(StoreEvents.Kind kind, String message) {
-    LOG.log(
-        kind == StoreEvents.Kind.DELETED ? System.Logger.Level.DEBUG : System.Logger.Level.WARNING,
-        message);
+    System.Logger.Level level =
+        switch (kind) {
+          // The caller of an append hears of a full disk, without the broker's words for it.
+          case DELETED, COMPACTED, FULL -> System.Logger.Level.DEBUG;
+          default -> System.Logger.Level.WARNING;
+        };
+    LOG.log(level, message);
   }
 
   /**
@@ -243,13 +252,19 @@ public final class LogDirectory implements Closeable {
    * that it already has too, and become topic configs when a broker serves the directory.
    *
    * @throws IllegalArgumentException if the codec's jar is missing, or the log is to be compacted
-   *     but has a record without a key
+   *     but has a record without a key, or a broker's topic has several partitions or a remote
+   *     store
    */
   public Log log(String name, LogOptions options) throws IOException {
     Optional<Log> found = find(name, 0);
     Policy current = found.map(Log::policy).orElse(withoutOptions);
     if (current.origin() instanceof Policy.Stored && current.options().equals(options.stored())) {
       return found.orElseThrow();
+    }
+    if (logs.containsKey(new TopicPartition(name, 1))) {
+      throw new IllegalArgumentException(
+          "Cannot set options for %s: it is a broker's topic with several partitions. Use tidelog configs set."
+              .formatted(name));
     }
     Policy wanted = Policy.of(options.stored(), new Policy.Stored(), durability);
     try (Encoders.Encoder encoder = shared.encoders().borrow()) {
@@ -366,10 +381,33 @@ public final class LogDirectory implements Closeable {
 
   /**
    * Makes all records durable and unlocks the directory. Readers that wait throw {@link
-   * IllegalStateException}. A second call has no effect.
+   * IllegalStateException}. It returns when the callbacks of all asynchronous appends have run,
+   * unless one of them is the caller. A second call has no effect.
    */
   @Override
-  public synchronized void close() throws IOException {
+  public void close() throws IOException {
+    try {
+      closeLogs();
+    } finally {
+      awaitCallbacks();
+    }
+  }
+
+  private void awaitCallbacks() {
+    List<PendingAppends> all = logs.values().stream().map(Log::pending).toList();
+    if (all.stream().anyMatch(PendingAppends::isInCallback)) {
+      return;
+    }
+    try {
+      for (PendingAppends appends : all) {
+        appends.awaitCallbacks();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private synchronized void closeLogs() throws IOException {
     isClosed = true;
     try (store) {
       for (Log log : logs.values()) {

@@ -8,11 +8,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * What a log keeps, and how it writes. Each method returns a new object, and throws {@link
- * IllegalArgumentException} for an invalid value or one that conflicts with another option.
+ * What a log keeps, and how it writes. Each option that deletes does so regardless of the others.
+ * Each method returns a new object, and throws {@link IllegalArgumentException} for an invalid
+ * value or one that conflicts with another option.
  *
  * <pre>{@code
- * directory.log("outbox", LogOptions.defaults().deleteWhenRead().rejectAbove(512 << 20));
+ * directory.log("outbox", LogOptions.defaults().deleteWhenRead().rejectAbove(512L << 20));
  * }</pre>
  */
 public final class LogOptions {

@@ -32,6 +32,9 @@ final class LogWriter {
   /** Changed under the lock. */
   private volatile Policy policy;
 
+  @GuardedBy("lock")
+  private boolean isClosed;
+
   LogWriter(PartitionLog log, Shared shared, OffsetWaiter waiter, Trimmer trimmer, Policy policy) {
     this.log = log;
     this.shared = shared;
@@ -111,6 +114,9 @@ final class LogWriter {
   @GuardedBy("lock")
   private Appended write(List<NewRecord> records) throws IOException {
     Log.requireOpen(log);
+    if (isClosed) {
+      throw new IllegalStateException(name() + " is closed");
+    }
     try (Encoders.Encoder encoder = shared.encoders().borrow()) {
       RecordBatch batch = encode(encoder, records);
       requireNoOpenTransaction();
@@ -122,7 +128,7 @@ final class LogWriter {
     } catch (LogFullException atItsCap) {
       throw atItsCap;
     } catch (NoRoomException | DiskFullException full) {
-      trimmer.trimNow();
+      shared.freeSpace().run();
       throw new LogFullException(
           "Cannot append to %s: the disk of %s is full. Delete records or other files."
               .formatted(name(), log.directory().getParent()));
@@ -151,7 +157,7 @@ final class LogWriter {
   }
 
   /** Retention normally runs in the background, a segment before the log reaches its cap. */
-  private void makeSpace(int batchBytes) throws LogFullException {
+  private void makeSpace(int batchBytes) throws IOException {
     long capBytes = policy.capBytes();
     long freeBytes = capBytes - log.sizeBytes();
     if (batchBytes > capBytes) {
@@ -162,6 +168,7 @@ final class LogWriter {
       trimmer.trimNow();
       if (policy.options().has(Option.REJECT_ABOVE_BYTES)
           && batchBytes > capBytes - log.sizeBytes()) {
+        trimmer.compactSoon();
         throw new LogFullException(
             cannotAppend("it has reached its size cap of %d bytes".formatted(capBytes)));
       }
@@ -203,7 +210,7 @@ final class LogWriter {
 
   /** Compaction would delete a record that has no key. */
   private void requireKeys() throws IOException {
-    RecordReader reader = new RecordReader(log, waiter, 0);
+    RecordReader reader = new RecordReader(log, waiter, 0, RecordReader.Deleted.IGNORED);
     while (reader.fill()) {
       LogRecord record = reader.remove();
       if (record.key() == null) {
@@ -214,10 +221,25 @@ final class LogWriter {
     }
   }
 
+  PendingAppends pending() {
+    return pending;
+  }
+
+  /** Rejects all later appends, so that none is stored after it has failed. */
+  void close() throws IOException {
+    lock.lock();
+    try {
+      isClosed = true;
+    } finally {
+      lock.unlock();
+    }
+    commitAll();
+  }
+
   /** Syncs the appends that wait for it, on the caller's thread. */
   void commitAll() throws IOException {
     try {
-      if (log.awaitsSync()) {
+      if (log.view().highWatermark() < log.view().end()) {
         log.syncAndCommit();
       }
     } finally {

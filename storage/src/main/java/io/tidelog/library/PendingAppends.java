@@ -44,7 +44,24 @@ final class PendingAppends implements LogListener {
   void awaitPlace() throws InterruptedException {
     lock.lock();
     try {
-      while (queue.size() >= Log.MAX_PENDING_APPENDS && !completing.isHeldByCurrentThread()) {
+      while (queue.size() >= Log.MAX_PENDING_APPENDS && !isInCallback()) {
+        shrunk.await();
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Whether the current thread runs a callback of this log. */
+  boolean isInCallback() {
+    return completing.isHeldByCurrentThread();
+  }
+
+  /** For a closed log: waits until all callbacks have run. */
+  void awaitCallbacks() throws InterruptedException {
+    lock.lock();
+    try {
+      while (hasCompleter) {
         shrunk.await();
       }
     } finally {

@@ -47,7 +47,9 @@ record Policy(
    */
   static Policy of(StoredOptions options, Origin origin, Durability durability) {
     Map<String, String> values = new HashMap<>(options.topicConfigs());
-    values.putIfAbsent("tidelog.durability", durability.name());
+    String syncs =
+        options.values().getOrDefault(Option.FSYNC, "" + (durability == Durability.FSYNC));
+    values.put("tidelog.durability", Boolean.parseBoolean(syncs) ? "fsync" : "page-cache");
     values.put("segment.bytes", Long.toString(options.segmentBytes()));
     values.put("max.message.bytes", Integer.toString(Log.MAX_APPEND_BYTES));
     values.put("producer.id.expiration.ms", Integer.toString(Integer.MAX_VALUE));

@@ -44,6 +44,7 @@ public final class RecordReader implements Iterable<LogRecord> {
 
   private final PartitionLog log;
   private final OffsetWaiter waiter;
+  private final Deleted deleted;
   private final Queue<LogRecord> buffered = new ArrayDeque<>();
   private long bufferedBytes;
 
@@ -54,7 +55,14 @@ public final class RecordReader implements Iterable<LogRecord> {
   private boolean isFirstRead = true;
 
   private int readBytes = SECOND_READ_BYTES;
-  private long missed;
+
+  /** Hears of the deleted offsets that a reader passes. */
+  @FunctionalInterface
+  interface Deleted {
+    Deleted IGNORED = (from, to) -> {};
+
+    void passed(long from, long to);
+  }
 
   /** A batch that cannot be decoded. */
   private static final class InvalidBatch extends IOException {
@@ -68,7 +76,8 @@ public final class RecordReader implements Iterable<LogRecord> {
     }
   }
 
-  RecordReader(PartitionLog log, OffsetWaiter waiter, long offset) {
+  RecordReader(PartitionLog log, OffsetWaiter waiter, long offset, Deleted deleted) {
+    this.deleted = deleted;
     this.log = log;
     this.waiter = waiter;
     this.readTo = offset;
@@ -148,13 +157,6 @@ public final class RecordReader implements Iterable<LogRecord> {
     return skipped;
   }
 
-  /** The deleted offsets that were passed since the last call. */
-  long takeMissed() {
-    long count = missed;
-    missed = 0;
-    return count;
-  }
-
   /** Removes the record that {@link #fill} has found. */
   LogRecord remove() {
     return buffered.remove();
@@ -179,8 +181,10 @@ public final class RecordReader implements Iterable<LogRecord> {
   /** Returns false at the end of the log. */
   private boolean read() throws IOException {
     long start = log.view().localStart();
-    missed += Math.max(0, start - readTo);
-    readTo = Math.max(readTo, start);
+    if (readTo < start) {
+      deleted.passed(readTo, start);
+      readTo = start;
+    }
     long stable = log.view().stable();
     LogSlice slice;
     try {

@@ -11,8 +11,9 @@ import java.util.concurrent.Executor;
  * @param store the engine
  * @param encoders build the batches
  * @param completions runs the user's code that waits for an append; it may block
+ * @param freeSpace makes every log delete what it may
  */
-record Shared(LogStore store, Encoders encoders, Executor completions) {
+record Shared(LogStore store, Encoders encoders, Executor completions, Runnable freeSpace) {
   Disk disk() {
     return store.surroundings().disk();
   }

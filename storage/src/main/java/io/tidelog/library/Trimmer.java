@@ -7,6 +7,7 @@ import io.tidelog.log.SegmentInfo;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Deletes segments of one log ahead of the store's periodic retention: those that its options no
@@ -17,6 +18,10 @@ final class Trimmer {
   private final Shared shared;
   private final Cursors cursors;
   private final AtomicBoolean isQueued = new AtomicBoolean();
+
+  /** The end offset at the last {@link #compactSoon}. */
+  private final AtomicLong compactedTo = new AtomicLong();
+
   private volatile boolean deletesWhenRead;
 
   Trimmer(PartitionLog log, Shared shared, Cursors cursors, boolean deletesWhenRead) {
@@ -48,13 +53,26 @@ final class Trimmer {
       shared.inBackground(
           () -> {
             isQueued.set(false);
-            List<SegmentInfo> segments = log.segmentInfos();
-            trimBelow(segments.get(segments.size() - 1).baseOffset());
+            trimSealed();
           });
     }
   }
 
-  /** For an append that lacks space: also deletes the active segment, if it has been read. */
+  void trimSealed() {
+    List<SegmentInfo> segments = log.segmentInfos();
+    trimBelow(segments.get(segments.size() - 1).baseOffset());
+  }
+
+  /** A log at its cap cannot wait until half of it is dirty. */
+  void compactSoon() throws IOException {
+    long end = log.view().end();
+    if (log.settings().compacts() && compactedTo.getAndSet(end) != end) {
+      log.rollIfNotEmpty();
+      shared.store().compactor().compact(log.topicPartition());
+    }
+  }
+
+  /** For an append that lacks space: also deletes the active segment, if it is read or deleted. */
   void trimNow() {
     trimBelow(Long.MAX_VALUE);
   }
@@ -65,14 +83,16 @@ final class Trimmer {
     LogView view = log.view();
     boolean isAllRead = read >= view.end() && view.sizeBytes() > 0;
     try {
-      if (deletesWhenRead && (isAllRead || hasSealedSegmentBelow(read))) {
+      if (Math.min(limit, view.start()) >= view.end() && view.sizeBytes() > 0) {
+        log.dropSegmentsBelow(view.end());
+      } else if (deletesWhenRead && (isAllRead || hasSealedSegmentBelow(read))) {
         cursors.deleteReadSegments(limit);
       }
     } catch (LogClosedException closedMeanwhile) {
       // The next commit after opening deletes them.
     } catch (IOException e) {
       shared.warn(
-          "Deleting the read records of %s failed, and the next commit retries it: %s"
+          "Deleting the read records of %s failed and will be retried: %s"
               .formatted(log.topicPartition(), e.getMessage()));
     }
   }

@@ -329,7 +329,7 @@ public enum FindingKind {
   CURSORS_UNREADABLE(
       Severity.DAMAGE,
       "log-cursors is corrupt, so the library opens no cursor of this log and deletes no read record",
-      "restore the file, or delete it so that every cursor starts at the first record again"),
+      "restore the file, or delete it and create every cursor again before any of them commits"),
   REPLICAS_DIFFER(
       Severity.DAMAGE,
       "two replicas of a partition have different batches below their high watermarks",

@@ -15,7 +15,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -117,6 +119,30 @@ class AppendTest {
                   }
                 });
     assertThat(second.get()).isEqualTo(1);
+  }
+
+  @Test
+  void closing_stores_exactly_the_appends_that_succeed_and_waits_for_their_callbacks()
+      throws Exception {
+    AtomicLong succeeded = new AtomicLong();
+    for (int round = 0; round < 10; round++) {
+      LogDirectory directory = LogDirectory.open(data);
+      Log log = directory.log("log");
+      assertThat(log.endOffset()).isEqualTo(succeeded.get());
+      CountDownLatch running = new CountDownLatch(100);
+      FutureTask<Void> writer =
+          new FutureTask<>(
+              () -> {
+                while (true) {
+                  var unused = log.appendAsync(RECORD).thenRun(succeeded::incrementAndGet);
+                  running.countDown();
+                }
+              });
+      new Thread(writer).start();
+      running.await();
+      directory.close();
+      assertThatThrownBy(writer::get).hasCauseInstanceOf(IllegalStateException.class);
+    }
   }
 
   @Test

@@ -53,7 +53,8 @@ class CursorTest {
     Cursor first = log.cursor("b");
     assertThat(poll(first, 2)).containsExactly(0L, 1L);
     first.commit();
-    assertThat(poll(log.cursor("b"), 9)).containsExactly(2L, 3L, 4L);
+    assertThat(poll(first, 9)).containsExactly(2L, 3L, 4L);
+    assertThat(poll(log.cursor("b"), 9)).as("a restarted worker").containsExactly(2L, 3L, 4L);
     assertThat(poll(first, 9)).isEmpty();
     first.commit(3);
     first.seek(1);
@@ -126,13 +127,27 @@ class CursorTest {
   }
 
   @Test
+  void a_log_that_was_read_frees_a_full_disk_for_another() throws Exception {
+    Cursor cursor = filled(LogOptions.defaults().deleteWhenRead(), 200).cursor("c");
+    Log other = library.directory.log("other");
+    poll(cursor, 500);
+    cursor.commit();
+    library.disk.limitSpace(0);
+    assertThatThrownBy(() -> other.append("k", "v")).isInstanceOf(LogFullException.class);
+    library.background.advanceMs(2000);
+    assertThat(other.append("k", "v")).isZero();
+  }
+
+  @Test
   void a_cursor_is_told_how_many_offsets_it_has_missed() throws Exception {
     Log log = filled(LogOptions.defaults(), 5);
     Cursor cursor = log.cursor("c");
     log.deleteBefore(3);
     assertThat(cursor.lag()).isEqualTo(2);
     assertThat(poll(cursor, 9)).containsExactly(3L, 4L);
-    assertThat(cursor.missed()).isEqualTo(3);
+    cursor.rewind();
+    assertThat(poll(cursor, 9)).containsExactly(3L, 4L);
+    assertThat(log.cursor("c").missed()).isEqualTo(3);
     assertThat(library.warnings).singleElement().asString().contains("has missed 3 offsets");
   }
 
@@ -197,7 +212,7 @@ class CursorTest {
     library.background.advanceMs(60_000);
     assertThat(library.warnings).anyMatch(warning -> warning.contains("log-cursors line 1"));
     assertThatThrownBy(() -> log.cursor("other")).hasMessageContaining("log-cursors line 1");
-    assertThatThrownBy(log::cursors).hasMessageContaining("delete it so that every cursor");
+    assertThatThrownBy(log::cursors).hasMessageContaining("create every cursor again");
     assertThat(log.append("k", "v")).isEqualTo(7);
     library.close();
     library.disk.delete(FILE);

@@ -65,7 +65,9 @@ final class LibraryModel {
     final Set<Long> stored = new HashSet<>(Set.of(ABSENT));
 
     long committed = ABSENT;
+    long missedTo;
     long position;
+    Cursor open;
 
     void isDurable() {
       stored.retainAll(Set.of(committed));
@@ -151,6 +153,7 @@ final class LibraryModel {
         for (Cursor cursor : log.cursors()) {
           assertThat(cursor.committed()).isEqualTo(readers.get(cursor.name()).committed);
           readers.get(cursor.name()).position = cursor.committed();
+          readers.get(cursor.name()).open = cursor;
         }
       }
       case POWER_CUT -> recover(library.disk.crash(number));
@@ -198,10 +201,10 @@ final class LibraryModel {
     if (reader.committed == ABSENT) {
       reader.position = log.startOffset();
       mayCommit(reader, reader.position);
-      log.cursor(name);
+      reader.open = log.cursor(name);
       reader.isDurable();
     }
-    return log.cursor(name);
+    return reader.open;
   }
 
   private void poll(String name, int count) throws Exception {
@@ -215,9 +218,12 @@ final class LibraryModel {
     assertThat(records.size() == count || cursor.position() == log.endOffset()).isTrue();
     long deleted = 0;
     for (long offset = reader.position; offset < cursor.position(); offset++) {
-      if (!returned.contains(offset) && !isReplaced(offset)) {
+      if (!returned.contains(offset) && isReplaced(offset) && offset < log.startOffset()) {
+        reader.missedTo = Math.max(reader.missedTo, offset + 1);
+      } else if (!returned.contains(offset) && !isReplaced(offset)) {
         assertThat(offset).as("a skipped offset").isLessThan(log.startOffset());
-        deleted++;
+        deleted += offset >= Math.max(reader.committed, reader.missedTo) ? 1 : 0;
+        reader.missedTo = Math.max(reader.missedTo, offset + 1);
       }
     }
     assertThat(cursor.missed() - missedBefore)
@@ -278,6 +284,7 @@ final class LibraryModel {
     Map<String, Long> found = new TreeMap<>();
     log.cursors().forEach(cursor -> found.put(cursor.name(), cursor.committed()));
     assertThat(readers.keySet()).containsAll(found.keySet());
+    log.cursors().forEach(cursor -> readers.get(cursor.name()).open = cursor);
     readers.forEach(
         (name, reader) -> {
           reader.committed = found.getOrDefault(name, ABSENT);

@@ -87,6 +87,32 @@ class LogOptionsTest {
   }
 
   @Test
+  void a_log_at_its_cap_frees_what_is_deleted_or_replaced() throws IOException {
+    Log plain = library.directory.log("plain", NONE.rejectAbove(CAP));
+    plain.deleteBefore(plain.append(null, new byte[CAP - 100]) + 1);
+    assertThat(plain.append(null, new byte[CAP - 100])).isEqualTo(1);
+
+    Log table = library.directory.log("table", NONE.rejectAbove(CAP).compacted());
+    for (int i = 0; i < 200; i++) {
+      NewRecord row = NewRecord.of("k" + i % 45, "v".repeat(1000));
+      try {
+        table.append(row);
+      } catch (LogFullException full) {
+        library.background.runDue();
+        table.append(row);
+      }
+    }
+    assertThat(table.endOffset()).isEqualTo(200);
+  }
+
+  @Test
+  void a_program_that_runs_only_briefly_deletes_old_records_too() throws IOException {
+    library.directory.log("log", NONE.keepFor(Duration.ofSeconds(1))).append("k", "v");
+    library.clock.advanceMs(2000);
+    assertThat(library.reopen().log("log").readFrom(0)).isEmpty();
+  }
+
+  @Test
   void compacting_now_leaves_the_last_record_of_each_key(@TempDir Path data) throws Exception {
     try (LogDirectory directory = LogDirectory.open(data)) {
       Log log = directory.log("table", NONE.compacted().fsync(false));

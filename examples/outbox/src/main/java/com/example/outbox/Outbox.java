@@ -28,7 +28,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  */
 public final class Outbox {
   private static final LogOptions OPTIONS =
-      LogOptions.defaults().deleteWhenRead().rejectAbove(512 << 20);
+      LogOptions.defaults().deleteWhenRead().rejectAbove(512L << 20);
 
   private final Cursor uplink;
   private final String servers;
@@ -72,7 +72,7 @@ public final class Outbox {
           uplink.commit();
         } catch (ExecutionException rejected) {
           System.err.println("Forwarding failed and will be retried: " + rejected.getCause());
-          uplink.seek(uplink.committed());
+          uplink.rewind();
           LockSupport.parkNanos(Duration.ofSeconds(1).toNanos());
         }
       }
