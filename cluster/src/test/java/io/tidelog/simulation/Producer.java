@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.header.Header;
@@ -116,8 +117,8 @@ abstract class Producer extends Client {
     boolean mayBeWritten;
 
     /**
-     * Whether a later batch went to another broker before the partition knew the producer. That
-     * broker cannot know of this one.
+     * Whether a later batch was on another connection before the partition knew the producer. The
+     * broker cannot order the two.
      */
     boolean mayBeOvertaken;
 
@@ -286,21 +287,16 @@ abstract class Producer extends Client {
     batch.isInFlight = true;
     batch.connection = connection;
     batch.request = ++lane.requests;
-    if (!knownTo.contains(partition)
-        && (transactionalId == null || library == Library.LIBRDKAFKA)) {
-      for (Batch earlier : lane.batches.subList(0, lane.batches.indexOf(batch))) {
-        if (earlier.connection != connection) {
-          earlier.mayBeOvertaken = true;
-          partition.sentAsUnknown.addAll(earlier.values());
-        }
-      }
-    }
+    mayOvertake(lane, batch, earlier -> earlier.connection != connection);
     int lostTails = partition.lostTails;
     connection.send(
         request,
         library.produceVersion,
         response -> {
           batch.isInFlight = false;
+          if (response == null && lane.batches.contains(batch)) {
+            mayOvertake(lane, batch, earlier -> true); // Its request may still arrive.
+          }
           if (lanes.get(partition) == lane) {
             PartitionProduceResponse result =
                 response instanceof ProduceResponseData data && lostTails == partition.lostTails
@@ -312,6 +308,18 @@ abstract class Producer extends Client {
         });
     if (connection.inFlight() == MAX_IN_FLIGHT) {
       events.count("five batches in flight");
+    }
+  }
+
+  private void mayOvertake(Lane lane, Batch batch, Predicate<Batch> isOnOtherConnection) {
+    if (!knownTo.contains(lane.partition)
+        && (transactionalId == null || library == Library.LIBRDKAFKA)) {
+      for (Batch earlier : lane.batches.subList(0, lane.batches.indexOf(batch))) {
+        if (isOnOtherConnection.test(earlier)) {
+          earlier.mayBeOvertaken = true;
+          lane.partition.sentAsUnknown.addAll(earlier.values());
+        }
+      }
     }
   }
 

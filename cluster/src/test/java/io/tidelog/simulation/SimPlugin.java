@@ -27,6 +27,7 @@ public final class SimPlugin implements RemoteStorageManager {
   @Override
   public Optional<CustomMetadata> copyLogSegmentData(
       RemoteLogSegmentMetadata segment, LogSegmentData files) throws RemoteStorageException {
+    workload.uploading(segment);
     if (workload.flaw == TierFlaw.CONFIRMS_A_FAILED_UPLOAD) {
       try {
         return real.copyLogSegmentData(segment, files);

@@ -8,7 +8,9 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -23,6 +25,7 @@ final class SimStore implements ObjectStore {
   static final int MAX_LATE_MS = 1000;
 
   final NavigableMap<String, byte[]> objects = new TreeMap<>();
+  final Map<String, Long> putMs = new HashMap<>();
   boolean isFlaky;
   long downUntilMs;
 
@@ -49,7 +52,11 @@ final class SimStore implements ObjectStore {
           part.get(copy);
           bytes.writeBytes(copy);
         });
-    change(() -> objects.put(key, bytes.toByteArray()));
+    change(
+        () -> {
+          objects.put(key, bytes.toByteArray());
+          putMs.put(key, events.nowMs());
+        });
   }
 
   @Override

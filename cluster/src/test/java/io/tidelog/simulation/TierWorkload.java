@@ -8,10 +8,13 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.metadata.RemoveTopicRecord;
@@ -41,6 +44,8 @@ final class TierWorkload implements Workload {
 
   private final Events events;
   private final Scenario.TopicPlan topic;
+  private final Map<Uuid, BooleanSupplier> hasUploaderEnded = new HashMap<>();
+  private final Map<Uuid, Long> deletedMs = new HashMap<>();
   private History history;
 
   private TierWorkload(Simulation sim) {
@@ -136,8 +141,33 @@ final class TierWorkload implements Workload {
     }
   }
 
+  void uploading(RemoteLogSegmentMetadata segment) {
+    Machine uploader = sim.machine(segment.brokerId());
+    BrokerProcess process = uploader.process;
+    hasUploaderEnded.put(
+        segment.remoteLogSegmentId().id(), () -> !Objects.equals(uploader.process, process));
+  }
+
+  /**
+   * An upload that outlasts the delay of its deletion is announced again by its broker. If that
+   * process ends first, the objects are orphans, which {@code verify} reports to an operator.
+   */
+  private void removeOrphans() {
+    deletedMs.forEach(
+        (id, atMs) -> {
+          if (hasUploaderEnded.getOrDefault(id, () -> false).getAsBoolean()
+              && store
+                  .objects
+                  .keySet()
+                  .removeIf(key -> key.contains(id.toString()) && store.putMs.get(key) > atMs)) {
+            events.count("orphan of an ended upload");
+          }
+        });
+  }
+
   /** A broker deletes the objects of a segment. */
   void deleting(RemoteLogSegmentMetadata segment) {
+    deletedMs.put(segment.remoteLogSegmentId().id(), events.nowMs());
     boolean isOwnUpload = segment.state() == RemoteLogSegmentState.COPY_SEGMENT_STARTED;
     events.check(
         isOwnUpload || events.clock.millis() - segment.eventTimestampMs() >= DELETE_DELAY_MS,
@@ -153,6 +183,7 @@ final class TierWorkload implements Workload {
     awaitUploads();
     loseLogs();
     awaitUploads();
+    removeOrphans();
     sim.await(
         () ->
             "the deletion of unreadable segments: " + leaderStats() + " " + store.objects.keySet(),
