@@ -66,10 +66,16 @@ public final class EndSearch {
     final Deque<EpochEnd> ends = new ArrayDeque<>();
 
     long highWatermark;
+    long logStartOffset;
     boolean guessesEpochs;
 
     Probe(int id) {
       this.id = id;
+    }
+
+    /** Whether it has deleted all its records, and with them their epochs. */
+    boolean isEmpty() {
+      return !ends.isEmpty() && ends.getLast().endOffset() <= logStartOffset;
     }
   }
 
@@ -91,13 +97,19 @@ public final class EndSearch {
   /** The latest high watermark of the continuations. */
   private EpochEnd committed;
 
-  /** The highest high watermark of a replica that may have lost its leader epochs too. */
+  /** The highest high watermark of a replica that has lost or deleted its leader epochs too. */
   private long lostEnd;
 
   /** The highest high watermark of the other logs that have all of this one. */
   private long confirmedTo;
 
   private final List<Probe> diverged = new ArrayList<>();
+
+  /**
+   * Empty logs that end later. Their epochs are guesses, which would contradict a replica that has
+   * the lost tail.
+   */
+  private final List<Probe> empty = new ArrayList<>();
 
   /**
    * @param leaderEpoch the one in which the replica was elected
@@ -119,7 +131,15 @@ public final class EndSearch {
     for (int id : others) {
       asked = asked.thenCompose(done -> walk(new Probe(id), leaderEpoch - 1));
     }
-    return asked.thenApply(done -> List.copyOf(silent));
+    return asked.thenApply(
+        done -> {
+          if (continuations.isEmpty()) {
+            empty.forEach(this::consider);
+          }
+          // Such a replica would skip new records below its start offset.
+          empty.forEach(probe -> lostEnd = Math.max(lostEnd, probe.logStartOffset));
+          return List.copyOf(silent);
+        });
   }
 
   /** Those of the silent replicas that may respond the next time, unlike one with a failed disk. */
@@ -134,7 +154,11 @@ public final class EndSearch {
           .endOfEpoch(probe.id, epoch)
           .thenCompose(response -> walk(probe, nextEpoch(probe, epoch, response)));
     }
-    consider(probe);
+    if (isUndamaged() && probe.isEmpty() && probe.logStartOffset > base) {
+      empty.add(probe);
+    } else {
+      consider(probe);
+    }
     return CompletableFuture.completedFuture(null);
   }
 
@@ -152,6 +176,7 @@ public final class EndSearch {
       ends.clear();
       return -1;
     }
+    probe.logStartOffset = response.logStartOffset();
     if (LostRangeTag.of(response) == null) {
       probe.highWatermark = response.highWatermark();
     } else {

@@ -19,6 +19,7 @@ import io.tidelog.segment.CorruptLogException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.OptionalLong;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -49,6 +50,12 @@ public final class Follower {
    * the log is not stale. The log may have their last valid copy, so it is deleted only afterwards.
    */
   private long checkedTo = -1;
+
+  /**
+   * Where the log has diverged, if it cannot be truncated there. It is then checked up to that
+   * offset and deleted, like a stale one.
+   */
+  private OptionalLong divergedAt = OptionalLong.empty();
 
   /** Whether the log has reached the leader's end, which {@link #sync} has yet to record. */
   private boolean hasFoundEnd;
@@ -266,7 +273,9 @@ public final class Follower {
     if (isChecking()) {
       if (records != null && records.hasRemaining()) {
         checkedTo = Math.max(fetchOffset, CompactedCopy.validEnd(records));
-        return checkedTo > fetchOffset ? Next.FETCH : noBatchAt(fetchOffset);
+        return checkedTo > fetchOffset
+            ? afterCheck(LostRangeTag.of(response) != null)
+            : noBatchAt(fetchOffset);
       }
       return Next.FETCH;
     }
@@ -377,6 +386,7 @@ public final class Follower {
         log.view().end(),
         reason);
     log.replica().restartAt(leaderEpoch, leaderStart);
+    divergedAt = OptionalLong.empty();
     return Next.FETCH;
   }
 
@@ -405,7 +415,7 @@ public final class Follower {
         && isChecking()
         && lacking.end() > position()) {
       checkedTo = lacking.end();
-      return Next.FETCH;
+      return afterCheck(false);
     }
     long end = log.view().end();
     if (error == Errors.CORRUPT_MESSAGE
@@ -435,8 +445,8 @@ public final class Follower {
     if (offset < leaders.endOffset()) {
       log.losses().willReplaceFrom(offset); // Records of an earlier epoch return in their place.
     }
-    truncate(offset, "the leader ends epoch " + leaders.epoch() + " at " + leaders.endOffset());
-    return Next.FETCH;
+    return truncate(
+        offset, "the leader ends epoch " + leaders.epoch() + " at " + leaders.endOffset());
   }
 
   private void followStart(long leaderStart) throws IOException {
@@ -463,7 +473,7 @@ public final class Follower {
       return backOff("the leader did not report its offsets");
     }
     if (leaderEnd < position) {
-      truncate(leaderEnd, "the leader's log ends there");
+      return truncate(leaderEnd, "the leader's log ends there");
     } else if (leaderStart >= log.view().end() && leaderStart > position) {
       return restartAt(leaderStart, "the leader has deleted the next records");
     } else if (leaderStart > position) { // The leader has deleted the lost range.
@@ -474,7 +484,7 @@ public final class Follower {
           "the leader has offsets %d to %d, but sent nothing for offset %d in epoch %d"
               .formatted(leaderStart, leaderEnd, position, lastFetchedEpoch()));
     }
-    return Next.FETCH;
+    return afterCheck(false);
   }
 
   /** Continues after {@link Next#ASK_REMOTE}. */
@@ -497,7 +507,37 @@ public final class Follower {
         });
   }
 
-  private void truncate(long offset, String reason) throws IOException {
+  /**
+   * Deletes a diverged log that has been checked. No fetch reaches the divergence, or the leader
+   * could take this replica for caught up.
+   *
+   * @param leaderLacksOffsets whether the leader has yet to ask this replica for a lost range
+   */
+  private Next afterCheck(boolean leaderLacksOffsets) throws IOException {
+    if (divergedAt.isEmpty() || unchecked() < divergedAt.getAsLong()) {
+      return Next.FETCH;
+    }
+    if ((leaderLacksOffsets || isInIsr) && log.view().start() < divergedAt.getAsLong()) {
+      checkedTo = 0;
+      return backOff("its log has diverged, but may have offsets that the leader needs");
+    }
+    LOG.warn(
+        "{}: the partition has lost its committed records from offset {} on, and compaction has removed earlier ones in their favor. The log is deleted and copied again.",
+        log.topicPartition(),
+        divergedAt.getAsLong());
+    log.replica().restartAt(leaderEpoch, Math.min(log.view().start(), divergedAt.getAsLong()));
+    divergedAt = OptionalLong.empty();
+    checkedTo = -1;
+    return Next.FETCH;
+  }
+
+  private Next truncate(long offset, String reason) throws IOException {
+    if (log.replica().compactedCopy().dependsOn(offset)) {
+      divergedAt = OptionalLong.of(offset);
+      checkedTo = 0;
+      return Next.FETCH;
+    }
+    divergedAt = OptionalLong.empty();
     LogView before = log.view();
     log.replica().truncateAsFollower(leaderEpoch, offset);
     String line =
@@ -513,6 +553,7 @@ public final class Follower {
     } else {
       LOG.info("{}", line);
     }
+    return Next.FETCH;
   }
 
   private Next backOff(String reason) {

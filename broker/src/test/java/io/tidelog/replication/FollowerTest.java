@@ -196,6 +196,27 @@ class FollowerTest {
     }
   }
 
+  @Test
+  void a_log_that_has_compacted_for_a_lost_tail_is_checked_and_copied_again() throws IOException {
+    followCompacted();
+    for (long offset : new long[] {0, 2, 3, 4}) {
+      assertThat(copy(offset)).isEqualTo(offset + 1);
+    }
+    log.rollIfNotEmpty();
+    FetchResponseData.PartitionData diverging = new FetchResponseData.PartitionData();
+    diverging.divergingEpoch().setEpoch(1).setEndOffset(3);
+
+    follower.onFetch(follower.fetchOffset(), diverging);
+
+    for (long offset : new long[] {0, 2}) {
+      assertThat(log.view().end()).isEqualTo(5);
+      assertThat(follower.fetchOffset()).isLessThanOrEqualTo(offset);
+      follower.onFetch(follower.fetchOffset(), response(batch(offset, 1)));
+    }
+    assertThat(log.view().end()).isZero();
+    assertThat(copy(0)).isEqualTo(1);
+  }
+
   private void followCompacted() throws IOException {
     follower.close();
     Map<String, String> configs =

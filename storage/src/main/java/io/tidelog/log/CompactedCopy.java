@@ -72,6 +72,18 @@ public final class CompactedCopy {
     return false;
   }
 
+  /**
+   * Whether compaction may have removed earlier records in favor of those from this offset on.
+   * Truncating there would leave their keys without a value that the other replicas still have.
+   */
+  public boolean dependsOn(long offset) {
+    LogView view = log.view();
+    return log.settings().compacts()
+        && log.surroundings().host().allowsGaps(log)
+        && offset > view.start()
+        && offset < Math.min(view.highWatermark(), view.active().baseOffset());
+  }
+
   /** The log is deleted because it is stale. */
   public void restarted() {
     restarts = restarts + 1;

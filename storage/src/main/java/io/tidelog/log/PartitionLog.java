@@ -2045,7 +2045,11 @@ public final class PartitionLog implements Appender {
     List<Segment> pinned = new ArrayList<>();
     flushLock.lock();
     try {
-      indexOfRange(openView(), range);
+      LogView now = openView();
+      int rangeEnd = indexOfRange(now, range) + range.size();
+      if (replicaHost != null) { // CompactedCopy#dependsOn needs it after a crash.
+        replicaHost.saveHighWatermark(this, now.segment(rangeEnd).baseOffset());
+      }
       // A lost marker has counted as an abort, even if it has been restored since.
       if (awaitsRestore() || restores != restores()) {
         throw new LogChangedException(topicPartition() + " has lost offsets");

@@ -16,6 +16,9 @@ public interface ReplicaHost {
   /** Makes the durable high watermark at most the log's own. */
   void lowerSavedHighWatermark(PartitionLog log) throws IOException;
 
+  /** Makes the checkpoint have a high watermark of at least this offset. */
+  void saveHighWatermark(PartitionLog log, long atLeast) throws IOException;
+
   /** Runs short work that clients wait for, on another thread. */
   void execute(Runnable work);
 }

@@ -383,6 +383,10 @@ final class DataDirectory implements Closeable {
     highWatermarks.saveUnlessBetween(log.topicPartition(), 0, log.view().highWatermark());
   }
 
+  synchronized void saveHighWatermarkOf(PartitionLog log, long atLeast) throws IOException {
+    highWatermarks.saveUnlessBetween(log.topicPartition(), atLeast, Long.MAX_VALUE);
+  }
+
   /** Writes the recovery points and the high watermarks, each only if it has changed. */
   synchronized void saveReplicaOffsets() throws IOException {
     recoveryPoints.saveIfChanged();

@@ -192,6 +192,13 @@ final class StoreHost implements LogHost {
     }
 
     @Override
+    public void saveHighWatermark(PartitionLog log, long atLeast) throws IOException {
+      if (served.get(log.topicPartition()) == log) {
+        placing.of(log).saveHighWatermarkOf(log, atLeast);
+      }
+    }
+
+    @Override
     public void lowerSavedHighWatermark(PartitionLog log) throws IOException {
       if (served.get(log.topicPartition()) == log) {
         placing.of(log).lowerHighWatermarkOf(log);
