@@ -51,8 +51,6 @@ public final class Reporter {
   /** A transaction whose last record is more recent than this is not suspected of hanging. */
   private static final long IDLE_TRANSACTION_MS = 60_000;
 
-  /** A sync that has been pending for this long is reported. */
-
   /** Of the damaged replicas, and of the open transactions. */
   static final int MAX_ENTRIES = 1_000;
 
