@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import net.openhft.chronicle.bytes.SyncMode;
 import net.openhft.chronicle.queue.ChronicleQueue;
 import net.openhft.chronicle.queue.ExcerptAppender;
 import net.openhft.chronicle.queue.ExcerptTailer;
@@ -259,7 +260,10 @@ interface Store extends AutoCloseable {
     Chronicle(Path directory, boolean isDurable) {
       System.setProperty("chronicle.analytics.disable", "true");
       System.setProperty("chronicle.announcer.disable", "true");
-      this.queue = ChronicleQueue.singleBuilder(directory).build();
+      this.queue =
+          ChronicleQueue.singleBuilder(directory)
+              .syncMode(isDurable ? SyncMode.SYNC : SyncMode.NONE)
+              .build();
       this.appenders = ThreadLocal.withInitial(queue::createAppender);
       this.isDurable = isDurable;
     }
