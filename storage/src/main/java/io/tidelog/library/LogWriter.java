@@ -42,6 +42,7 @@ final class LogWriter {
     this.trimmer = trimmer;
     this.pending = new PendingAppends(log, shared.completions());
     this.policy = policy;
+    log.preventGaps();
   }
 
   /** Appends, and returns the first offset when the records are as durable as the log requires. */
@@ -197,6 +198,7 @@ final class LogWriter {
       commitAll(); // They were promised the old durability.
       if (next.settings().compacts() && !policy.settings().compacts()) {
         requireKeys();
+        log.flush(); // Until now a roll did not wait for its sync.
       }
       StoredOptions options = next.options();
       options.write(shared.disk(), log.directory());

@@ -2,6 +2,7 @@ package io.tidelog.log;
 
 import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.checkpoint.LeaderEpochCheckpoint;
+import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.SideFile;
 import io.tidelog.checkpoint.TieredMarker;
 import io.tidelog.checkpoint.TopicId;
@@ -125,6 +126,7 @@ public final class PartitionLog implements Appender {
   private volatile long inheritedEnd;
 
   private volatile boolean hasInheritedTail;
+  private volatile boolean preventsGaps;
   private volatile Optional<IOException> flushFailure = Optional.empty();
 
   private final AtomicBoolean isReleased = new AtomicBoolean();
@@ -802,6 +804,10 @@ public final class PartitionLog implements Appender {
     LogView before = view;
     Segment sealed = before.active();
     saveEpochsForFirstRoll();
+    if (preventsGaps && isOrWasCompacted()) {
+      sealed.syncLog();
+      around.disk().syncDirectory(before.directory());
+    }
     sealed.seal();
     try {
       producers.takeSnapshot(before.end());
@@ -814,6 +820,27 @@ public final class PartitionLog implements Appender {
     publish(before.withActive(Segment.create(segmentSetting(directory()), before.end())));
     rollRule.drawJitter(settings);
     syncs.rolled(sealed.sizeBytes());
+  }
+
+  /**
+   * Ensures that a power cut loses only the log's last records. Recovery cannot tell the lost end
+   * of a segment from compaction, so a compacted log then syncs each segment before it rolls.
+   */
+  @Internal
+  public void preventGaps() {
+    preventsGaps = true;
+  }
+
+  private boolean isOrWasCompacted() {
+    try {
+      Path parent = directory().toAbsolutePath().getParent();
+      return settings.compacts()
+          || new OffsetCheckpoint(around.disk(), parent, OffsetCheckpoint.Kind.CLEANER)
+              .read()
+              .containsKey(topicPartition());
+    } catch (IOException reportedByTheCleaner) {
+      return true;
+    }
   }
 
   /** Nothing else would show that a replica's first segment is missing. */

@@ -38,14 +38,28 @@ class LibraryCrashTest {
         .filter(operation -> !without.contains(operation.kind()))
         .limit(130)
         .forEach(operations::add);
+    cutThePower(operations, 2, Sample.oneIn(25));
+  }
+
+  @Test
+  void a_compacted_log_without_fsync_loses_only_its_last_records() throws Exception {
+    List<Operation> operations = new ArrayList<>(List.of(new Operation(Kind.OPTIONS, 4 + 8)));
+    new SplittableRandom(1)
+        .ints(30, 0, 1 << 20)
+        .forEach(number -> operations.add(new Operation(Kind.APPEND, number)));
+    cutThePower(operations, 4, Sample.oneIn(2));
+  }
+
+  private static void cutThePower(List<Operation> operations, int seeds, Sample sample)
+      throws Exception {
     CrashSweep.<LibraryModel>of(
             (disk, acknowledge) -> {
               LibraryModel model = new LibraryModel(disk);
               acknowledge.accept(model);
               model.run(operations);
             })
-        .seeds(2)
-        .sample(Sample.oneIn(25))
+        .seeds(seeds)
+        .sample(sample)
         .afterEachCut(
             (disk, models) -> {
               LibraryModel model = models.get(0).copy();
