@@ -213,6 +213,7 @@ final class ScriptedCluster implements AutoCloseable {
                   case "brokerEpoch" -> brokerEpoch(1);
                   case "alterPartition" -> propose(arguments);
                   case "close" -> null;
+                  case "isMetadataStalled" -> false;
                   default -> throw new UnsupportedOperationException(method.getName());
                 });
   }

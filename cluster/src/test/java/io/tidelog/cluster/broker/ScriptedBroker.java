@@ -116,6 +116,7 @@ final class ScriptedBroker implements DirectoryHost, AutoCloseable {
                   case "brokerEpoch" -> EPOCH;
                   case "alterPartition" -> new CompletableFuture<>();
                   case "close" -> null;
+                  case "isMetadataStalled" -> false;
                   default -> throw new UnsupportedOperationException(method.getName());
                 });
   }
