@@ -1,6 +1,7 @@
 package io.tidelog.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.store.Lab;
 import io.tidelog.store.Meanwhile;
@@ -87,14 +88,15 @@ class FlushMeanwhileTest {
   }
 
   @Test
-  void a_deletion_waits_for_it() throws Exception {
+  void a_deletion_abandons_it_and_reports_no_failure() throws Exception {
     PartitionLog log = lab.orders();
     append(log, 12);
     atFirst(
         call -> call.kind() == Kind.SYNC && call.path().toString().endsWith("0.log"),
         () -> lab.store.delete(Lab.ORDERS));
-    log.flush();
+    assertThatThrownBy(log::flush).isInstanceOf(LogClosedException.class);
     other.join();
+    assertThat(disk.exists(DATA.resolve("orders-0"))).isFalse();
     assertThat(lab.events).isEmpty();
   }
 

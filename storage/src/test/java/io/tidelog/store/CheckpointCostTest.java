@@ -106,7 +106,11 @@ class CheckpointCostTest {
         }
         replica.scheduler.runDue();
       }
-      assertThat(rewritten).hasSizeLessThanOrEqualTo(64 + 1);
+      // All partitions share one write of the recovery points, and one of the high watermarks.
+      assertThat(rewritten)
+          .containsOnlyOnce(
+              "recovery-point-offset-checkpoint.tmp", "replication-offset-checkpoint.tmp")
+          .hasSizeLessThanOrEqualTo(64 + 2);
       replica.store.saveCheckpoints();
       assertThat(new OffsetCheckpoint(disk, DATA, OffsetCheckpoint.Kind.CLEANER).read().values())
           .hasSize(PARTITIONS)
