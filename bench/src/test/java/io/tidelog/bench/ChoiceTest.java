@@ -21,7 +21,8 @@ class ChoiceTest {
         .containsExactly("start", "idle", "restart", "crash");
     assertThat(all.ofRequests())
         .extracting(Load::name)
-        .hasSize(27)
+        .hasSize(28)
+        .contains("large-requests")
         .startsWith("produce-1k")
         .endsWith("delete-records");
   }
