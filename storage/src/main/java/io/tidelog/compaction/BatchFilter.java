@@ -1,11 +1,14 @@
 package io.tidelog.compaction;
 
+import io.tidelog.checkpoint.StoredOptions;
+import io.tidelog.disk.Disk;
 import io.tidelog.log.LastBatch;
 import io.tidelog.log.LogSettings;
 import io.tidelog.record.BatchRemains;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.segment.SegmentDraft;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.Map;
 
@@ -14,7 +17,8 @@ import java.util.Map;
  *
  * <ul>
  *   <li>A record is kept if the key scan found no later record with its key, or if it is beyond the
- *       scanned range. A record without a key is removed.
+ *       scanned range. A record without a key is removed, as in Kafka, except from a log that has
+ *       the library's options.
  *   <li>Records of aborted transactions are removed.
  *   <li>A batch with a tombstone gets a delete horizon when it is first compacted. Once that time
  *       has passed, its tombstones are removed. The same applies to the markers of transactions
@@ -44,11 +48,21 @@ final class BatchFilter {
    * @param nowMs when the run began
    * @param deleteRetentionMs how far from now a new delete horizon is
    * @param isReplica whether the log may have copied batches that another replica has compacted
+   * @param keepsKeyless whether the log has the library's options. They delete only superseded
+   *     records, and a broker with another cleanup policy may have accepted some without a key.
    */
   record Rules(
-      long start, long first, long latest, long nowMs, long deleteRetentionMs, boolean isReplica) {
+      long start,
+      long first,
+      long latest,
+      long nowMs,
+      long deleteRetentionMs,
+      boolean isReplica,
+      boolean keepsKeyless) {
 
     static Rules of(
+        Disk disk,
+        Path directory,
         long start,
         CompactionPlan plan,
         KeyScan scan,
@@ -57,7 +71,13 @@ final class BatchFilter {
         boolean isReplica) {
       long retentionMs = settings.compaction().deleteRetentionMs();
       return new Rules(
-          start, plan.firstDirtyOffset(), scan.latest(), nowMs, retentionMs, isReplica);
+          start,
+          plan.firstDirtyOffset(),
+          scan.latest(),
+          nowMs,
+          retentionMs,
+          isReplica,
+          disk.exists(directory.resolve(StoredOptions.FILE_NAME)));
     }
 
     /**
@@ -145,13 +165,16 @@ final class BatchFilter {
     group.open(
         source,
         record -> {
-          boolean alwaysStays = isControl || record.offset() > rules.latest;
+          boolean alwaysStays =
+              isControl
+                  || record.offset() > rules.latest
+                  || (rules.keepsKeyless && !record.hasKey());
           boolean mayStay =
               alwaysStays || (record.hasKey() && (record.hasValue() || keepsTombstones));
           if (mayStay) {
             kept.set(record.index());
           }
-          if (!record.hasValue()) {
+          if (!record.hasValue() && (record.hasKey() || !rules.keepsKeyless)) {
             tombstones.set(record.index());
           }
           return mayStay && !alwaysStays;

@@ -123,7 +123,8 @@ public final class CompactionDryRun {
           new BatchFilter(
               tools,
               transactions,
-              BatchFilter.Rules.of(startOffset, plan, scan, settings, nowMs, false));
+              BatchFilter.Rules.of(
+                  disk, directory, startOffset, plan, scan, settings, nowMs, false));
       for (int i = 0; i < sources.size(); i++) {
         long end = i + 1 < sources.size() ? sources.get(i + 1).baseOffset() : upTo;
         counts.add(count(sources.get(i), end, filter, scan.covers(sources.get(i).baseOffset())));

@@ -146,6 +146,8 @@ public final class LogCompaction implements Closeable {
               tools,
               transactions,
               BatchFilter.Rules.of(
+                  around.disk(),
+                  log.directory(),
                   log.view().start(),
                   plan,
                   scan,

@@ -81,14 +81,14 @@ public final class Cursor {
     long count = state.miss(from, to);
     if (count > 0) {
       shared.warn(
-          "Cursor %s of %s has missed %d offsets, which were deleted before it read them."
+          "Cursor %s of %s has missed %d offsets, which were deleted or lost before it read them."
               .formatted(name(), log, count));
     }
   }
 
   /**
-   * How many offsets were deleted before this cursor reached them, since the directory was opened.
-   * A poll that passes such offsets also logs a warning. Compacted records do not count.
+   * How many offsets were deleted or lost before this cursor reached them, since the directory was
+   * opened. A poll that passes such offsets also logs a warning. Compacted records do not count.
    */
   public long missed() {
     return state.missed();

@@ -27,7 +27,7 @@ final class CursorState {
     this.committed = committed;
   }
 
-  /** Notes deleted offsets. Returns how many of them were neither committed nor noted before. */
+  /** Notes missed offsets. Returns how many of them were neither committed nor noted before. */
   synchronized long miss(long from, long to) {
     long count = Math.max(0, to - Math.max(from, Math.max(committed, countedTo)));
     missed += count;

@@ -158,12 +158,12 @@ public final class Log {
    * @throws IllegalArgumentException if the offset is negative or beyond the end of the log
    */
   public RecordReader readFrom(long offset) {
-    return readFrom(offset, RecordReader.Deleted.IGNORED);
+    return readFrom(offset, RecordReader.Missed.IGNORED);
   }
 
-  RecordReader readFrom(long offset, RecordReader.Deleted deleted) {
+  RecordReader readFrom(long offset, RecordReader.Missed missed) {
     checkOffset(offset, log.view().end());
-    return new RecordReader(log, waiter, offset, deleted);
+    return new RecordReader(log, waiter, offset, missed);
   }
 
   /**

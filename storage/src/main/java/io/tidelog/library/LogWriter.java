@@ -210,9 +210,9 @@ final class LogWriter {
     }
   }
 
-  /** Compaction would delete a record that has no key. */
+  /** Apache Kafka's compaction would delete a record that has no key. */
   private void requireKeys() throws IOException {
-    RecordReader reader = new RecordReader(log, waiter, 0, RecordReader.Deleted.IGNORED);
+    RecordReader reader = new RecordReader(log, waiter, 0, RecordReader.Missed.IGNORED);
     while (reader.fill()) {
       LogRecord record = reader.remove();
       if (record.key() == null) {

@@ -1,5 +1,6 @@
 package io.tidelog.library;
 
+import io.tidelog.log.Filler;
 import io.tidelog.log.LogClosedException;
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.OffsetOutOfRangeException;
@@ -44,7 +45,7 @@ public final class RecordReader implements Iterable<LogRecord> {
 
   private final PartitionLog log;
   private final OffsetWaiter waiter;
-  private final Deleted deleted;
+  private final Missed missed;
   private final Queue<LogRecord> buffered = new ArrayDeque<>();
   private long bufferedBytes;
 
@@ -56,10 +57,10 @@ public final class RecordReader implements Iterable<LogRecord> {
 
   private int readBytes = SECOND_READ_BYTES;
 
-  /** Hears of the deleted offsets that a reader passes. */
+  /** Hears of the deleted and lost offsets that a reader passes, but not of compacted ones. */
   @FunctionalInterface
-  interface Deleted {
-    Deleted IGNORED = (from, to) -> {};
+  interface Missed {
+    Missed IGNORED = (from, to) -> {};
 
     void passed(long from, long to);
   }
@@ -76,8 +77,8 @@ public final class RecordReader implements Iterable<LogRecord> {
     }
   }
 
-  RecordReader(PartitionLog log, OffsetWaiter waiter, long offset, Deleted deleted) {
-    this.deleted = deleted;
+  RecordReader(PartitionLog log, OffsetWaiter waiter, long offset, Missed missed) {
+    this.missed = missed;
     this.log = log;
     this.waiter = waiter;
     this.readTo = offset;
@@ -182,7 +183,7 @@ public final class RecordReader implements Iterable<LogRecord> {
   private boolean read() throws IOException {
     long start = log.view().localStart();
     if (readTo < start) {
-      deleted.passed(readTo, start);
+      missed.passed(readTo, start);
       readTo = start;
     }
     long stable = log.view().stable();
@@ -205,7 +206,7 @@ public final class RecordReader implements Iterable<LogRecord> {
       slice.release();
     }
     if (!batches.flip().hasRemaining()) {
-      readTo = Math.max(readTo, stable); // Compaction may have removed the last offsets.
+      passGap(stable); // Compaction may have removed the last offsets.
       return false;
     }
     decode(batches, slice.aborted());
@@ -220,12 +221,23 @@ public final class RecordReader implements Iterable<LogRecord> {
       RecordCursor cursor = new RecordCursor(codecs);
       for (int position = 0; position < batches.limit(); ) {
         RecordBatch batch = RecordBatch.at(batches, position);
+        passGap(batch.baseOffset());
+        if (Filler.is(batch)) {
+          missed.passed(readTo, batch.nextOffset());
+        }
         if (!batch.isControl() && !isAborted(batch, aborted) && !tryBuffer(batch, cursor)) {
           return;
         }
         readTo = Math.max(readTo, batch.nextOffset());
         position += batch.sizeBytes();
       }
+    }
+  }
+
+  private void passGap(long to) {
+    if (readTo < to) {
+      log.losses().inGap(readTo, to).forEach(lost -> missed.passed(lost.start(), lost.end()));
+      readTo = to;
     }
   }
 

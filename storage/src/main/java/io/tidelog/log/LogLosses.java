@@ -90,6 +90,12 @@ public final class LogLosses {
     return damage().plus(reused());
   }
 
+  /** The lost offsets within a gap between two batches, accepted or not. */
+  public OffsetRanges inGap(long from, long to) {
+    LossState state = lost.state();
+    return state.missing().plus(state.accepted()).from(from).below(to);
+  }
+
   /** Whether the log is known to have lost flushed records from an offset on, accepted or not. */
   public boolean hasDamageFrom(long offset) {
     return !damage().plus(log.lostRanges()).plus(lost.state().accepted()).from(offset).isEmpty();

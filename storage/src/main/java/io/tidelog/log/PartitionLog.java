@@ -2,7 +2,6 @@ package io.tidelog.log;
 
 import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.checkpoint.LeaderEpochCheckpoint;
-import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.SideFile;
 import io.tidelog.checkpoint.TieredMarker;
 import io.tidelog.checkpoint.TopicId;
@@ -804,7 +803,7 @@ public final class PartitionLog implements Appender {
     LogView before = view;
     Segment sealed = before.active();
     saveEpochsForFirstRoll();
-    if (preventsGaps && isOrWasCompacted()) {
+    if (preventsGaps && (settings.compacts() || host.allowsGaps(this))) {
       sealed.syncLog();
       around.disk().syncDirectory(before.directory());
     }
@@ -829,18 +828,6 @@ public final class PartitionLog implements Appender {
   @Internal
   public void preventGaps() {
     preventsGaps = true;
-  }
-
-  private boolean isOrWasCompacted() {
-    try {
-      Path parent = directory().toAbsolutePath().getParent();
-      return settings.compacts()
-          || new OffsetCheckpoint(around.disk(), parent, OffsetCheckpoint.Kind.CLEANER)
-              .read()
-              .containsKey(topicPartition());
-    } catch (IOException reportedByTheCleaner) {
-      return true;
-    }
   }
 
   /** Nothing else would show that a replica's first segment is missing. */

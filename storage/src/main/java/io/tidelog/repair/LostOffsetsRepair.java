@@ -58,7 +58,12 @@ final class LostOffsetsRepair {
       fresh.addAll(overlap(new LostRange(0, bases.first()), missing));
     }
     gaps().forEach(gap -> fresh.addAll(overlap(gap, OffsetRanges.of(notCompacted).plus(missing))));
-    fresh.removeIf(gap -> known.stream().anyMatch(old -> covers(old, gap)));
+    return record(known, fresh);
+  }
+
+  private Optional<RepairStep> record(List<LostRange> known, List<LostRange> found) {
+    List<LostRange> fresh =
+        found.stream().filter(gap -> known.stream().noneMatch(old -> covers(old, gap))).toList();
     if (fresh.isEmpty()) {
       return Optional.empty();
     }
@@ -74,6 +79,19 @@ final class LostOffsetsRepair {
             "record %s as lost".formatted(ranges),
             lost,
             quarantine -> write(known, fresh, quarantine)));
+  }
+
+  /**
+   * The step that records the losses of other steps before they run. Afterwards the gaps in a
+   * compacted log could be compaction's.
+   */
+  Optional<RepairStep> stepBefore(List<RepairStep> others) throws IOException {
+    List<LostRange> known = read(new LostOffsets(target.disk(), target.folder()));
+    List<LostRange> fresh =
+        OffsetRanges.of(others.stream().flatMap(step -> step.lost().stream()).toList()).stream()
+            .map(lost -> new LostRange(lost.start(), lost.end()))
+            .toList();
+    return record(known, fresh).map(step -> step.withLost(List.of()));
   }
 
   private static OffsetRange range(LostRange lost) {

@@ -1,6 +1,7 @@
 package io.tidelog.repair;
 
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
+import io.tidelog.checkpoint.StoredCursors;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.recovery.PartitionDirectory;
 import io.tidelog.recovery.SegmentScan;
@@ -101,6 +102,12 @@ final class PartitionRepair {
     if (has(OF_LOG)) {
       new RecoveryPointRepair(target, checkpoints, findings).plan().ifPresent(steps::add);
       logs();
+      if (mayHaveGaps && target.disk().exists(target.folder().resolve(StoredCursors.FILE_NAME))) {
+        // A cursor reports the offsets that it misses.
+        new LostOffsetsRepair(target, clock)
+            .stepBefore(steps)
+            .ifPresent(step -> steps.add(0, step));
+      }
     }
     corruptTxnIndexesFirst();
     // The gaps of a compacted log are no findings.

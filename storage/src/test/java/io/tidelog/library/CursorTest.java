@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.checkpoint.StoredCursors;
+import io.tidelog.repair.Repair;
+import io.tidelog.verify.VerifyOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -15,6 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class CursorTest {
@@ -163,6 +166,46 @@ class CursorTest {
     assertThat(cursor.position()).isEqualTo(1);
     assertThat(cursor.skipCorrupt()).isEqualTo(1);
     assertThat(poll(cursor, 9)).containsExactly(2L);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "false,3000,0,2",
+    "true,3000,0,2",
+    "false,100,1,2",
+    "true,5000,0,1",
+    "false,5000,0,1"
+  })
+  void a_cursor_is_told_of_the_offsets_that_a_repair_has_removed(
+      boolean isCompacted, int corruptByte, long first, long second) throws Exception {
+    Log log =
+        library.directory.log(
+            "log", isCompacted ? LogOptions.defaults().compacted() : LogOptions.defaults());
+    for (int i = 0; i < 3; i++) {
+      log.append("k" + i, "v".repeat(1900));
+    }
+    log.cursor("c");
+    library.close();
+    library.corrupt(SEGMENT, corruptByte);
+    Repair repair = new Repair(library.disk, DATA, VerifyOptions.batches());
+    assertThat(repair.apply(Path.of("/quarantine"), step -> {}).beyond()).isEmpty();
+
+    log = library.open().log("log");
+    log.append("k3", "v");
+    Cursor cursor = log.cursor("c");
+    assertThat(poll(cursor, 9)).containsExactly(first, second, 3L);
+    assertThat(cursor.missed()).isEqualTo(1);
+    assertThat(library.warnings).anyMatch(warning -> warning.contains("has missed 1 offsets"));
+  }
+
+  @Test
+  void a_cursor_is_told_of_a_missing_segment() throws Exception {
+    filled(SPOOL, 6).cursor("c");
+    library.close();
+    library.disk.delete(DATA.resolve("log-0/00000000000000000002.log"));
+    Cursor cursor = library.open().log("log").cursor("c");
+    assertThat(poll(cursor, 9)).containsExactly(0L, 1L, 4L, 5L);
+    assertThat(cursor.missed()).isEqualTo(2);
   }
 
   @Test

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.checkpoint.StoredOptions;
+import io.tidelog.disk.NioDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -162,6 +163,23 @@ class LogOptionsTest {
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("every record needs a key");
     assertThat(log.endOffset()).isEqualTo(1);
+  }
+
+  @Test
+  void compaction_keeps_the_records_without_a_key_that_a_broker_has_accepted(@TempDir Path data)
+      throws Exception {
+    try (LogDirectory directory = LogDirectory.open(data)) {
+      Log log = directory.log("table");
+      log.appendAll(List.of(NewRecord.of("k", "old"), NewRecord.of(null, "no key")));
+      log.appendAll(List.of(NewRecord.of((String) null, null), NewRecord.of("k", "new")));
+    }
+    NONE.compacted().stored().write(new NioDisk(), data.resolve("table-0"));
+    try (LogDirectory directory = LogDirectory.open(data)) {
+      Cursor cursor = directory.log("table").cursor("c");
+      directory.log("table").compact();
+      assertThat(offsets(cursor.poll(9, Duration.ZERO))).containsExactly(1L, 2L, 3L);
+      assertThat(cursor.missed()).as("a compacted record is not missed").isZero();
+    }
   }
 
   @ParameterizedTest
