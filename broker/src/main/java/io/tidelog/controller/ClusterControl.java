@@ -37,7 +37,7 @@ public interface ClusterControl extends ControlPlane {
     return List.of();
   }
 
-  /** Whether this node's copy of the metadata log has waited a second or more for its disk. */
+  /** Whether this node's disk may have kept it from hearing of an election. */
   default boolean isMetadataStalled() {
     return false;
   }

@@ -12,7 +12,7 @@ public interface LeaderHost {
   /** The time in milliseconds from any origin; it should not follow steps of the wall clock. */
   long nowMs();
 
-  /** Whether this node waits for the disk of its metadata log, and so hears of no election. */
+  /** Whether this node's disk may have kept it from hearing of an election. */
   default boolean isMetadataStalled() {
     return false;
   }

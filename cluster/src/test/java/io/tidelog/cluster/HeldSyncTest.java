@@ -12,6 +12,7 @@ import io.tidelog.health.Finding;
 import io.tidelog.health.Reporter;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.testkit.WatchedSyncs;
+import io.tidelog.testkit.kafka.RawClient;
 import java.lang.reflect.Field;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -24,7 +25,18 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
+import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData.ReassignablePartition;
+import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData.ReassignableTopic;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.raft.RaftClient;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.junit.jupiter.api.Test;
@@ -171,16 +183,59 @@ class HeldSyncTest {
 
         // As after an election that the leader has not heard of.
         log(cluster, replicas.get(1)).replica().resign();
-        Map<String, Object> once =
-            Map.of(
-                "acks", "1", "enable.idempotence", false, "retries", 0, "request.timeout.ms", 2000);
-        try (KafkaProducer<String, String> producer = Clients.producer(cluster.bootstrap(), once)) {
-          assertThat(catchThrowable(producer.send(new ProducerRecord<>("held", "lost"))::get))
-              .hasCauseInstanceOf(RetriableException.class);
-        }
+        assertNotAcknowledged(cluster, active);
       } finally {
         released.complete(null);
       }
+    }
+  }
+
+  @Test
+  void a_leader_whose_metadata_thread_hangs_acknowledges_nothing_after_an_election()
+      throws Exception {
+    try (TestCluster cluster = new TestCluster(root, 3, Map.of())) {
+      cluster.useDisk(1, new WatchedSyncs(new NioDisk(), this::beforeSync));
+      cluster.start(1, 2, 3);
+      cluster.admin().createTopics(List.of(new NewTopic("held", LED_BY_1))).all().get();
+      produce(cluster, "before", 1);
+      ClusterControl control = cluster.broker(1).internals().node().cluster().orElseThrow();
+      heldFile = ".*fresh-0.*";
+      holds = true;
+      try (RawClient other = RawClient.connect(address(cluster, 2))) {
+        var fresh = new CreatableTopic().setName("fresh").setNumPartitions(1);
+        CreateTopicsRequestData create = new CreateTopicsRequestData();
+        create.topics().add(fresh.setReplicationFactor((short) 3));
+        other.call(create);
+        reached.get();
+        eventually().until(control::isMetadataStalled);
+        PartitionLog successor = log(cluster, 2);
+        var only = new ReassignablePartition().setPartitionIndex(0).setReplicas(List.of(2));
+        var topic = new ReassignableTopic().setName("held").setPartitions(List.of(only));
+        other.call(new AlterPartitionReassignmentsRequestData().setTopics(List.of(topic)));
+        eventually().until(() -> successor.replica().ledEpoch() > 0);
+        assertNotAcknowledged(cluster, 1);
+      } finally {
+        released.complete(null);
+      }
+      eventually().until(() -> !control.isMetadataStalled());
+    }
+  }
+
+  private static String address(TestCluster cluster, int node) {
+    return "127.0.0.1:" + cluster.broker(node).port();
+  }
+
+  /** Sends the request itself, because a producer may learn of the new leader from any broker. */
+  private static void assertNotAcknowledged(TestCluster cluster, int node) throws Exception {
+    MemoryRecords records =
+        MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(new byte[1]));
+    var partition = new PartitionProduceData().setRecords(records);
+    ProduceRequestData produce = new ProduceRequestData().setAcks((short) 1).setTimeoutMs(1000);
+    produce
+        .topicData()
+        .add(new TopicProduceData().setName("held").setPartitionData(List.of(partition)));
+    try (RawClient client = RawClient.connect(address(cluster, node))) {
+      assertThat(client.call(produce, 12).errorCounts()).containsOnlyKeys(Errors.REQUEST_TIMED_OUT);
     }
   }
 
@@ -197,7 +252,10 @@ class HeldSyncTest {
   }
 
   private static PartitionLog log(TestCluster cluster, int node) {
-    return cluster.broker(node).internals().store().partitions().iterator().next();
+    return cluster.broker(node).internals().store().partitions().stream()
+        .filter(log -> log.topicPartition().topic().equals("held"))
+        .findAny()
+        .orElseThrow();
   }
 
   private static void produce(TestCluster cluster, String value, int times) throws Exception {

@@ -195,12 +195,11 @@ public final class KraftControl implements ClusterControl {
   /** The controlled shutdown. It returns when this broker leads no partition, or gives up. */
   public void handOver() {
     long startMs = context.time().hiResClockMs();
-    CompletableFuture<?> done =
-        lifecycle
-            .askToShutDown()
-            .thenCompose(allowed -> feed.when(image -> isFencedIn(image) || raft.isStalled()));
+    CompletableFuture<?> allowed = lifecycle.askToShutDown();
+    CompletableFuture<?> applied = allowed.thenCompose(unused -> feed.when(this::isFencedIn));
     while (!context.host().fault().isDone()) {
       try {
+        CompletableFuture<?> done = raft.isStalled() ? allowed : applied;
         context.around().platform().await(done, HANDOVER_POLL_MS);
         LOG.info("Broker {} has handed over its partitions", context.nodeId());
         return;

@@ -25,7 +25,7 @@ public interface MetadataSource {
     return leader().stream().toList();
   }
 
-  /** Whether this copy has waited a second or more for its disk. It takes no lock. */
+  /** Whether this node's disk may have kept it from hearing of an election. It takes no lock. */
   default boolean isStalled() {
     return false;
   }

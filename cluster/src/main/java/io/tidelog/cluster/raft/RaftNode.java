@@ -71,9 +71,6 @@ public final class RaftNode implements MetadataSource, Closeable {
   /** Long enough to vote for the successor. The last voter would wait in vain. */
   private static final int SUCCESSION_MS = 1000;
 
-  /** After this, the other voters may be electing a leader that this node cannot hear of. */
-  private static final long STALLED_MS = 1000;
-
   private final NodeContext context;
   private final Path logDirectory;
   private final VoteGuard votes;
@@ -89,6 +86,8 @@ public final class RaftNode implements MetadataSource, Closeable {
   private final AtomicReference<String> snapshotsDisabled = new AtomicReference<>();
   private volatile MetadataImage image = MetadataImage.EMPTY;
   private volatile boolean isStopped;
+  private final Staleness staleness = new Staleness();
+  private volatile boolean isBlocked;
   private volatile boolean isStalled;
 
   /**
@@ -126,9 +125,15 @@ public final class RaftNode implements MetadataSource, Closeable {
   }
 
   private void watchThread() {
-    isStalled = stall.sampleMs(thread) >= STALLED_MS;
+    isBlocked = stall.sampleMs(thread) >= Staleness.LATE_MS;
+    isStalled =
+        staleness.sample(
+            context.time().hiResClockMs(),
+            isBlocked,
+            client.highWatermark().orElse(0),
+            loader.lastAppliedOffset() + 1);
     if (!isStopped) {
-      context.after(STALLED_MS / 4, this::watchThread);
+      context.after(Staleness.LATE_MS / 4, this::watchThread);
     }
   }
 
@@ -353,7 +358,7 @@ public final class RaftNode implements MetadataSource, Closeable {
   @Override
   public List<Node> possibleLeaders() {
     List<Node> known = leader().stream().toList();
-    if (!isStalled) {
+    if (!isBlocked) {
       return known;
     }
     List<Node> others =
