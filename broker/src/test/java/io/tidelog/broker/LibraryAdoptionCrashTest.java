@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.checkpoint.PartitionMetadata;
+import io.tidelog.checkpoint.StoredOptions;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.library.Codec;
@@ -243,6 +244,23 @@ class LibraryAdoptionCrashTest {
           .containsEntry("segment.bytes", Integer.toString(8 << 20))
           .containsEntry("tidelog.durability", "fsync");
       assertThat(broker.topics().find("deleted")).isEmpty();
+    }
+  }
+
+  @Test
+  void a_topic_with_several_partitions_keeps_its_configs() throws IOException {
+    SimDisk disk = new SimDisk(1);
+    try (TestBroker broker = broker(disk)) {
+      broker.create("a", 2, Map.of("retention.ms", "-1"));
+    }
+    StoredOptions.NONE.with(StoredOptions.Option.KEEP_MS, 1).write(disk, DATA.resolve("a-0"));
+    library(disk).close();
+    try (TestBroker broker = broker(disk)) {
+      assertThat(settingsOf(broker, "a")).containsEntry("retention.ms", "-1");
+    }
+    try (LogDirectory directory = library(disk)) {
+      LogOptions none = LogOptions.defaults();
+      assertThat(directory.log("a", none).options()).isEqualTo(none);
     }
   }
 

@@ -82,7 +82,8 @@ public final class PendingTopics {
 
   /**
    * The topic configs that a broker must apply before it deletes anything, by topic: those of each
-   * log with {@link StoredOptions}, in the directories that the library has used last.
+   * log with {@link StoredOptions}, in the directories that the library has used last. A topic that
+   * has gained partitions keeps its configs, because the options are for only one of them.
    *
    * @param corrupt hears of each corrupt file of options, whose log then keeps everything
    */
@@ -96,6 +97,10 @@ public final class PendingTopics {
       }
       for (Map.Entry<TopicPartition, Path> log : PartitionFolder.live(disk, directory).entrySet()) {
         String topic = log.getKey().topic();
+        String second = new TopicPartition(topic, 1).folderName();
+        if (directories.stream().anyMatch(each -> disk.isDirectory(each.resolve(second)))) {
+          continue;
+        }
         try {
           StoredOptions.read(disk, log.getValue())
               .ifPresent(options -> configs.put(topic, options.topicConfigs()));

@@ -88,7 +88,8 @@ public final class Cursor {
 
   /**
    * How many offsets were deleted or lost before this cursor reached them, since the directory was
-   * opened. A poll that passes such offsets also logs a warning. Compacted records do not count.
+   * opened. A poll that passes such offsets also logs a warning. Compaction alone adds nothing, but
+   * in a compacted log the number can include offsets that had no record any more.
    */
   public long missed() {
     return state.missed();

@@ -1,6 +1,7 @@
 package io.tidelog.library;
 
 import io.tidelog.disk.GuardedBy;
+import io.tidelog.producer.OffsetRanges;
 import java.util.concurrent.locks.ReentrantLock;
 
 /** What all {@link Cursor} objects with one name share. */
@@ -19,8 +20,9 @@ final class CursorState {
   @GuardedBy("this")
   private long missed;
 
+  /** The missed offsets that a rewind can pass again. */
   @GuardedBy("this")
-  private long countedTo;
+  private OffsetRanges counted = OffsetRanges.NONE;
 
   CursorState(String name, long committed) {
     this.name = name;
@@ -29,9 +31,10 @@ final class CursorState {
 
   /** Notes missed offsets. Returns how many of them were neither committed nor noted before. */
   synchronized long miss(long from, long to) {
-    long count = Math.max(0, to - Math.max(from, Math.max(committed, countedTo)));
+    OffsetRanges fresh = OffsetRanges.of(from, to).from(committed).minus(counted);
+    long count = fresh.stream().mapToLong(range -> range.end() - range.start()).sum();
     missed += count;
-    countedTo = Math.max(countedTo, to);
+    counted = counted.from(committed).plus(fresh);
     return count;
   }
 

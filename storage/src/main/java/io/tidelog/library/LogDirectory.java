@@ -261,7 +261,7 @@ public final class LogDirectory implements Closeable {
     if (current.origin() instanceof Policy.Stored && current.options().equals(options.stored())) {
       return found.orElseThrow();
     }
-    if (logs.containsKey(new TopicPartition(name, 1))) {
+    if (logs.containsKey(new TopicPartition(name, 1)) && !options.equals(LogOptions.defaults())) {
       throw new IllegalArgumentException(
           "Cannot set options for %s: it is a broker's topic with several partitions. Use tidelog configs set."
               .formatted(name));
@@ -382,7 +382,7 @@ public final class LogDirectory implements Closeable {
   /**
    * Makes all records durable and unlocks the directory. Readers that wait throw {@link
    * IllegalStateException}. It returns when the callbacks of all asynchronous appends have run,
-   * unless one of them is the caller. A second call has no effect.
+   * unless one of them is the caller or takes more than five seconds. A second call has no effect.
    */
   @Override
   public void close() throws IOException {
@@ -400,7 +400,9 @@ public final class LogDirectory implements Closeable {
     }
     try {
       for (PendingAppends appends : all) {
-        appends.awaitCallbacks();
+        if (!appends.awaitCallbacks()) {
+          shared.warn("Closing does not wait for a callback of an append, which does not return.");
+        }
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

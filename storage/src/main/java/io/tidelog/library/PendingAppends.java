@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -19,6 +20,8 @@ import java.util.concurrent.locks.ReentrantLock;
  * their offsets. It is not the thread that syncs, so the user's code there may append too.
  */
 final class PendingAppends implements LogListener {
+  private static final long MAX_CALLBACK_SECONDS = 5;
+
   private final PartitionLog log;
   private final Executor completions;
   private final ReentrantLock lock = new ReentrantLock();
@@ -32,6 +35,9 @@ final class PendingAppends implements LogListener {
 
   @GuardedBy("lock")
   private boolean hasCompleter;
+
+  /** Null before the first completion. */
+  private volatile Pending completingNow;
 
   private record Pending(long baseOffset, long lastOffset, CompletableFuture<Long> done) {}
 
@@ -57,13 +63,22 @@ final class PendingAppends implements LogListener {
     return completing.isHeldByCurrentThread();
   }
 
-  /** For a closed log: waits until all callbacks have run. */
-  void awaitCallbacks() throws InterruptedException {
+  /**
+   * For a closed log: waits until all callbacks have run. Returns false if one of them hangs, as in
+   * {@code System.exit} while a shutdown hook closes the directory.
+   */
+  boolean awaitCallbacks() throws InterruptedException {
     lock.lock();
     try {
       while (hasCompleter) {
-        shrunk.await();
+        Pending before = completingNow;
+        if (!shrunk.await(MAX_CALLBACK_SECONDS, TimeUnit.SECONDS)
+            && before != null
+            && before.equals(completingNow)) {
+          return false;
+        }
       }
+      return true;
     } finally {
       lock.unlock();
     }
@@ -134,6 +149,7 @@ final class PendingAppends implements LogListener {
   }
 
   private void complete(Pending append) {
+    completingNow = append;
     try {
       if (!isCommitted(append)) {
         Log.requireOpen(log);

@@ -4,10 +4,11 @@ import io.tidelog.log.LogClosedException;
 import io.tidelog.log.LogView;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.SegmentInfo;
+import io.tidelog.store.CompactionOutlook;
+import io.tidelog.store.Compactor;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Deletes segments of one log ahead of the store's periodic retention: those that its options no
@@ -18,9 +19,6 @@ final class Trimmer {
   private final Shared shared;
   private final Cursors cursors;
   private final AtomicBoolean isQueued = new AtomicBoolean();
-
-  /** The end offset at the last {@link #compactSoon}. */
-  private final AtomicLong compactedTo = new AtomicLong();
 
   private volatile boolean deletesWhenRead;
 
@@ -65,11 +63,19 @@ final class Trimmer {
 
   /** A log at its cap cannot wait until half of it is dirty. */
   void compactSoon() throws IOException {
-    long end = log.view().end();
-    if (log.settings().compacts() && compactedTo.getAndSet(end) != end) {
+    if (log.settings().compacts()) {
       log.rollIfNotEmpty();
-      shared.store().compactor().compact(log.topicPartition());
+      Compactor compactor = shared.store().compactor();
+      if (compactor.outlook(log.topicPartition()).filter(Trimmer::needsRequest).isPresent()) {
+        compactor.compact(log.topicPartition());
+      }
     }
+  }
+
+  private static boolean needsRequest(CompactionOutlook outlook) {
+    return outlook.progress() == CompactionOutlook.Progress.NONE
+        && outlook.uncleanable().isEmpty()
+        && outlook.plan().firstDirtyOffset() < outlook.plan().firstUncleanableOffset();
   }
 
   /** For an append that lacks space: also deletes the active segment, if it is read or deleted. */

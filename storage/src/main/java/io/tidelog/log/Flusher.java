@@ -269,11 +269,11 @@ final class Flusher {
 
   /** A sync that must not fail. */
   @FunctionalInterface
-  private interface Sync {
+  interface Sync {
     void run() throws IOException;
   }
 
-  private static void orFail(Sync sync) throws IOException {
+  static void orFail(Sync sync) throws IOException {
     try {
       sync.run();
     } catch (DiskFullException | FileSystemException retriable) {

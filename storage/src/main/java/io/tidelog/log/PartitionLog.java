@@ -804,8 +804,13 @@ public final class PartitionLog implements Appender {
     Segment sealed = before.active();
     saveEpochsForFirstRoll();
     if (preventsGaps && (settings.compacts() || host.allowsGaps(this))) {
-      sealed.syncLog();
-      around.disk().syncDirectory(before.directory());
+      try {
+        Flusher.orFail(sealed::syncLog);
+        Flusher.orFail(() -> around.disk().syncDirectory(before.directory()));
+      } catch (SyncFailedException e) {
+        fail(e);
+        throw e;
+      }
     }
     sealed.seal();
     try {

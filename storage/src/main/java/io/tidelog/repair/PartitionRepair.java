@@ -18,9 +18,11 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /** Turns the findings in one partition directory into the steps of one round. */
 final class PartitionRepair {
@@ -89,6 +91,21 @@ final class PartitionRepair {
 
   /** The steps in order. Derived files wait for a round in which the segments need no step. */
   List<RepairStep> steps() throws IOException {
+    List<RepairStep> planned = plan();
+    boolean hasCursors = target.disk().exists(target.folder().resolve(StoredCursors.FILE_NAME));
+    if (!mayHaveGaps || !hasCursors || planned.stream().anyMatch(PartitionRepair::notesLoss)) {
+      return planned;
+    }
+    // A cursor reports the offsets that it misses.
+    Optional<RepairStep> first = new LostOffsetsRepair(target, clock).stepBefore(planned);
+    return Stream.concat(first.stream(), planned.stream()).toList();
+  }
+
+  private static boolean notesLoss(RepairStep step) {
+    return step.kind() == RepairStep.Kind.NOTE_LOSS;
+  }
+
+  private List<RepairStep> plan() throws IOException {
     SwapRepair swap = new SwapRepair(target);
     if (swap.isNeeded()) {
       return List.of(swap.step());
@@ -102,12 +119,6 @@ final class PartitionRepair {
     if (has(OF_LOG)) {
       new RecoveryPointRepair(target, checkpoints, findings).plan().ifPresent(steps::add);
       logs();
-      if (mayHaveGaps && target.disk().exists(target.folder().resolve(StoredCursors.FILE_NAME))) {
-        // A cursor reports the offsets that it misses.
-        new LostOffsetsRepair(target, clock)
-            .stepBefore(steps)
-            .ifPresent(step -> steps.add(0, step));
-      }
     }
     corruptTxnIndexesFirst();
     // The gaps of a compacted log are no findings.

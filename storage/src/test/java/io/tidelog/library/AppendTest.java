@@ -122,6 +122,19 @@ class AppendTest {
   }
 
   @Test
+  void closing_does_not_wait_for_ever_for_a_callback_that_waits_for_it() throws Exception {
+    try (SimLibrary library = SimLibrary.opened()) {
+      library.syncsAtOnce = false;
+      CompletableFuture<Void> closed = new CompletableFuture<>();
+      var callback = library.directory.log("log").appendAsync(RECORD).thenRun(closed::join);
+      library.directory.close();
+      closed.complete(null);
+      callback.get();
+      assertThat(library.warnings).singleElement().asString().contains("does not return");
+    }
+  }
+
+  @Test
   void closing_stores_exactly_the_appends_that_succeed_and_waits_for_their_callbacks()
       throws Exception {
     AtomicLong succeeded = new AtomicLong();

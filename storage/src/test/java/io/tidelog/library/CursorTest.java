@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.checkpoint.StoredCursors;
+import io.tidelog.disk.NioDisk;
 import io.tidelog.repair.Repair;
 import io.tidelog.verify.VerifyOptions;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -16,6 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -25,6 +28,7 @@ class CursorTest {
   private static final String SEGMENT = "log-0/00000000000000000000.log";
   private static final LogOptions SPOOL = LogOptions.defaults().deleteWhenRead().segmentBytes(4096);
 
+  @TempDir Path quarantine;
   private SimLibrary library;
 
   @BeforeEach
@@ -198,6 +202,27 @@ class CursorTest {
     assertThat(library.warnings).anyMatch(warning -> warning.contains("has missed 1 offsets"));
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {2, 4})
+  void a_cursor_is_told_of_a_compacted_segment_that_a_repair_has_given_up(
+      int base, @TempDir Path data) throws Exception {
+    try (LogDirectory directory = LogDirectory.open(data)) {
+      Log log = directory.log("log", LogOptions.defaults().compacted().segmentBytes(4096));
+      for (int i = 0; i < 6; i++) {
+        log.append("k" + i, "v".repeat(1900));
+      }
+      log.cursor("c");
+      log.compact();
+    }
+    Files.delete(data.resolve("log-0/%020d.log".formatted(base)));
+    new Repair(new NioDisk(), data, VerifyOptions.batches()).apply(quarantine, step -> {});
+    try (LogDirectory directory = LogDirectory.open(data)) {
+      Cursor cursor = directory.log("log").cursor("c");
+      assertThat(poll(cursor, 9)).hasSize(4);
+      assertThat(cursor.missed()).isEqualTo(2);
+    }
+  }
+
   @Test
   void a_cursor_is_told_of_a_missing_segment() throws Exception {
     filled(SPOOL, 6).cursor("c");
@@ -206,6 +231,12 @@ class CursorTest {
     Cursor cursor = library.open().log("log").cursor("c");
     assertThat(poll(cursor, 9)).containsExactly(0L, 1L, 4L, 5L);
     assertThat(cursor.missed()).isEqualTo(2);
+    cursor.rewind();
+    library.directory.log("log").deleteBefore(1);
+    assertThat(poll(cursor, 9)).containsExactly(1L, 4L, 5L);
+    assertThat(cursor.missed())
+        .as("with the offset that was deleted after the rewind")
+        .isEqualTo(3);
   }
 
   @Test

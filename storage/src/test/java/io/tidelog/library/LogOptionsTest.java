@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.checkpoint.StoredOptions;
 import io.tidelog.disk.NioDisk;
+import io.tidelog.testkit.DiskCall;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -104,6 +105,34 @@ class LogOptionsTest {
       }
     }
     assertThat(table.endOffset()).isEqualTo(200);
+  }
+
+  @Test
+  void a_mostly_live_log_at_its_cap_is_compacted_again_and_again(@TempDir Path data)
+      throws Exception {
+    try (LogDirectory directory = LogDirectory.open(data)) {
+      Log table = directory.log("table", NONE.compacted().rejectAbove(128 << 10));
+      for (int i = 0; i < 150; ) {
+        try {
+          var unused = table.appendAsync(NewRecord.of("k" + i % 55, "v".repeat(1900)));
+          i++;
+        } catch (LogFullException full) {
+          Thread.sleep(1);
+        }
+      }
+      assertThat(table.sizeBytes()).isLessThanOrEqualTo(128 << 10);
+    }
+  }
+
+  @Test
+  void a_failed_sync_before_a_roll_closes_a_compacted_log() throws IOException {
+    SimLibrary failing = SimLibrary.opened();
+    Log log = failing.directory.log("log", NONE.compacted().fsync(false).segmentBytes(4096));
+    log.append("k", "v".repeat(3000));
+    failing.disk.failWhen(call -> call.kind() == DiskCall.Kind.SYNC);
+    assertThatThrownBy(() -> log.append("k", "v".repeat(3000))).isInstanceOf(IOException.class);
+    failing.disk.heal();
+    assertThatThrownBy(log::flush).isInstanceOf(IOException.class);
   }
 
   @Test
