@@ -436,6 +436,9 @@ public final class PartitionLog implements Appender {
   public Appended appendOwn(RecordBatch batch, int leaderEpoch) throws IOException {
     Offer offer = new Offer(batch, leaderEpoch);
     write(new Offer[] {offer}, 0, 1, true, around.clock().millis());
+    if (isClosed()) {
+      notifyListeners(); // A failed roll may have closed it.
+    }
     Appended appended = offer.outcome();
     if (appended.lastOffset() < view.highWatermark()) {
       notifyListeners();
@@ -849,12 +852,17 @@ public final class PartitionLog implements Appender {
   /** Rolls unless the active segment is empty. */
   @Internal
   public void rollIfNotEmpty() throws IOException {
-    exclusively(
-        () -> {
-          if (view.active().sizeBytes() > 0) {
-            roll();
-          }
-        });
+    try {
+      exclusively(
+          () -> {
+            if (view.active().sizeBytes() > 0) {
+              roll();
+            }
+          });
+    } catch (SyncFailedException closedIt) {
+      notifyListeners();
+      throw closedIt;
+    }
   }
 
   private Segment.Setting segmentSetting(Path directory) {

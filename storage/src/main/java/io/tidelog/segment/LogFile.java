@@ -44,8 +44,10 @@ final class LogFile implements DiskFile {
   /** Unsynced bytes below this position were written through a descriptor that is closed. */
   private volatile int unconfirmedTo;
 
-  /** Some file systems report a failed write when the descriptor is closed. */
-  private volatile IOException closeFailure;
+  /** Of a sync, or of closing the descriptor, where some file systems report a failed write. */
+  private volatile IOException writeBackFailure;
+
+  private final Object syncing = new Object();
 
   LogFile(FileLocation location, int sizeBytes) {
     this.location = location;
@@ -235,7 +237,7 @@ final class LogFile implements DiskFile {
         closeFile();
       } catch (IOException e) {
         if (writtenTo > syncedTo) {
-          closeFailure = e;
+          writeBackFailure = e;
         }
       }
     }
@@ -261,10 +263,17 @@ final class LogFile implements DiskFile {
    * @throws IOException if the file could not be opened; a later call may succeed
    */
   void syncBatches(int to) throws IOException {
+    // Linux reports a write-back error to only one of the syncs of a descriptor.
+    synchronized (syncing) {
+      syncAlone(to);
+    }
+  }
+
+  private void syncAlone(int to) throws IOException {
     Descriptor open = acquire();
     try {
-      if (closeFailure != null) {
-        throw closeFailure;
+      if (writeBackFailure != null) {
+        throw writeBackFailure;
       }
       open.file.sync();
       if (unconfirmedTo > syncedTo) {
@@ -272,6 +281,7 @@ final class LogFile implements DiskFile {
       }
       syncedTo = to;
     } catch (IOException e) {
+      writeBackFailure = e;
       SyncFailedException failed = new SyncFailedException(e.getMessage());
       failed.initCause(e);
       throw failed;

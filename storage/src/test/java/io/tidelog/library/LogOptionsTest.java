@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.FutureTask;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -129,10 +130,37 @@ class LogOptionsTest {
     SimLibrary failing = SimLibrary.opened();
     Log log = failing.directory.log("log", NONE.compacted().fsync(false).segmentBytes(4096));
     log.append("k", "v".repeat(3000));
+    FutureTask<LogRecord> reader = new FutureTask<>(log.readFrom(1)::take);
+    new Thread(reader).start();
+    while (!log.hasWaiter()) {
+      Thread.yield();
+    }
     failing.disk.failWhen(call -> call.kind() == DiskCall.Kind.SYNC);
     assertThatThrownBy(() -> log.append("k", "v".repeat(3000))).isInstanceOf(IOException.class);
     failing.disk.heal();
     assertThatThrownBy(log::flush).isInstanceOf(IOException.class);
+    assertThatThrownBy(reader::get).hasCauseInstanceOf(IOException.class);
+  }
+
+  /** Linux would report a write-back error to only one of them. */
+  @Test
+  void the_sync_before_a_roll_waits_for_that_of_a_flush() throws Exception {
+    Log log = library.directory.log("log", NONE.compacted().fsync(false).segmentBytes(4096));
+    log.append("k", "v".repeat(3000));
+    FutureTask<Long> rolling = new FutureTask<>(() -> log.append("k", "v".repeat(3000)));
+    Thread appender = new Thread(rolling);
+    library.beforeSync =
+        file -> {
+          if (file.toString().endsWith(".log") && appender.getState() == Thread.State.NEW) {
+            appender.start();
+            while (appender.getState() != Thread.State.BLOCKED && !rolling.isDone()) {
+              Thread.yield();
+            }
+            assertThat(rolling).isNotDone();
+          }
+        };
+    log.flush();
+    assertThat(rolling.get()).isEqualTo(1);
   }
 
   @Test

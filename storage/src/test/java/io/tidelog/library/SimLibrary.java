@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 
 /** A directory on a simulated disk. Its background work runs when the test says so. */
 final class SimLibrary implements AutoCloseable {
@@ -23,6 +24,7 @@ final class SimLibrary implements AutoCloseable {
   final SimClock clock = new SimClock();
   final List<String> warnings = new CopyOnWriteArrayList<>();
   final List<Path> syncs = new CopyOnWriteArrayList<>();
+  volatile Consumer<Path> beforeSync = file -> {};
   SimDisk disk;
   ManualScheduler background;
   LogDirectory directory;
@@ -50,7 +52,12 @@ final class SimLibrary implements AutoCloseable {
         };
     Surroundings around =
         new Surroundings(
-            new WatchedSyncs(disk, syncs::add),
+            new WatchedSyncs(
+                disk,
+                file -> {
+                  syncs.add(file);
+                  beforeSync.accept(file);
+                }),
             clock,
             new SplittableRandom(disk.changes()),
             new Lanes(background),

@@ -87,6 +87,7 @@ public final class RaftNode implements MetadataSource, Closeable {
   private volatile MetadataImage image = MetadataImage.EMPTY;
   private volatile boolean isStopped;
   private final Staleness staleness = new Staleness();
+  private volatile long committedEnd;
   private volatile boolean isBlocked;
   private volatile boolean isStalled;
 
@@ -128,10 +129,7 @@ public final class RaftNode implements MetadataSource, Closeable {
     isBlocked = stall.sampleMs(thread) >= Staleness.LATE_MS;
     isStalled =
         staleness.sample(
-            context.time().hiResClockMs(),
-            isBlocked,
-            client.highWatermark().orElse(0),
-            loader.lastAppliedOffset() + 1);
+            context.time().hiResClockMs(), isBlocked, committedEnd, loader.lastAppliedOffset() + 1);
     if (!isStopped) {
       context.after(Staleness.LATE_MS / 4, this::watchThread);
     }
@@ -295,6 +293,7 @@ public final class RaftNode implements MetadataSource, Closeable {
       while (!isStopped && client.isRunning()) {
         client.poll();
         votes.persist(client.leaderAndEpoch().isLeader(context.nodeId()));
+        committedEnd = client.highWatermark().orElse(0); // It can throw on another thread.
         stall.pollEnded();
       }
     } catch (IOException | RuntimeException | Error e) {
