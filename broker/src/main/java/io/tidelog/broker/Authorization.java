@@ -5,6 +5,7 @@ import io.tidelog.config.Printable;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.ConfiguredAuthorizer;
+import io.tidelog.security.acl.MissingClass;
 import java.lang.reflect.InvocationTargetException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -44,13 +45,15 @@ final class Authorization {
       return parts.add(ConfiguredAuthorizer.create(className, settings.explicit()));
     } catch (ClassNotFoundException e) {
       throw invalid(
-          settings, "the class is not on the class path. Kafka's authorizer is " + STANDARD);
+          settings, MissingClass.in(e).orElseThrow() + ". Kafka's authorizer is " + STANDARD);
     } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
       Throwable cause = e instanceof InvocationTargetException ? e.getCause() : e;
       throw invalid(
           settings,
-          "expected a class that implements Kafka's Authorizer and accepts the settings, but got "
-              + cause);
+          MissingClass.in(cause)
+              .orElse(
+                  "expected a class that implements Kafka's Authorizer and accepts the settings, but got "
+                      + cause));
     }
   }
 
@@ -98,17 +101,29 @@ final class Authorization {
           settings,
           cause instanceof TimeoutException
               ? "the authorizer was not ready after " + START_TIMEOUT_S + " seconds"
-              : "the authorizer did not start: " + cause);
+              : "the authorizer did not start: " + MissingClass.in(cause).orElse(cause.toString()));
     }
   }
 
-  /** Does not wait: the ACLs can be loaded only through the listeners that it protects. */
-  static void startForController(AccessControl access, BrokerSettings settings, NodeIdentity node) {
-    access
-        .authorizer()
-        .ifPresent(
-            authorizer ->
-                authorizer.start(ServerInfo.of(settings, settings.controllerListeners(), node)));
+  /**
+   * Strimzi's Keycloak authorizer tells the two instances of a node apart by a calling class whose
+   * name ends like this one's.
+   */
+  static final class ControllerServer {
+    private ControllerServer() {}
+
+    /** Does not wait: the ACLs can be loaded only through the listeners that it protects. */
+    static AccessControl openAndStart(BrokerSettings settings, Parts parts, NodeIdentity node) {
+      AccessControl access = open(settings, parts);
+      if (access.isEnforced()) {
+        var unused =
+            access
+                .authorizer()
+                .orElseThrow()
+                .start(ServerInfo.of(settings, settings.controllerListeners(), node));
+      }
+      return access;
+    }
   }
 
   private static InvalidSettingException invalid(BrokerSettings settings, String problem) {

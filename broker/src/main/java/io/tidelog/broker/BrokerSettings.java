@@ -89,6 +89,10 @@ public final class BrokerSettings {
     boolean isCluster = whyCluster != null;
     List<String> ignored = validate(values, isCluster);
     server = new ServerSettings(values);
+    if (!List.of("auto", "true", "false").contains(server.text("tidelog.jmx.enable"))) {
+      throw InvalidSettingException.of(
+          server, "tidelog.jmx.enable", "expected auto, true or false");
+    }
     checkClusterId("cluster.id");
     checkClusterId("tidelog.default.cluster.id");
     dataDirectories = parseDirectories(server);
@@ -233,11 +237,13 @@ public final class BrokerSettings {
     return withoutEffect;
   }
 
-  /** One line for each setting without effect. */
+  /** One line for each setting without effect, unless a plugin may read it. */
   List<String> warnings() {
     List<String> warnings = new ArrayList<>();
     for (String name : withoutEffect) {
-      warnings.add(IgnoredSettings.warning(name, origins.get(name)));
+      if (!IgnoredSettings.mayBeOfPlugin(name, explicit())) {
+        warnings.add(IgnoredSettings.warning(name, origins.get(name)));
+      }
     }
     if (ignoresBootstrapServer) {
       warnings.add(LoneBootstrapServer.warning(explicit()));

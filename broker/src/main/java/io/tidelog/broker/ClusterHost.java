@@ -162,9 +162,7 @@ public final class ClusterHost {
    * closed with the node.
    */
   public AccessControl openAuthorizer(NodeIdentity identity) {
-    AccessControl access = Authorization.open(settings, parts);
-    Authorization.startForController(access, settings, identity);
-    return access;
+    return Authorization.ControllerServer.openAndStart(settings, parts, identity);
   }
 
   /**

@@ -33,10 +33,12 @@ final class UnsupportedSettings {
   static void checkReplication(ServerSettings settings) {
     for (String name : REPLICA_COUNTS) {
       if (settings.number(name) > 1) {
+        String problem =
+            settings.explicit().getOrDefault("zookeeper.connect", "").isEmpty()
+                ? "%s=%s needs a cluster, but the settings name no other node. Set it to 1, or set tidelog.cluster.enable=true on the first node of a cluster; see docs/operate/cluster.md."
+                : "%s=%s and zookeeper.connect describe a cluster in ZooKeeper mode, which Tidelog does not have. Migrate the cluster to KRaft with Kafka 3.9, or copy it with `tidelog clone`; see docs/start/migration.md.";
         throw new InvalidSettingException(
-            StartupError.UNSUPPORTED_REPLICATION,
-            "%s=%s needs a cluster, but the settings name no other node. Set it to 1, or set tidelog.cluster.enable=true on the first node of a cluster; see docs/operate/cluster.md."
-                .formatted(name, settings.text(name)));
+            StartupError.UNSUPPORTED_REPLICATION, problem.formatted(name, settings.text(name)));
       }
     }
   }

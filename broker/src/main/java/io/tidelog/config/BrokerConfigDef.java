@@ -420,6 +420,11 @@ public final class BrokerConfigDef {
         STRING,
         null,
         "A HOST:PORT that serves only `/metrics`, `/healthz` and `/readyz`, without a login.");
+    define(
+        "tidelog.jmx.enable",
+        STRING,
+        "auto",
+        "Whether `tidelog serve` registers [Kafka's MBeans](mbeans.md): `true`, `false`, or with `auto` if the JVM has a JMX port or an agent.");
   }
 
   private void authorization() {

@@ -7,6 +7,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -18,6 +19,10 @@ public final class IgnoredSettings {
   private static final int MAX_EDITS = 3;
   private static final int CHARS_PER_EDIT = 4;
   private static final String LISTENER_PREFIX = "listener.name.";
+
+  /** The classes that get all settings. */
+  private static final String PLUGIN_SETTINGS =
+      "authorizer\\.class\\.name|.*(principal\\.builder|callback\\.handler|sasl\\.login|ssl\\.engine\\.factory|replica\\.selector)\\.class";
 
   /** Settings of Kafka 3.x and older that are still common in files. */
   private static final Set<String> REMOVED =
@@ -58,7 +63,7 @@ public final class IgnoredSettings {
     if (setting != null) {
       return place + "Setting " + shown + " has no effect. " + setting.doc().replace("`", "");
     }
-    if (REMOVED.contains(name) || name.startsWith("zookeeper.")) {
+    if (isRemoved(name)) {
       return place + "Setting " + shown + " has no effect. Kafka 4 does not have it either.";
     }
     if (isKafkas(name)) {
@@ -74,6 +79,29 @@ public final class IgnoredSettings {
     boolean isVariable = ImageEnvironment.variableOf(name).equals(origin);
     return "%sUnknown setting %s; did you mean %s?"
         .formatted(place, shown, isVariable ? ImageEnvironment.variableOf(meant) : meant);
+  }
+
+  /**
+   * Whether a setting may be a plugin's own: a class from outside Kafka is configured, and the name
+   * resembles none of Kafka's. Many plugins copy all settings, so their reads prove nothing.
+   */
+  public static boolean mayBeOfPlugin(String name, Map<String, String> values) {
+    return values.entrySet().stream().anyMatch(IgnoredSettings::namesPlugin)
+        && BrokerConfigDef.find(name).isEmpty()
+        && !isKafkas(name)
+        && !isRemoved(name)
+        && !name.startsWith("tidelog.")
+        && suggestion(name) == null;
+  }
+
+  private static boolean namesPlugin(Map.Entry<String, String> setting) {
+    return setting.getKey().matches(PLUGIN_SETTINGS)
+        && !setting.getValue().isBlank()
+        && !setting.getValue().trim().startsWith("org.apache.kafka.");
+  }
+
+  private static boolean isRemoved(String name) {
+    return REMOVED.contains(name) || name.startsWith("zookeeper.");
   }
 
   /**

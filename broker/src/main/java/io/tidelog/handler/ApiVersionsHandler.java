@@ -14,6 +14,7 @@ import org.apache.kafka.common.message.ApiVersionsResponseData.FinalizedFeatureK
 import org.apache.kafka.common.message.ApiVersionsResponseData.FinalizedFeatureKeyCollection;
 import org.apache.kafka.common.message.ApiVersionsResponseData.SupportedFeatureKey;
 import org.apache.kafka.common.message.ApiVersionsResponseData.SupportedFeatureKeyCollection;
+import org.apache.kafka.common.network.ClientInformation;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiVersionsRequest;
 
@@ -24,6 +25,8 @@ import org.apache.kafka.common.requests.ApiVersionsRequest;
  * that expects another broker (KIP-1242) gets REBOOTSTRAP_REQUIRED.
  */
 final class ApiVersionsHandler implements RequestHandler {
+  private static final int MAX_SOFTWARE_CHARS = 64;
+
   /** Clients up to this version reject a feature range that starts at level 0. */
   private static final short LAST_VERSION_WITHOUT_LEVEL_0 = 3;
 
@@ -41,10 +44,22 @@ final class ApiVersionsHandler implements RequestHandler {
     Errors error = check(requested);
     if (error == Errors.NONE) {
       request.peer().setKnowsApiVersions();
+      ApiVersionsRequestData client = requested.data();
+      request
+          .peer()
+          .setSoftware(
+              new ClientInformation(
+                  shortened(client.clientSoftwareName()),
+                  shortened(client.clientSoftwareVersion())));
       responder.complete(describeBroker(request.version()));
     } else {
       responder.complete(requested.getErrorResponse(0, error.exception()));
     }
+  }
+
+  /** The connection keeps it. */
+  private static String shortened(String name) {
+    return name.substring(0, Math.min(name.length(), MAX_SOFTWARE_CHARS));
   }
 
   private Errors check(ApiVersionsRequest requested) {

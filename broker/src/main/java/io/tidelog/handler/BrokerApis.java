@@ -27,6 +27,7 @@ import java.net.InetSocketAddress;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import org.apache.kafka.clients.admin.EndpointType;
 import org.apache.kafka.common.message.ApiMessageType.ListenerType;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -70,7 +71,7 @@ public final class BrokerApis implements Closeable {
         new ShareApis(
             node, groups::shareServices, address, config.fetchMaxBytes(), around, workers);
     node.features().add(shares);
-    SlowRequests slow = new SlowRequests(cache, workers);
+    SlowRequests slow = new SlowRequests(cache, workers, node.access());
     ResponseBudget responses = new ResponseBudget(cache.limits().requestMemoryBytes());
     families =
         List.of(
@@ -125,7 +126,8 @@ public final class BrokerApis implements Closeable {
             new AdvertisedAddress(advertised),
             node.access(),
             EndpointType.CONTROLLER));
-    return new RequestDispatcher(facts, node.access(), ControllerRules::of, List.of(handlers));
+    return new RequestDispatcher(
+        facts, node.access(), ControllerRules::of, List.of(handlers), UnaryOperator.identity());
   }
 
   /** The threads that handlers use for slow work. {@link #close} leaves them running. */

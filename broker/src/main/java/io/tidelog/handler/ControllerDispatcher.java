@@ -34,7 +34,13 @@ public final class ControllerDispatcher implements Dispatcher {
       BrokerFacts facts, AccessControl access, List<Map<ApiKeys, RequestHandler>> families) {
     List<Map<ApiKeys, RequestHandler>> all = new ArrayList<>(families);
     all.add(SaslApis.handlers());
-    routes = new RequestDispatcher(facts, access, ControllerRules::of, all);
+    routes =
+        new RequestDispatcher(
+            facts,
+            access,
+            ControllerRules::of,
+            all,
+            handler -> (request, responder) -> handle(handler, request, responder));
   }
 
   @Override
@@ -42,11 +48,15 @@ public final class ControllerDispatcher implements Dispatcher {
     return routes.supportedApis();
   }
 
-  /** A handler must have read the request's views of the receive buffer when it returns. */
   @Override
   public void dispatch(Request request, Responder responder) {
+    routes.handlerOf(request.apiKey()).handle(request, responder);
+  }
+
+  /** A handler must have read the request's views of the receive buffer when it returns. */
+  private void handle(RequestHandler handler, Request request, Responder responder) {
     try {
-      routes.handlerOf(request.apiKey()).handle(request, responder);
+      handler.handle(request, responder);
     } catch (AuthorizerNotReadyException e) {
       faults.log(
           request.peer(),

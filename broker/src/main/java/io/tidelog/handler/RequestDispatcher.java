@@ -14,6 +14,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
@@ -37,22 +38,27 @@ public final class RequestDispatcher implements Dispatcher {
    */
   public RequestDispatcher(
       BrokerFacts facts, AccessControl access, List<Map<ApiKeys, RequestHandler>> families) {
-    this(facts, access, ApiRules::of, families);
+    this(facts, access, ApiRules::of, families, UnaryOperator.identity());
   }
 
+  /**
+   * @param around wraps each handler with its permission check, on the thread that runs both
+   */
   RequestDispatcher(
       BrokerFacts facts,
       AccessControl access,
       Function<ApiKeys, AccessRule> rules,
-      List<Map<ApiKeys, RequestHandler>> families) {
+      List<Map<ApiKeys, RequestHandler>> families,
+      UnaryOperator<RequestHandler> around) {
     SupportedApis.Builder supported = SupportedApis.builder();
     for (Map<ApiKeys, RequestHandler> family : families) {
       for (ApiKeys api : family.keySet()) {
         supported.add(api);
         AccessRule rule = rules.apply(api);
         RequestHandler handler = family.get(api);
-        handlers.put(
-            api, access.isEnforced() ? RequestGate.before(handler, rule, access) : handler);
+        RequestHandler checked =
+            around.apply(access.isEnforced() ? RequestGate.before(handler, rule, access) : handler);
+        handlers.put(api, rule.isEmpty() ? checked : access.host(checked));
       }
     }
     supportedApis = supported.build();

@@ -7,6 +7,7 @@ import io.tidelog.protocol.WorkerPool;
 import io.tidelog.protocol.Workers;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Topic;
+import io.tidelog.security.acl.AccessControl;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
@@ -30,19 +31,24 @@ final class SlowRequests {
 
   private final MetadataCache cache;
   private final Workers workers;
+  private final AccessControl access;
 
-  SlowRequests(MetadataCache cache, Workers workers) {
+  SlowRequests(MetadataCache cache, Workers workers, AccessControl access) {
+    this.access = access;
     this.cache = cache;
     this.workers = workers;
   }
 
-  /** The same handlers, of which those for slow requests use the workers. */
+  /**
+   * The same handlers, of which those for slow requests use the workers. With a plugin they have
+   * left the loop already, and must not block a worker.
+   */
   Map<ApiKeys, RequestHandler> offload(Map<ApiKeys, RequestHandler> family) {
     Map<ApiKeys, RequestHandler> handlers = new EnumMap<>(family);
     for (Map.Entry<ApiKeys, RequestHandler> entry : handlers.entrySet()) {
       RequestHandler handler = entry.getValue();
       Function<Request, WorkerPool> rule = ruleFor(entry.getKey());
-      if (rule != null) {
+      if (rule != null && !access.isPlugin()) {
         entry.setValue(
             (request, responder) -> handle(handler, rule.apply(request), request, responder));
       }

@@ -25,6 +25,11 @@ public record ApiStats(
     long throttled,
     long throttleMs) {
 
+  /** Those of an API that has had no request. */
+  public static ApiStats unused(ApiKeys api) {
+    return new ApiStats(api, Distribution.EMPTY, Map.of(), Map.of(), 0, 0, 0);
+  }
+
   ApiStats plus(ApiStats other) {
     return new ApiStats(
         api,

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.apache.kafka.common.protocol.ApiKeys;
 
@@ -109,6 +110,21 @@ public final class BrokerMetrics implements Closeable {
       listener.loops().forEach(loop -> loop.addApisTo(sums));
     }
     return List.copyOf(sums.values());
+  }
+
+  public ApiStats consumerFetches() {
+    return fetches(loop -> loop.consumerFetches);
+  }
+
+  public ApiStats followerFetches() {
+    return fetches(loop -> loop.followerFetches);
+  }
+
+  private ApiStats fetches(Function<LoopMetrics, ApiCounters> kind) {
+    return listeners.stream()
+        .flatMap(listener -> listener.loops().stream())
+        .map(loop -> kind.apply(loop).read())
+        .reduce(ApiStats.unused(ApiKeys.FETCH), ApiStats::plus);
   }
 
   /** The fsyncs of all files and directories, including failed ones. */

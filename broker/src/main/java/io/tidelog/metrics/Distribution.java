@@ -1,5 +1,7 @@
 package io.tidelog.metrics;
 
+import java.util.Arrays;
+
 /** An immutable reading of a histogram of durations. */
 public final class Distribution {
   private static final long US = 1_000;
@@ -30,14 +32,14 @@ public final class Distribution {
 
   public static final int BUCKETS = UPPER_BOUNDS_NANOS.length + 1;
 
-  public static final Distribution EMPTY = new Distribution(new long[BUCKETS], 0);
+  public static final Distribution EMPTY = new Distribution(new long[BUCKETS], new double[BUCKETS]);
 
   private final long[] counts;
-  private final double sumNanos;
+  private final double[] sumsNanos;
 
-  Distribution(long[] counts, double sumNanos) {
+  Distribution(long[] counts, double[] sumsNanos) {
     this.counts = counts;
-    this.sumNanos = sumNanos;
+    this.sumsNanos = sumsNanos;
   }
 
   static int bucketOf(long nanos) {
@@ -69,7 +71,7 @@ public final class Distribution {
   }
 
   public double sumNanos() {
-    return sumNanos;
+    return Arrays.stream(sumsNanos).sum();
   }
 
   public Distribution plus(Distribution other) {
@@ -83,14 +85,17 @@ public final class Distribution {
 
   private Distribution combine(Distribution other, int sign) {
     long[] result = new long[BUCKETS];
+    double[] sums = new double[BUCKETS];
     for (int i = 0; i < BUCKETS; i++) {
       result[i] = counts[i] + sign * other.counts[i];
+      sums[i] = sumsNanos[i] + sign * other.sumsNanos[i];
     }
-    return new Distribution(result, sumNanos + sign * other.sumNanos);
+    return new Distribution(result, sums);
   }
 
   /**
-   * Estimates a quantile by linear interpolation within its bucket, as Prometheus does.
+   * Estimates a quantile. The durations of a bucket count as spread evenly around their mean, so
+   * fetches that all wait for 501 ms give about that, and not the middle of their bucket.
    *
    * @param quantile from 0 to 1
    * @return NaN if nothing was recorded
@@ -101,8 +106,12 @@ public final class Distribution {
     for (int i = 0; i < BUCKETS; i++) {
       if (counts[i] > 0 && below + counts[i] >= rank) {
         double lower = i == 0 ? 0 : upperBoundNanos(i - 1);
-        double share = (rank - below) / counts[i];
-        return i == BUCKETS - 1 ? lower : lower + (upperBoundNanos(i) - lower) * share;
+        double mean = Math.max(lower, Math.min(upperBoundNanos(i), sumsNanos[i] / counts[i]));
+        double spread =
+            counts[i] == 1 || i == BUCKETS - 1
+                ? 0
+                : Math.min(mean - lower, upperBoundNanos(i) - mean);
+        return mean + spread * (2 * (rank - below) / counts[i] - 1);
       }
       below += counts[i];
     }

@@ -4,14 +4,16 @@ import java.util.concurrent.atomic.AtomicLongArray;
 
 /** Counts durations in the buckets of {@link Distribution}. One writer at a time, any readers. */
 final class Histogram {
-  private static final int SUM = Distribution.BUCKETS;
+  /** The sums of the buckets follow their counts. */
+  private static final int SUMS = Distribution.BUCKETS;
 
-  private final AtomicLongArray cells = new AtomicLongArray(Distribution.BUCKETS + 1);
+  private final AtomicLongArray cells = new AtomicLongArray(2 * Distribution.BUCKETS);
 
   void record(long nanos) {
-    add(cells, Distribution.bucketOf(nanos), 1);
+    int bucket = Distribution.bucketOf(nanos);
+    add(cells, bucket, 1);
     // A long would overflow: 10,000 waiting fetches add up to 2^63 nanoseconds in 11 days.
-    cells.lazySet(SUM, Double.doubleToRawLongBits(sumNanos() + Math.max(0, nanos)));
+    cells.lazySet(SUMS + bucket, Double.doubleToRawLongBits(sumNanos(bucket) + Math.max(0, nanos)));
   }
 
   /** Adds to a cell that no other thread writes, which needs no atomic instruction. */
@@ -21,13 +23,15 @@ final class Histogram {
 
   Distribution read() {
     long[] counts = new long[Distribution.BUCKETS];
+    double[] sumsNanos = new double[Distribution.BUCKETS];
     for (int i = 0; i < counts.length; i++) {
+      sumsNanos[i] = sumNanos(i);
       counts[i] = cells.get(i);
     }
-    return new Distribution(counts, sumNanos());
+    return new Distribution(counts, sumsNanos);
   }
 
-  private double sumNanos() {
-    return Double.longBitsToDouble(cells.get(SUM));
+  private double sumNanos(int bucket) {
+    return Double.longBitsToDouble(cells.get(SUMS + bucket));
   }
 }

@@ -38,6 +38,9 @@ final class LoopMetrics implements NetEvents {
   private final AtomicLongArray cells = new AtomicLongArray(CELLS);
   private final AtomicReferenceArray<ApiCounters> apis = new AtomicReferenceArray<>(API_KEYS);
 
+  final ApiCounters consumerFetches = new ApiCounters(ApiKeys.FETCH);
+  final ApiCounters followerFetches = new ApiCounters(ApiKeys.FETCH);
+
   LoopMetrics(int number, LongSupplier nanoClock, LoopStalls stalls) {
     this.number = number;
     this.nanoClock = nanoClock;
@@ -86,6 +89,11 @@ final class LoopMetrics implements NetEvents {
   @Override
   public void completed(ApiKeys api, short version, long elapsedNanos) {
     countersOf(api).completed(version, elapsedNanos);
+  }
+
+  @Override
+  public void fetched(boolean byFollower, short version, long elapsedNanos) {
+    (byFollower ? followerFetches : consumerFetches).completed(version, elapsedNanos);
   }
 
   @Override

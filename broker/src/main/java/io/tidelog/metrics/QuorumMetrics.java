@@ -23,6 +23,11 @@ public final class QuorumMetrics {
     }
   }
 
+  /** The metrics of Kafka's Raft client. */
+  public Metrics ofKafka() {
+    return ofKafka;
+  }
+
   public long uncleanElections() {
     return uncleanElections.get();
   }

@@ -65,6 +65,13 @@ public final class MetadataCache {
     return Optional.ofNullable(byId.get(id));
   }
 
+  /** The topic that a request names by its id or else by its name. Empty for an unknown id. */
+  public Optional<String> nameOf(Uuid id, String name) {
+    return name.isEmpty() && !id.equals(Uuid.ZERO_UUID)
+        ? find(id).map(Topic::name)
+        : Optional.of(name);
+  }
+
   /** All topics, including the internal ones, in no particular order. */
   public Collection<Topic> all() {
     return List.copyOf(byName.values());

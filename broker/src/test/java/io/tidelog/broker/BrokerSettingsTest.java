@@ -99,6 +99,14 @@ class BrokerSettingsTest {
         name + "=" + value);
   }
 
+  @Test
+  void the_settings_of_a_zookeeper_cluster_get_the_way_to_migrate() {
+    assertRejected(
+        Map.of("zookeeper.connect", "zk:2181", "default.replication.factor", "3"),
+        StartupError.UNSUPPORTED_REPLICATION,
+        "ZooKeeper mode, which Tidelog does not have. Migrate the cluster to KRaft");
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

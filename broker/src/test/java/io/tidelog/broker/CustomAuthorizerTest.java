@@ -6,12 +6,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tidelog.replica.Topic;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.Endpoint;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
@@ -20,12 +27,19 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.errors.UnknownServerException;
+import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.requests.FetchRequest;
+import org.apache.kafka.common.requests.FetchResponse;
+import org.apache.kafka.common.requests.RequestContext;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.apache.kafka.server.authorizer.AclCreateResult;
 import org.apache.kafka.server.authorizer.AclDeleteResult;
 import org.apache.kafka.server.authorizer.Action;
@@ -168,8 +182,114 @@ class CustomAuthorizerTest {
       assertThat(data.produce(topic, 0, records).errorCode())
           .isEqualTo(Errors.UNKNOWN_SERVER_ERROR.code());
       assertThat(broker.log(topic, 0).view().end()).isZero();
-      assertThat(data.fetch(topic, 0, 0).errorCode()).isEqualTo(Errors.UNKNOWN_SERVER_ERROR.code());
+      assertThat(data.wire().call(data.fetchRequest(topic, 0, 0)).errorCounts())
+          .containsOnlyKeys(Errors.UNKNOWN_SERVER_ERROR);
     }
+  }
+
+  /** Allows everything, notes how it is called, and lacks a class for its ACLs. */
+  public static final class Observing extends OwnStorage {
+    @Override
+    public List<AuthorizationResult> authorize(
+        AuthorizableRequestContext client, List<Action> actions) {
+      RequestContext context = (RequestContext) client;
+      CALLS.add(
+          "%s of %s on %s"
+              .formatted(
+                  context.header.apiKey().name,
+                  context.clientInformation.softwareName(),
+                  Thread.currentThread().getName()));
+      return Collections.nCopies(actions.size(), AuthorizationResult.ALLOWED);
+    }
+
+    @Override
+    public Iterable<AclBinding> acls(AclBindingFilter filter) {
+      throw new NoClassDefFoundError("scala/Option");
+    }
+  }
+
+  /** A plugin whose jars are incomplete. */
+  public static final class Incomplete extends OwnStorage {
+    @Override
+    public void configure(Map<String, ?> configs) {
+      throw (Error)
+          new NoClassDefFoundError().initCause(new ClassNotFoundException("scala.Option"));
+    }
+  }
+
+  @Test
+  void it_gets_kafkas_context_on_its_own_threads_and_records_keep_their_order() throws Exception {
+    BrokerSettings settings =
+        settings()
+            .with("authorizer.class.name", Observing.class.getName())
+            .with("group.initial.rebalance.delay.ms", "0");
+    try (TestBroker broker = TestBroker.start(settings)) {
+      broker.create("orders");
+      String address = "127.0.0.1:" + broker.broker().port();
+      StringSerializer text = new StringSerializer();
+      Map<String, Object> pipelined =
+          Map.of("bootstrap.servers", address, "enable.idempotence", false, "batch.size", 0);
+      List<String> sent = IntStream.range(0, 200).mapToObj(Integer::toString).toList();
+      try (var producer = new KafkaProducer<>(pipelined, text, text)) {
+        sent.forEach(value -> producer.send(new ProducerRecord<>("orders", value)));
+      }
+      Map<String, Object> reading =
+          Map.of(
+              "bootstrap.servers",
+              address,
+              "group.id",
+              "readers",
+              "auto.offset.reset",
+              "earliest",
+              "max.partition.fetch.bytes",
+              1000);
+      List<String> read = new ArrayList<>();
+      try (var consumer =
+          new KafkaConsumer<>(reading, new StringDeserializer(), new StringDeserializer())) {
+        consumer.subscribe(List.of("orders"));
+        while (read.size() < sent.size()) {
+          consumer.poll(Duration.ofMillis(100)).forEach(record -> read.add(record.value()));
+        }
+      }
+      assertThat(read).isEqualTo(sent);
+    }
+    assertThat(CALLS.subList(2, CALLS.size() - 1))
+        .allMatch(call -> call.endsWith(" of apache-kafka-java on tidelog-authorizer"))
+        .map(call -> call.split(" ", -1)[0])
+        .contains("Produce", "Fetch", "Metadata", "JoinGroup", "OffsetCommit");
+  }
+
+  @Test
+  void a_fetch_in_a_session_is_decided_ahead_although_it_names_no_topic() throws Exception {
+    BrokerSettings settings = settings().with("authorizer.class.name", Observing.class.getName());
+    try (TestBroker broker = TestBroker.start(settings);
+        DataClient data = broker.dataClient()) {
+      FetchRequest full = data.fetchRequest(broker.create("orders"), 0, 0);
+      full.data().setSessionEpoch(0);
+      int session = data.wire().call(full, FetchResponse.class).sessionId();
+      CALLS.clear();
+      data.wire().call(new FetchRequestData().setSessionId(session).setSessionEpoch(1));
+      assertThat(CALLS).singleElement().asString().endsWith("on tidelog-authorizer");
+    }
+  }
+
+  @Test
+  void an_error_of_the_authorizer_fails_only_its_request() throws Exception {
+    BrokerSettings settings = settings().with("authorizer.class.name", Observing.class.getName());
+    try (TestBroker broker = TestBroker.start(settings);
+        Admin admin =
+            Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + broker.broker().port()))) {
+      assertThatThrownBy(admin.describeAcls(AclBindingFilter.ANY).values()::get)
+          .hasCauseInstanceOf(UnknownServerException.class);
+      assertThat(admin.listTopics().names().get()).isEmpty();
+    }
+  }
+
+  @Test
+  void only_a_setting_that_resembles_one_of_kafkas_is_called_unknown() {
+    BrokerSettings settings = settings().with("own.topic", "a").with("log.retention.hour", "1");
+    assertThat(settings.warnings()).singleElement().asString().contains("log.retention.hours");
+    assertThat(settings.with("authorizer.class.name", "").warnings()).hasSize(2);
   }
 
   @ParameterizedTest
@@ -178,6 +298,7 @@ class CustomAuthorizerTest {
       value = {
         "authorizer.class.name | kafka.security.authorizer.AclAuthorizer | not on the class path",
         "authorizer.class.name | java.lang.String | implements Kafka's Authorizer",
+        "authorizer.class.name | io.tidelog.broker.CustomAuthorizerTest$Incomplete | scala.Option is not on the class path. Put its jar into",
         "super.users | admin | User:admin",
         "super.users | User:${env:ADMIN} | no config provider",
         "own.fail.configure | true | bad own setting"

@@ -48,8 +48,9 @@ class CountersTest {
     Distribution since = histogram.read().minus(earlier);
     assertThat(since.count()).isEqualTo(4);
     assertThat(since.sumNanos()).isEqualTo(28e6);
-    assertThat(since.quantileNanos(0.5)).isEqualTo(7.5e6);
-    assertThat(earlier.quantileNanos(0.5)).isEqualTo(30e9);
+    assertThat(since.quantileNanos(0.5)).isEqualTo(7e6);
+    assertThat(since.quantileNanos(1)).isEqualTo(9e6);
+    assertThat(earlier.quantileNanos(0.5)).isEqualTo(60e9);
     assertThat(Distribution.EMPTY.quantileNanos(0.5)).isNaN();
   }
 

@@ -32,6 +32,7 @@ import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.utils.Utils;
+import org.apache.kafka.metadata.authorizer.StandardAuthorizer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -49,6 +51,7 @@ import org.junit.jupiter.api.io.TempDir;
  * users. Error codes and everything visible in the responses must be equal.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("long")
 class AuthorizationAsKafkaIT {
   private static final AuthorizedUsers USERS = new AuthorizedUsers();
@@ -79,8 +82,12 @@ class AuthorizationAsKafkaIT {
 
   private record Resources(String topic, String group, String txn) {}
 
+  Class<? extends StandardAuthorizer> authorizer() {
+    return StandardAuthorizer.class;
+  }
+
   @BeforeAll
-  static void start(@TempDir Path directory) throws Exception {
+  void start(@TempDir Path directory) throws Exception {
     Path data = directory.resolve("kafka");
     int plainPort = Ports.free();
     int saslPort = Ports.free();
@@ -94,8 +101,9 @@ class AuthorizationAsKafkaIT {
     tidelogBroker =
         Broker.start(
             BrokerSettings.of(
-                AuthorizingBroker.settings(
-                    directory.resolve("tidelog"), Ports.free(), saslPort, USERS.names())));
+                    AuthorizingBroker.settings(
+                        directory.resolve("tidelog"), Ports.free(), saslPort, USERS.names()))
+                .with("authorizer.class.name", authorizer().getName()));
     tidelog = new AuthorizingBroker(saslPort);
 
     for (AuthorizingBroker broker : List.of(kafka, tidelog)) {

@@ -30,6 +30,9 @@ public interface NetEvents {
   /** A response was written, this long after its request was read. */
   default void completed(ApiKeys api, short version, long elapsedNanos) {}
 
+  /** Follows {@link #completed} for a Fetch. */
+  default void fetched(boolean byFollower, short version, long elapsedNanos) {}
+
   /** This response is being sent. Its file slices must not be read. */
   default void responded(ApiKeys api, ApiMessage response) {}
 

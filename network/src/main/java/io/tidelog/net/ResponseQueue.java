@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.requests.FetchRequest;
 
 /**
  * The in-flight requests of one connection, in order, and the response bytes that the socket has
@@ -150,7 +151,11 @@ final class ResponseQueue {
 
   private void count(InFlightRequest inFlight) {
     ApiKeys api = inFlight.request().apiKey();
-    events.completed(api, inFlight.request().version(), loop.nanoTime() - inFlight.startedNanos());
+    long elapsedNanos = loop.nanoTime() - inFlight.startedNanos();
+    events.completed(api, inFlight.request().version(), elapsedNanos);
+    if (inFlight.request().body() instanceof FetchRequest fetch) {
+      events.fetched(fetch.isFromFollower(), fetch.version(), elapsedNanos);
+    }
     if (inFlight.outcome() == Outcome.SEND) {
       events.responded(api, inFlight.body());
     }

@@ -3,6 +3,7 @@ package io.tidelog.protocol;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import org.apache.kafka.common.network.ClientInformation;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 
@@ -19,6 +20,7 @@ public final class Peer {
   private volatile KafkaPrincipal principal = KafkaPrincipal.ANONYMOUS;
   private volatile boolean knowsApiVersions;
   private volatile String clientName;
+  private volatile ClientInformation software = ClientInformation.EMPTY;
 
   /** Guarded by this. Null while there are none. */
   private List<Runnable> closeActions;
@@ -91,6 +93,15 @@ public final class Peer {
 
   public void setKnowsApiVersions() {
     knowsApiVersions = true;
+  }
+
+  /** The client's library and its version, as its ApiVersions request has named them. */
+  public ClientInformation software() {
+    return software;
+  }
+
+  public void setSoftware(ClientInformation software) {
+    this.software = software;
   }
 
   /** Runs the action when the connection closes, or now if it has. */

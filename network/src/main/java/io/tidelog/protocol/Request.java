@@ -1,6 +1,7 @@
 package io.tidelog.protocol;
 
 import java.net.InetAddress;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.AbstractRequest;
@@ -27,6 +28,7 @@ public final class Request implements AuthorizableRequestContext {
   private final AtomicReference<FrameBuffer> buffer;
   private boolean keepsPlace;
   private RequestQuota quota;
+  private Map<?, Boolean> decisions = Map.of();
 
   /**
    * What a frame holds.
@@ -118,6 +120,16 @@ public final class Request implements AuthorizableRequestContext {
   /** Only from the loop's thread, before the handler runs. */
   public void setQuota(RequestQuota quota) {
     this.quota = quota;
+  }
+
+  /** What an authorizer has decided before the handler began. */
+  public Map<?, Boolean> decisions() {
+    return decisions;
+  }
+
+  /** Only before the handler runs. */
+  public void setDecisions(Map<?, Boolean> decisions) {
+    this.decisions = decisions;
   }
 
   /** Whether the bytes of this request may still be needed. */

@@ -58,7 +58,10 @@ public final class AdminApis {
       MetadataCache cache, AccessControl access, Executor background) {
     RequestHandler acls =
         access.isEnforced()
-            ? new AclHandler(cache, access.authorizer().orElseThrow(), background)
+            ? new AclHandler(
+                cache,
+                access.authorizer().orElseThrow(),
+                access.isPlugin() ? Runnable::run : background)
             : AdminApis::rejectWithoutAuthorizer;
     return Map.of(
         ApiKeys.DESCRIBE_ACLS, acls, ApiKeys.CREATE_ACLS, acls, ApiKeys.DELETE_ACLS, acls);

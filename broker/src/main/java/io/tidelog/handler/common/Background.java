@@ -16,7 +16,7 @@ public final class Background {
           () -> {
             try {
               work.run();
-            } catch (RuntimeException thrown) {
+            } catch (Throwable thrown) {
               responder.fail(thrown);
             }
           });

@@ -23,6 +23,10 @@ final class DelayedFetch implements FetchedPartitions.Waiter {
     /** A fetch reads this after it has added itself, so none can miss {@link #close}. */
     private volatile boolean isClosed;
 
+    int size() {
+      return fetches.size();
+    }
+
     void close() {
       isClosed = true;
       fetches.forEach(DelayedFetch::forceComplete);

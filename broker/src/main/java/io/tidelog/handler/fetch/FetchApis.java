@@ -1,6 +1,7 @@
 package io.tidelog.handler.fetch;
 
 import io.tidelog.handler.common.AdvertisedAddress;
+import io.tidelog.metrics.FetchProbe;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Workers;
 import io.tidelog.replica.CombinedNode;
@@ -41,6 +42,7 @@ public final class FetchApis implements Closeable {
             cache.limits(),
             elapsedMs,
             new SplittableRandom(around.random().nextLong()));
+    node.features().add(new Probe(purgatory, sessions));
     handlers =
         Map.of(
             ApiKeys.FETCH,
@@ -57,6 +59,24 @@ public final class FetchApis implements Closeable {
                 new ListOffsetsHandler(
                     cache, around.scheduler().lane(Lane.REQUESTS)::execute, access),
             ApiKeys.OFFSET_FOR_LEADER_EPOCH, new OffsetForLeaderEpochHandler(cache, access));
+  }
+
+  private record Probe(DelayedFetch.Purgatory purgatory, FetchSessions cache)
+      implements FetchProbe {
+    @Override
+    public int delayedFetches() {
+      return purgatory.size();
+    }
+
+    @Override
+    public int sessions() {
+      return cache.count();
+    }
+
+    @Override
+    public long evictedSessions() {
+      return cache.evictions();
+    }
   }
 
   public Map<ApiKeys, RequestHandler> handlers() {

@@ -3,22 +3,25 @@ package io.tidelog.handler.fetch;
 import io.tidelog.handler.common.AdvertisedAddress;
 import io.tidelog.handler.common.LogErrors;
 import io.tidelog.protocol.Request;
-import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.protocol.WorkerPool;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
+import io.tidelog.security.acl.LoopHandler;
 import io.tidelog.security.acl.Permission;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FetchMetadata;
 import org.apache.kafka.common.requests.FetchRequest;
+import org.apache.kafka.common.resource.Resource;
 
 /**
  * Fetch: resolves the request's session, reads once, and delays the response if it found too few
  * bytes or cold ones. The response refers to slices of the segment files instead of copying them.
  */
-final class FetchHandler implements RequestHandler {
+final class FetchHandler implements LoopHandler {
   private final MetadataCache cache;
   private final AdvertisedAddress address;
   private final FetchSessions sessions;
@@ -50,6 +53,28 @@ final class FetchHandler implements RequestHandler {
     this.access = access;
     this.readers = readers;
     this.replicas = replicas;
+  }
+
+  @Override
+  public void listQuestions(Request request, BiConsumer<Permission, String> question) {
+    FetchRequest fetch = request.body(FetchRequest.class);
+    if (fetch.isFromFollower() || fetch.replicaId() == FetchRequest.FUTURE_LOCAL_REPLICA_ID) {
+      question.accept(Permission.CLUSTER_ACTION, Resource.CLUSTER_NAME);
+    }
+    if (fetch.isFromFollower()) {
+      return;
+    }
+    Consumer<String> read = name -> question.accept(Permission.READ_TOPIC, name);
+    fetch
+        .data()
+        .topics()
+        .forEach(topic -> cache.nameOf(topic.topicId(), topic.topic()).ifPresent(read));
+    FetchSession session = sessions.find(fetch.metadata().sessionId());
+    if (session != null && !fetch.metadata().isFull()) {
+      session
+          .partitions()
+          .visit(each -> cache.nameOf(each.key().topicId(), each.key().topic()).ifPresent(read));
+    }
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.tidelog.handler.fetch;
 
 import io.tidelog.config.Limits;
+import io.tidelog.disk.GuardedBy;
 import io.tidelog.limit.Limit;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -41,6 +42,9 @@ final class FetchSessions {
   private final LongSupplier elapsedMs;
   private final RandomGenerator random;
   private final Map<Integer, Slot> byLastUse = new LinkedHashMap<>(16, 0.75f, true);
+
+  @GuardedBy("this")
+  private long evictions;
 
   /** The same slots, for reads without the lock. */
   private final Map<Integer, Slot> byId = new ConcurrentHashMap<>();
@@ -138,6 +142,7 @@ final class FetchSessions {
   }
 
   /** Evicts sessions for a new one, and returns whether it fits. */
+  @GuardedBy("this")
   private boolean makeRoom(int size, long nowMs, boolean isFollower, List<Slot> evicted) {
     if (slots == 0) {
       return false;
@@ -152,6 +157,7 @@ final class FetchSessions {
       }
       remove(candidate);
       evicted.add(candidate);
+      evictions++;
     }
     return true;
   }
@@ -242,6 +248,10 @@ final class FetchSessions {
     if (slot != null) {
       slot.session.partitions().release();
     }
+  }
+
+  synchronized long evictions() {
+    return evictions;
   }
 
   synchronized int count() {

@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * The batches that one event loop has read in its current round. They are appended at the end of
@@ -60,6 +61,10 @@ final class AppendQueue {
   private final Map<Peer, AppendJob> jobs = new IdentityHashMap<>();
   private final WriteStalls stalls = new WriteStalls();
   final PostponedBatches postponed = new PostponedBatches();
+
+  /** The loop's requests that wait for their commit. Any thread may read it. */
+  final AtomicInteger delayed = new AtomicInteger();
+
   private long recordBytes;
   private long fieldBytes;
   private boolean isInRound;

@@ -16,6 +16,7 @@ import java.util.concurrent.RejectedExecutionException;
 final class DelayedProduce implements PartitionListener, Runnable {
   private final List<PartitionAppend> appends;
   private final EventLoop loop;
+  private final AppendQueue queue;
   private final Runnable respond;
   private EventLoop.Timeout timeout;
   private boolean isDone;
@@ -29,13 +30,16 @@ final class DelayedProduce implements PartitionListener, Runnable {
   /**
    * @param respond runs on the loop when no batch is pending, or after the timeout
    */
-  DelayedProduce(List<PartitionAppend> appends, EventLoop loop, Runnable respond) {
+  DelayedProduce(
+      List<PartitionAppend> appends, EventLoop loop, AppendQueue queue, Runnable respond) {
+    this.queue = queue;
     this.appends = appends;
     this.loop = loop;
     this.respond = respond;
   }
 
   void start(Responder responder, long timeoutMs) {
+    queue.delayed.incrementAndGet();
     timeout = loop.schedule(this, timeoutMs);
     awaitNext();
     responder.whenAbandoned(this::cancel);
@@ -92,6 +96,9 @@ final class DelayedProduce implements PartitionListener, Runnable {
   }
 
   private void cancel() {
+    if (!isDone) {
+      queue.delayed.decrementAndGet();
+    }
     isDone = true;
     timeout.cancel();
     stopListening();

@@ -19,7 +19,8 @@ public final class ProduceApis {
       Transactions transactions,
       Workers workers,
       Features features) {
-    return Map.of(
-        ApiKeys.PRODUCE, new ProduceHandler(cache, transactions, access, workers, features));
+    ProduceHandler handler = new ProduceHandler(cache, transactions, access, workers, features);
+    features.add(handler);
+    return Map.of(ApiKeys.PRODUCE, handler);
   }
 }

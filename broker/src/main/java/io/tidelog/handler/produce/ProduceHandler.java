@@ -2,23 +2,29 @@ package io.tidelog.handler.produce;
 
 import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.handler.common.LogErrors;
+import io.tidelog.metrics.ProduceProbe;
 import io.tidelog.protocol.EventLoop;
 import io.tidelog.protocol.PeerFaults;
 import io.tidelog.protocol.Request;
-import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.protocol.Workers;
 import io.tidelog.replica.Features;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
+import io.tidelog.security.acl.LoopHandler;
+import io.tidelog.security.acl.Permission;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.requests.ProduceRequest;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Produce: starts a {@link ProduceOperation} with the append queue of the request's loop. */
-final class ProduceHandler implements RequestHandler {
+final class ProduceHandler implements LoopHandler, ProduceProbe {
   private static final Logger LOG = LoggerFactory.getLogger(ProduceHandler.class);
 
   private final MetadataCache cache;
@@ -43,6 +49,24 @@ final class ProduceHandler implements RequestHandler {
     this.errors = new LogErrors(cache);
     this.access = access;
     this.newQueue = loop -> new AppendQueue(loop, workers);
+  }
+
+  @Override
+  public int delayedProduces() {
+    return queues.values().stream().mapToInt(queue -> queue.delayed.get()).sum();
+  }
+
+  @Override
+  public void listQuestions(Request request, BiConsumer<Permission, String> question) {
+    ProduceRequestData data = request.body(ProduceRequest.class).data();
+    for (TopicProduceData topic : data.topicData()) {
+      cache
+          .nameOf(topic.topicId(), topic.name())
+          .ifPresent(name -> question.accept(Permission.WRITE_TOPIC, name));
+    }
+    if (data.transactionalId() != null) {
+      question.accept(Permission.WRITE_TRANSACTIONAL_ID, data.transactionalId());
+    }
   }
 
   @Override

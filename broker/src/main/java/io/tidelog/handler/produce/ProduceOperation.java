@@ -266,7 +266,7 @@ final class ProduceOperation implements AppendQueue.Entry {
     }
     if (mustWait) {
       request.releaseBuffer();
-      new DelayedProduce(appends, request.loop(), this::complete)
+      new DelayedProduce(appends, request.loop(), queue, this::complete)
           .start(responder, data.timeoutMs());
     } else {
       complete();

@@ -6,14 +6,19 @@ import io.tidelog.feature.NodeFeature;
 import io.tidelog.handler.common.AdvertisedAddress;
 import io.tidelog.health.FeatureReport;
 import io.tidelog.metrics.ShareProbe;
+import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.Responder;
 import io.tidelog.protocol.Workers;
 import io.tidelog.replica.CombinedNode;
+import io.tidelog.security.acl.LoopHandler;
+import io.tidelog.security.acl.Permission;
 import io.tidelog.share.InFlight;
 import io.tidelog.share.ShareFindings;
 import io.tidelog.store.Surroundings;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
@@ -48,9 +53,23 @@ public final class ShareApis implements NodeFeature {
   }
 
   public Map<ApiKeys, RequestHandler> handlers() {
-    RequestHandler both =
-        (request, responder) -> (handler == null ? start() : handler).handle(request, responder);
+    LoopHandler both =
+        new LoopHandler() {
+          @Override
+          public void listQuestions(Request request, BiConsumer<Permission, String> question) {
+            started().listQuestions(request, question);
+          }
+
+          @Override
+          public void handle(Request request, Responder responder) {
+            started().handle(request, responder);
+          }
+        };
     return Map.of(ApiKeys.SHARE_FETCH, both, ApiKeys.SHARE_ACKNOWLEDGE, both);
+  }
+
+  private ShareHandler started() {
+    return handler == null ? start() : handler;
   }
 
   private synchronized ShareHandler start() {

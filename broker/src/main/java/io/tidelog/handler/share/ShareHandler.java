@@ -9,12 +9,12 @@ import io.tidelog.handler.common.LogErrors;
 import io.tidelog.handler.common.PartitionLookup;
 import io.tidelog.handler.share.ShareSessions.Session;
 import io.tidelog.protocol.Request;
-import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.protocol.WorkerPool;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
+import io.tidelog.security.acl.LoopHandler;
 import io.tidelog.security.acl.Permission;
 import io.tidelog.share.Acknowledgement;
 import io.tidelog.share.PartitionId;
@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.ShareSessionLimitReachedException;
@@ -37,7 +38,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiError;
 
 /** ShareFetch and ShareAcknowledge: checks the request, finds its session, and acknowledges. */
-final class ShareHandler implements RequestHandler {
+final class ShareHandler implements LoopHandler {
   private static final int MAX_MEMBER_ID_LENGTH = 36;
 
   /** A client that gets no session pauses for its fetch's wait, up to this. */
@@ -74,6 +75,29 @@ final class ShareHandler implements RequestHandler {
             shares, cache.limits().sharePartitions(), services::maxSessions, around::elapsedMs);
     cache.addListener(shares);
     node.features().add(shares);
+  }
+
+  @Override
+  public void listQuestions(Request request, BiConsumer<Permission, String> question) {
+    String group;
+    List<PartitionId> partitions = new ArrayList<>();
+    if (request.body().data() instanceof ShareFetchRequestData fetch) {
+      group = fetch.groupId();
+      partitions.addAll(partitionsOf(fetch).keySet());
+      partitions.addAll(sessions.partitionsOf(group, fetch.memberId()));
+    } else {
+      ShareAcknowledgeRequestData data = (ShareAcknowledgeRequestData) request.body().data();
+      group = data.groupId();
+      partitions.addAll(partitionsOf(data).keySet());
+    }
+    if (group != null) {
+      question.accept(Permission.READ_GROUP, group);
+      for (PartitionId id : partitions) {
+        cache
+            .find(id.topicId())
+            .ifPresent(topic -> question.accept(Permission.READ_TOPIC, topic.name()));
+      }
+    }
   }
 
   @Override

@@ -20,6 +20,7 @@ import java.util.function.LongSupplier;
 import org.apache.kafka.common.errors.ShareSessionLimitReachedException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ShareRequestMetadata;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The share sessions of a broker: one for each member, with the partitions that it fetches. A
@@ -182,6 +183,12 @@ final class ShareSessions {
     session.epoch = ShareRequestMetadata.nextEpoch(epoch);
     session.usedMs = nowMs.getAsLong();
     return session;
+  }
+
+  /** The partitions of a member's session; none if it has no session. */
+  synchronized List<PartitionId> partitionsOf(@Nullable String group, @Nullable String member) {
+    Session session = group == null || member == null ? null : sessions.get(new Key(group, member));
+    return session == null ? List.of() : session.partitions;
   }
 
   private static long weightOf(Key key, Collection<PartitionId> partitions) {

@@ -142,6 +142,14 @@ public final class BrokerMonitor {
     return metrics.apis();
   }
 
+  public ApiStats consumerFetches() {
+    return metrics.consumerFetches();
+  }
+
+  public ApiStats followerFetches() {
+    return metrics.followerFetches();
+  }
+
   public List<ListenerStats> listeners() {
     return metrics.listeners();
   }

@@ -1,6 +1,7 @@
 package io.tidelog.security.acl;
 
 import io.tidelog.protocol.Request;
+import io.tidelog.protocol.RequestHandler;
 import java.util.Optional;
 import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourceType;
@@ -16,6 +17,16 @@ public interface AccessControl {
 
   /** Whether there is an authorizer. */
   boolean isEnforced();
+
+  /** Whether the authorizer is a plugin, which may block. Handlers then run on its threads. */
+  default boolean isPlugin() {
+    return false;
+  }
+
+  /** Keeps the decisions of a plugin off the event loop. Without one, it returns the handler. */
+  default RequestHandler host(RequestHandler handler) {
+    return handler;
+  }
 
   /** Whether the client has the permission on the resource. A denial goes to the audit log. */
   boolean allows(Request request, Permission permission, String resource);

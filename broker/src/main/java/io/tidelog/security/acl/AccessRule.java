@@ -24,6 +24,11 @@ public record AccessRule(List<Permission> required, List<Permission> inHandler) 
     return new AccessRule(required, all);
   }
 
+  /** Whether serving the API needs no decision. */
+  public boolean isEmpty() {
+    return required.isEmpty() && inHandler.isEmpty();
+  }
+
   boolean declares(Permission permission) {
     return required.contains(permission) || inHandler.contains(permission);
   }

@@ -1,13 +1,17 @@
 package io.tidelog.security.acl;
 
 import io.tidelog.protocol.Request;
+import io.tidelog.protocol.RequestHandler;
 import java.io.Closeable;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
@@ -39,12 +43,20 @@ import org.apache.kafka.server.authorizer.AuthorizerServerInfo;
  * is {@link #create}, {@link #load}, {@link #start}, then any number of {@link #apply}.
  */
 public final class ConfiguredAuthorizer implements AccessControl, Closeable {
+  private static final String SETTING = "authorizer.class.name";
+
+  /** The configured object. Only the metadata log's calls go to it directly. */
+  private final Authorizer instance;
+
   private final Authorizer authorizer;
   private final Metrics metrics;
   private final Plugin<Authorizer> plugin;
 
-  /** A subclass or another authorizer may decide by anything, such as the time of day. */
-  private final boolean isCacheable;
+  /**
+   * Present for a subclass or another authorizer. That may block, and may decide by anything, such
+   * as the time of day. So its decisions are not cached.
+   */
+  private final Optional<PluginHost> host;
 
   /** StandardAuthorizer would write its own audit lines, with unescaped names. */
   private final boolean mayLog;
@@ -53,12 +65,22 @@ public final class ConfiguredAuthorizer implements AccessControl, Closeable {
   private final AtomicLong aclVersion = new AtomicLong();
   private volatile DecisionCache cache = new DecisionCache();
 
-  private ConfiguredAuthorizer(Authorizer authorizer) {
-    this.authorizer = authorizer;
+  /** Comparable, because a client can choose names with equal hash codes. */
+  private record Question(Permission permission, String resource) implements Comparable<Question> {
+    @Override
+    public int compareTo(Question other) {
+      return Comparator.nullsFirst(String::compareTo).compare(resource, other.resource);
+    }
+  }
+
+  ConfiguredAuthorizer(Authorizer instance, long timeoutMs) {
+    boolean isBuiltIn = instance.getClass() == StandardAuthorizer.class;
+    this.instance = instance;
+    this.authorizer = isBuiltIn ? instance : new HostedAuthorizer(instance);
     this.metrics = new Metrics();
-    this.plugin = Plugin.wrapInstance(authorizer, metrics, "authorizer.class.name");
-    this.isCacheable = authorizer.getClass() == StandardAuthorizer.class;
-    this.mayLog = !(authorizer instanceof StandardAuthorizer);
+    this.plugin = Plugin.wrapInstance(instance, metrics, SETTING);
+    this.host = isBuiltIn ? Optional.empty() : Optional.of(new PluginHost(timeoutMs));
+    this.mayLog = !(instance instanceof StandardAuthorizer);
   }
 
   /**
@@ -74,8 +96,8 @@ public final class ConfiguredAuthorizer implements AccessControl, Closeable {
         Utils.loadClass(className, Authorizer.class).getConstructor().newInstance();
     try {
       authorizer.configure(new HashMap<>(settings));
-      return new ConfiguredAuthorizer(authorizer);
-    } catch (RuntimeException e) {
+      return new ConfiguredAuthorizer(authorizer, PluginHost.TIMEOUT_MS);
+    } catch (RuntimeException | LinkageError e) {
       Utils.closeQuietly(authorizer, "authorizer");
       throw e;
     }
@@ -83,7 +105,7 @@ public final class ConfiguredAuthorizer implements AccessControl, Closeable {
 
   /** Whether the authorizer keeps its ACLs in the metadata log. */
   public boolean usesMetadataLog() {
-    return authorizer instanceof ClusterMetadataAuthorizer;
+    return instance instanceof ClusterMetadataAuthorizer;
   }
 
   /**
@@ -92,7 +114,7 @@ public final class ConfiguredAuthorizer implements AccessControl, Closeable {
    * @param mutator writes that authorizer's changes to the metadata log
    */
   public void load(AclsImage acls, AclMutator mutator) {
-    if (authorizer instanceof ClusterMetadataAuthorizer fed) {
+    if (instance instanceof ClusterMetadataAuthorizer fed) {
       fed.setAclMutator(mutator);
       fed.loadSnapshot(acls.acls());
       fed.completeInitialLoad();
@@ -109,7 +131,7 @@ public final class ConfiguredAuthorizer implements AccessControl, Closeable {
 
   /** Applies a durable change of the metadata log. It is in effect when this returns. */
   public void apply(AclsDelta delta) {
-    if (authorizer instanceof ClusterMetadataAuthorizer fed) {
+    if (instance instanceof ClusterMetadataAuthorizer fed) {
       try {
         delta
             .changes()
@@ -160,12 +182,39 @@ public final class ConfiguredAuthorizer implements AccessControl, Closeable {
 
   /** For the group coordinator, which filters the topics of regex subscriptions itself. */
   public Plugin<Authorizer> plugin() {
-    return plugin;
+    return isPlugin() ? Plugin.wrapInstance(authorizer, metrics, SETTING) : plugin;
   }
 
   @Override
   public boolean isEnforced() {
     return true;
+  }
+
+  @Override
+  public boolean isPlugin() {
+    return host.isPresent();
+  }
+
+  @Override
+  public RequestHandler host(RequestHandler handler) {
+    if (host.isEmpty()) {
+      return handler;
+    }
+    return handler instanceof LoopHandler onLoop
+        ? (request, responder) ->
+            host.get().handleAfter(() -> decideAhead(request, onLoop), request, responder, onLoop)
+        : (request, responder) -> host.get().handle(request, responder, handler);
+  }
+
+  private void decideAhead(Request request, LoopHandler handler) {
+    Set<Question> questions = new LinkedHashSet<>();
+    handler.listQuestions(
+        request, (permission, resource) -> questions.add(new Question(permission, resource)));
+    Map<Question, Boolean> decisions = new HashMap<>();
+    for (Question question : questions) {
+      decisions.put(question, ask(request, question.permission, question.resource, true));
+    }
+    request.setDecisions(decisions);
   }
 
   @Override
@@ -232,8 +281,10 @@ public final class ConfiguredAuthorizer implements AccessControl, Closeable {
       Request request, Permission permission, String resource, boolean logsDenial) {
     assert ControllerRules.declaresAnywhere(request.apiKey(), permission)
         : "ApiRules does not declare " + permission + " for " + request.apiKey();
-    if (!isCacheable) {
-      return ask(request, permission, resource, logsDenial);
+    if (isPlugin()) {
+      // A loop asks itself only for a topic that has appeared since the questions were listed.
+      Boolean ahead = request.decisions().get(new Question(permission, resource));
+      return ahead != null ? ahead : ask(request, permission, resource, logsDenial);
     }
     // Read before asking: a decision under old ACLs must not reach the cache of the new ones.
     DecisionCache current = cache;
@@ -294,6 +345,7 @@ public final class ConfiguredAuthorizer implements AccessControl, Closeable {
 
   @Override
   public void close() {
+    host.ifPresent(PluginHost::close);
     audit.logSuppressed();
     Utils.closeQuietly(plugin, "authorizer");
     metrics.close();

@@ -39,9 +39,9 @@ record DescribeControllers(
           DescribeClusterHandler.rejection(request, EndpointType.CONTROLLER)
               .orElseGet(() -> describe(request));
       if (body.errorCode() == Errors.NONE.code() && body.controllerId() < 0 && remainingMs > 0) {
-        request
-            .loop()
-            .schedule(() -> attempt(request, responder, remainingMs - RETRY_MS), RETRY_MS);
+        // The loop that its timers need is not the thread of a plugin that authorizes.
+        Runnable retry = () -> attempt(request, responder, remainingMs - RETRY_MS);
+        request.loop().execute(() -> request.loop().schedule(retry, RETRY_MS));
       } else {
         responder.complete(body);
       }

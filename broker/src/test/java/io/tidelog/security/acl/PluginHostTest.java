@@ -1,0 +1,135 @@
+package io.tidelog.security.acl;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidelog.protocol.EventLoop;
+import io.tidelog.protocol.Peer;
+import io.tidelog.protocol.Request;
+import io.tidelog.protocol.RequestDecoder;
+import io.tidelog.protocol.RequestHandler;
+import io.tidelog.protocol.Responder;
+import io.tidelog.protocol.SupportedApis;
+import java.lang.reflect.Proxy;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.requests.RequestHeader;
+import org.apache.kafka.common.requests.RequestUtils;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
+import org.apache.kafka.metadata.authorizer.StandardAuthorizer;
+import org.apache.kafka.server.authorizer.Action;
+import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
+import org.apache.kafka.server.authorizer.AuthorizationResult;
+import org.junit.jupiter.api.Test;
+
+class PluginHostTest {
+  private final CompletableFuture<Void> released = new CompletableFuture<>();
+  private final AtomicInteger blocked = new AtomicInteger();
+  private final List<String> served = new CopyOnWriteArrayList<>();
+  private final AtomicInteger ended = new AtomicInteger();
+
+  private final class SlowForOne extends StandardAuthorizer {
+    @Override
+    public List<AuthorizationResult> authorize(
+        AuthorizableRequestContext context, List<Action> actions) {
+      if (context.principal().getName().equals("slow")) {
+        blocked.incrementAndGet();
+        released.join();
+      }
+      return List.of(AuthorizationResult.ALLOWED);
+    }
+  }
+
+  private static <T> T recording(Class<T> type, List<String> calls) {
+    return type.cast(
+        Proxy.newProxyInstance(
+            type.getClassLoader(),
+            new Class<?>[] {type},
+            (proxy, method, arguments) -> {
+              calls.add(method.getName() + (arguments == null ? "" : " " + arguments[0]));
+              return null;
+            }));
+  }
+
+  private static void until(BooleanSupplier condition) throws InterruptedException {
+    while (!condition.getAsBoolean()) {
+      Thread.sleep(5);
+    }
+  }
+
+  /** Returns the responses so far. */
+  private List<String> send(ConfiguredAuthorizer access, String user) throws Exception {
+    InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 9092);
+    Peer peer = new Peer("connection", address, address, "PLAINTEXT");
+    peer.setPrincipal(new KafkaPrincipal("User", user));
+    RequestHeader header = new RequestHeader(ApiKeys.METADATA, (short) 12, "client", 1);
+    Request request =
+        new RequestDecoder(SupportedApis.builder().add(ApiKeys.METADATA).build())
+            .decode(
+                RequestUtils.serialize(
+                    header.data(), header.headerVersion(), new MetadataRequestData(), (short) 12),
+                peer,
+                recording(EventLoop.class, new ArrayList<>()),
+                () -> {});
+    RequestHandler handler =
+        (asked, responder) -> {
+          try {
+            if (access.allows(asked, Permission.DESCRIBE_TOPIC, "orders")) {
+              served.add(user);
+            }
+            responder.none();
+          } finally {
+            ended.incrementAndGet();
+          }
+        };
+    List<String> responses = new CopyOnWriteArrayList<>();
+    access.host(handler).handle(request, recording(Responder.class, responses));
+    return responses;
+  }
+
+  @Test
+  void a_user_with_many_connections_leaves_threads_to_the_others() throws Exception {
+    try (ConfiguredAuthorizer access = new ConfiguredAuthorizer(new SlowForOne(), 600_000)) {
+      for (int i = 0; i < 2 * PluginThreads.MAX_THREADS; i++) {
+        send(access, "slow");
+      }
+      until(() -> blocked.get() == PluginThreads.MAX_PER_CLIENT);
+      List<String> other = send(access, "other");
+      until(() -> other.contains("none"));
+      assertThat(served).containsExactly("other");
+      assertThat(blocked).hasValue(PluginThreads.MAX_PER_CLIENT);
+
+      released.complete(null);
+      until(() -> served.size() == 2 * PluginThreads.MAX_THREADS + 1);
+    } finally {
+      released.complete(null);
+    }
+  }
+
+  @Test
+  void a_decision_after_its_timeout_allows_nothing() throws Exception {
+    try (ConfiguredAuthorizer access = new ConfiguredAuthorizer(new SlowForOne(), 500)) {
+      List<List<String>> responses = new ArrayList<>();
+      for (int i = 0; i <= PluginThreads.MAX_PER_CLIENT; i++) {
+        responses.add(send(access, "slow"));
+      }
+      until(() -> responses.stream().noneMatch(List::isEmpty));
+      released.complete(null);
+      until(() -> ended.get() == blocked.get());
+
+      assertThat(served).isEmpty();
+      assertThat(responses)
+          .allSatisfy(
+              each -> assertThat(each).singleElement().asString().contains("did not decide"));
+    } finally {
+      released.complete(null);
+    }
+  }
+}
