@@ -45,13 +45,5 @@ final class BudgetFamilies {
         "tidelog_index_page_reads_total",
         "Index pages that were read into that cache.",
         (double) files.indexPageReads());
-    out.gauge(
-        "tidelog_worker_tasks_running",
-        "Slow tasks that workers are running for the event loops.",
-        monitor.runningWorkerTasks());
-    out.gauge(
-        "tidelog_worker_tasks_queued",
-        "Tasks that wait for a worker.",
-        monitor.queuedWorkerTasks());
   }
 }

@@ -3,20 +3,28 @@ package io.tidelog.console.metrics;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidelog.text.Escape;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.BiConsumer;
 
 /**
  * The labels of a series, escaped and encoded once for all families that share them. This is the
  * only way for a user's text into a scrape. Immutable.
  */
-final class Labels {
-  static final Labels EMPTY = new Labels(new byte[0], null);
+final class Labels implements Comparable<Labels> {
+  static final Labels EMPTY = new Labels(new byte[0], null, List.of());
   private static final String LINE_FEED = Escape.of('\n');
 
   private final byte[] text;
   private final String topic;
 
-  private Labels(byte[] text, String topic) {
+  /** Names and values in turn, unescaped. */
+  private final List<String> pairs;
+
+  private Labels(byte[] text, String topic, List<String> pairs) {
+    this.pairs = pairs;
     this.text = text;
     this.topic = topic;
   }
@@ -38,7 +46,33 @@ final class Labels {
     byte[] pair = ((isEmpty() ? "" : ",") + name + "=\"" + escaped + '"').getBytes(UTF_8);
     byte[] joined = Arrays.copyOf(text, text.length + pair.length);
     System.arraycopy(pair, 0, joined, text.length, pair.length);
-    return new Labels(joined, name.equals("topic") ? value : topic);
+    List<String> all = new ArrayList<>(pairs.size() + 2);
+    all.addAll(pairs);
+    Collections.addAll(all, name, value);
+    return new Labels(joined, name.equals("topic") ? value : topic, all);
+  }
+
+  /** Passes on each name and its unescaped value, in order. */
+  void forEach(BiConsumer<String, String> action) {
+    for (int i = 0; i < pairs.size(); i += 2) {
+      action.accept(pairs.get(i), pairs.get(i + 1));
+    }
+  }
+
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof Labels that && Arrays.equals(text, that.text);
+  }
+
+  @Override
+  public int hashCode() {
+    return Arrays.hashCode(text);
+  }
+
+  /** Keeps lookups fast when a client chooses topics with equal hash codes. */
+  @Override
+  public int compareTo(Labels other) {
+    return Arrays.compare(text, other.text);
   }
 
   /** The value of the label {@code topic}, or null. */

@@ -11,7 +11,6 @@ import io.tidelog.metrics.QuorumMetrics;
 import io.tidelog.metrics.snapshot.Health;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 import java.util.zip.Deflater;
@@ -65,11 +64,10 @@ public final class MetricsRoutes {
   /** The response to /metrics on a node that is only a controller. */
   public static Reply scrapeController(QuorumMetrics quorum, Disk disk) {
     return Reply.stream(
-        Exposition.CONTENT_TYPE,
+        TextExposition.CONTENT_TYPE,
         target -> {
-          Exposition out = new Exposition(target, topic -> true);
-          QuorumFamilies.writeActiveController(out, quorum.state().equals(Optional.of("leader")));
-          new QuorumFamilies(out, quorum).write();
+          TextExposition out = new TextExposition(target, topic -> true);
+          new QuorumFamilies(out, quorum).writeAsController();
           new ProcessFamilies(disk).write(out);
           out.flush();
         });
@@ -83,10 +81,10 @@ public final class MetricsRoutes {
   private Reply scrape(Call call) {
     Scraper current = scraper();
     if (call.header("Accept-Encoding").filter(MetricsRoutes::acceptsGzip).isEmpty()) {
-      return Reply.stream(Exposition.CONTENT_TYPE, out -> current.writeTo(out, call.user()));
+      return Reply.stream(TextExposition.CONTENT_TYPE, out -> current.writeTo(out, call.user()));
     }
     return Reply.stream(
-            Exposition.CONTENT_TYPE,
+            TextExposition.CONTENT_TYPE,
             out -> {
               try (OutputStream gzip = new FastGzip(out)) {
                 current.writeTo(gzip, call.user());

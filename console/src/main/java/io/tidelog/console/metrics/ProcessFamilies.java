@@ -38,7 +38,7 @@ final class ProcessFamilies {
     this.disk = disk;
   }
 
-  void write(Exposition out) throws IOException {
+  void write(TextExposition out) throws IOException {
     writeJvm(out);
     out.gauge(
         "process_start_time_seconds",
@@ -72,7 +72,7 @@ final class ProcessFamilies {
         bytes -> bytes);
   }
 
-  private void writeJvm(Exposition out) throws IOException {
+  private void writeJvm(TextExposition out) throws IOException {
     List<Row<MemoryUsage>> areas =
         List.of(
             new Row<>(Labels.of("area", "heap"), memory.getHeapMemoryUsage()),

@@ -2,6 +2,7 @@ package io.tidelog.console.metrics;
 
 import io.tidelog.metrics.QuorumMetrics;
 import java.io.IOException;
+import java.util.Optional;
 
 /** The metrics of the KRaft quorum, under the names of Strimzi's JMX rules. */
 record QuorumFamilies(Exposition out, QuorumMetrics quorum) {
@@ -13,11 +14,22 @@ record QuorumFamilies(Exposition out, QuorumMetrics quorum) {
         isActive ? 1 : 0);
   }
 
-  void write() throws IOException {
+  /** A single node has this one too, and it never elects. */
+  static void writeUncleanElections(Exposition out, long count) throws IOException {
     out.counter(
         "kafka_controller_controllerstats_uncleanleaderelections_total",
         "Unclean leader elections while this node was the active controller.",
-        (double) quorum.uncleanElections());
+        (double) count);
+  }
+
+  /** For a node that is no broker. */
+  void writeAsController() throws IOException {
+    writeActiveController(out, quorum.state().equals(Optional.of("leader")));
+    write();
+  }
+
+  void write() throws IOException {
+    writeUncleanElections(out, quorum.uncleanElections());
     out.gauge(
         "kafka_server_raftmetrics_current_state",
         "1, with the node's role in the quorum as a label.",

@@ -4,11 +4,8 @@ import io.tidelog.disk.Disk;
 import io.tidelog.health.NodeSurvey;
 import io.tidelog.http.User;
 import io.tidelog.metrics.BackupProbe;
-import io.tidelog.metrics.QuorumMetrics;
-import io.tidelog.metrics.RemoteProbe;
 import io.tidelog.metrics.ShareProbe;
 import io.tidelog.metrics.snapshot.BrokerMonitor;
-import io.tidelog.metrics.snapshot.TopicStats;
 import io.tidelog.registry.node.NodeRegistry;
 import io.tidelog.registry.store.View;
 import io.tidelog.security.acl.Permission;
@@ -30,7 +27,7 @@ final class Scraper {
 
   private final BrokerMonitor monitor;
   private final NodeSurvey survey;
-  private final NetworkFamilies network = new NetworkFamilies();
+  private final KafkaFamilies ofKafka;
   private final ProcessFamilies process;
   private final LongSupplier failedLogins;
 
@@ -38,31 +35,25 @@ final class Scraper {
     this.failedLogins = failedLogins;
     this.monitor = monitor;
     this.survey = survey;
+    this.ofKafka = new KafkaFamilies(monitor);
     this.process = new ProcessFamilies(disk);
   }
 
   /** Leaves out the topics and groups that the user may not describe. Totals include them. */
   void writeTo(OutputStream target, User user) throws IOException {
     Map<String, Boolean> shown = new HashMap<>();
-    Exposition out =
-        new Exposition(
+    TextExposition out =
+        new TextExposition(
             target,
             topic ->
                 shown.computeIfAbsent(topic, name -> user.may(Permission.DESCRIBE_TOPIC, name)));
     HealthFamilies.write(out, survey.withoutWaiting());
-    List<TopicStats> topics = monitor.topics();
-    TopicFamilies.write(out, monitor.totalTraffic(), topics, monitor.cluster());
-    ReplicationFamilies.write(out, topics, monitor.replication());
+    ofKafka.write(out);
     out.gauge(
         "kafka_broker_info",
         "1, with this broker's id as a label.",
         Exposition.rows(List.of(monitor.nodeId()), id -> Labels.of("id", id.toString())),
         id -> 1);
-    for (QuorumMetrics quorum : monitor.features().all(QuorumMetrics.class)) {
-      new QuorumFamilies(out, quorum).write();
-    }
-    RequestFamilies.write(out, monitor.apis());
-    network.write(out, monitor.listeners());
     out.counter(
         "tidelog_console_failed_logins_total",
         "Failed logins to the console.",
@@ -75,9 +66,6 @@ final class Scraper {
           out,
           monitor.features().find(ShareProbe.class).get(),
           id -> user.may(Permission.DESCRIBE_GROUP, id));
-    }
-    if (monitor.features().find(RemoteProbe.class).isPresent()) {
-      RemoteFamilies.write(out, monitor.features().find(RemoteProbe.class).get());
     }
     if (monitor.features().find(BackupProbe.class).isPresent()) {
       BackupFamilies.write(out, monitor.features().find(BackupProbe.class).get());
@@ -101,7 +89,6 @@ final class Scraper {
           "About the heap that the schemas take. The limit is a sixth of the heap.",
           (double) schemas.get().all().weight());
     }
-    StorageFamilies.write(out, monitor);
     BudgetFamilies.write(out, monitor);
     process.write(out);
     out.flush();

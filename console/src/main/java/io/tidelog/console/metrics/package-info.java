@@ -1,14 +1,14 @@
 /**
- * Job: serves a broker's metrics in Prometheus's text format, and its health checks. Each metric
- * name is defined here once; {@code docs/reference/metrics.md} lists them.
+ * Job: serves a broker's metrics in Prometheus's text format and as MBeans, and its health checks.
+ * Each metric name is defined here once; {@code docs/reference/metrics.md} lists them.
  *
  * <p>Start reading at: {@link io.tidelog.console.metrics.MetricsRoutes}, then {@code Scraper}.
  *
  * <p>Uses: security.acl, text, http, broker, health, metrics, metrics.snapshot, replica, store,
  * checkpoint, disk, registry.node, registry.store, the JDK's management beans.
  *
- * <p>Threads: it runs none. A scrape runs on the console's thread that serves the request, and
- * starts a survey of the other nodes.
+ * <p>Threads: {@code MBeans} samples on a thread of its own. A scrape runs on the console's thread
+ * that serves the request, and starts a survey of the other nodes.
  */
 @Internal
 package io.tidelog.console.metrics;

@@ -19,6 +19,7 @@ import io.tidelog.disk.NioDisk;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.metrics.LoopStats;
 import io.tidelog.metrics.QuorumMetrics;
+import io.tidelog.testkit.kafka.RawClient;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -43,8 +44,10 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.metrics.Gauge;
 import org.apache.kafka.common.metrics.Metrics;
+import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.security.plain.PlainLoginModule;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -110,6 +113,8 @@ class MetricsRoutesTest {
         .isInstanceOf(IOException.class);
     assertThatThrownBy(() -> console.admin().deleteTopics(List.of("missing")).all().get())
         .hasMessageContaining("UnknownTopic");
+    RawClient.callOnce(
+        console.broker().port(), new FetchRequest(new FetchRequestData(), (short) 12));
     await().until(() -> scrape().contains("tidelog_consumergroup_metrics_complete 1"));
   }
 
@@ -272,7 +277,7 @@ class MetricsRoutesTest {
   void a_scrape_of_many_buffers_loses_no_byte() throws IOException {
     List<Integer> numbers = IntStream.range(0, 20_000).boxed().toList();
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    Exposition out = new Exposition(bytes, topic -> true);
+    TextExposition out = new TextExposition(bytes, topic -> true);
     out.gauge("m", "Help.", Exposition.rows(numbers, n -> Labels.of("n", "ü" + n)), n -> n / 2.0);
     out.flush();
     StringBuilder expected = new StringBuilder("# HELP m Help.\n# TYPE m gauge\n");
@@ -303,7 +308,7 @@ class MetricsRoutesTest {
           }
         };
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    Exposition out = new Exposition(bytes, topic -> true);
+    TextExposition out = new TextExposition(bytes, topic -> true);
     new ProcessFamilies(disk).write(out);
     out.flush();
     assertThat(bytes.toString(UTF_8).lines().filter(line -> line.startsWith("kafka")))

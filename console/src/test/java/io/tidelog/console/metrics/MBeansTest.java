@@ -1,0 +1,153 @@
+package io.tidelog.console.metrics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.within;
+import static org.awaitility.Awaitility.await;
+
+import io.tidelog.console.metrics.Exposition.Row;
+import io.tidelog.console.testing.TestConsole;
+import io.tidelog.testkit.kafka.TestClients;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Pattern;
+import javax.management.Attribute;
+import javax.management.AttributeNotFoundException;
+import javax.management.MBeanServer;
+import javax.management.MBeanServerFactory;
+import javax.management.ObjectName;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class MBeansTest {
+  private static final String MESSAGES =
+      "kafka.server:type=BrokerTopicMetrics,name=MessagesInPerSec";
+  private static final String TIMES = "kafka.network:type=RequestMetrics,name=TotalTimeMs,request=";
+  private static final String WAITING =
+      "kafka.server:type=DelayedOperationPurgatory,name=PurgatorySize,delayedOperation=";
+
+  private final MBeanServer platform = ManagementFactory.getPlatformMBeanServer();
+  private final AtomicLong nowNanos = new AtomicLong();
+  private final List<Row<Double>> topics = new ArrayList<>();
+
+  private Object read(String name, String attribute) throws Exception {
+    return platform.getAttribute(new ObjectName(name), attribute);
+  }
+
+  @Test
+  @SuppressWarnings("try") // The MBeans are read by name.
+  void the_mbeans_follow_the_broker_and_go_away_with_it(@TempDir Path data) throws Exception {
+    try (TestConsole console = TestConsole.start(data, Map.of());
+        MBeans beans = new MBeans(console.broker(), 1, "0.6");
+        var consumer =
+            TestClients.consumer(console.bootstrap(), Map.of("fetch.max.wait.ms", 20_000))) {
+      assertThat(read(TIMES + "Produce", "Count")).isEqualTo(0L);
+      console.admin().createTopics(List.of(new NewTopic("orders", 2, (short) 1))).all().get();
+      for (int i = 0; i < 3; i++) {
+        console.producer().send(new ProducerRecord<>("orders", 0, null, "value")).get();
+      }
+      TopicPartition first = new TopicPartition("orders", 0);
+      consumer.assign(List.of(first));
+      consumer.seek(first, 0);
+      assertThat(consumer.poll(Duration.ofMinutes(1))).hasSize(3);
+      await()
+          .until(
+              () ->
+                  consumer.poll(Duration.ZERO).isEmpty()
+                      && read(WAITING + "Fetch", "Value").equals(1));
+
+      assertThat(read(MESSAGES, "Count")).isEqualTo(3L);
+      assertThat(read(MESSAGES + ",topic=orders", "Count")).isEqualTo(3L);
+      assertThat(read(TIMES + "Produce", "Count")).isEqualTo(3L);
+      assertThat((double) read(TIMES + "Produce", "99thPercentile")).isPositive();
+      assertThat((long) read(TIMES + "FetchConsumer", "Count")).isPositive();
+      assertThat(read(TIMES + "FetchFollower", "Count")).isEqualTo(0L);
+      assertThat(read(WAITING + "Produce", "Value")).isEqualTo(0);
+      assertThat(read("kafka.server:type=ReplicaManager,name=LeaderCount", "Value")).isEqualTo(2);
+      assertThat(read("kafka.server:type=app-info,id=1", "Version")).isEqualTo("4.4.0");
+      assertThatThrownBy(
+              () -> platform.setAttribute(new ObjectName(MESSAGES), new Attribute("Count", 0L)))
+          .isInstanceOf(AttributeNotFoundException.class);
+
+      console.admin().deleteTopics(List.of("orders")).all().get();
+      ObjectName ofOrders = new ObjectName("kafka.*:topic=orders,*");
+      await()
+          .until(
+              () ->
+                  platform.queryNames(ofOrders, null).stream()
+                      .noneMatch(
+                          name ->
+                              !name.getDomain().equals("kafka.consumer")
+                                  && !name.getDomain().equals("kafka.producer")));
+      assertThat(read(MESSAGES, "Count")).isEqualTo(3L);
+    }
+    assertThat(platform.getDomains()).doesNotContain("kafka.server", "kafka.log", "kafka.network");
+  }
+
+  private MBeanExposition exposition(MBeanServer server, int maxTopicBeans) {
+    return new MBeanExposition(
+        server,
+        out ->
+            out.counter(
+                "kafka_server_brokertopicmetrics_messagesin_total",
+                "",
+                topics,
+                Double::doubleValue),
+        nowNanos::get,
+        maxTopicBeans);
+  }
+
+  @Test
+  void a_name_is_quoted_and_the_limit_spares_the_totals() throws Exception {
+    MBeanServer server = MBeanServerFactory.newMBeanServer();
+    topics.add(new Row<>(Labels.of("topic", "a,name=*\""), 1.0));
+    topics.add(new Row<>(Labels.of("topic", "b"), 2.0));
+    topics.add(new Row<>(Labels.EMPTY, 3.0));
+    exposition(server, 1).sample();
+    assertThat(server.queryNames(new ObjectName("kafka.server:*"), null))
+        .map(ObjectName::toString)
+        .containsExactlyInAnyOrder(MESSAGES, MESSAGES + ",topic=\"a,name=\\*\\\"\"");
+  }
+
+  @Test
+  void a_rate_decays_as_in_kafka() throws Exception {
+    MBeanServer server = MBeanServerFactory.newMBeanServer();
+    MBeanExposition beans = exposition(server, 1);
+    topics.add(new Row<>(Labels.EMPTY, 500.0));
+    for (int tick = 0; tick <= 12; tick++) {
+      nowNanos.addAndGet(TimeUnit.SECONDS.toNanos(5));
+      beans.sample();
+    }
+    ObjectName name = new ObjectName(MESSAGES);
+    assertThat((double) server.getAttribute(name, "OneMinuteRate"))
+        .isCloseTo(100 / Math.E, within(0.01));
+    assertThat((double) server.getAttribute(name, "FifteenMinuteRate"))
+        .isCloseTo(93.55, within(0.01));
+    assertThat((double) server.getAttribute(name, "MeanRate")).isCloseTo(500 / 65.0, within(0.01));
+  }
+
+  @Test
+  void the_reference_has_the_table_and_each_entry_is_a_metric() throws Exception {
+    Map<String, String> listed = new TreeMap<>();
+    Pattern.compile("(?m)^\\| `(kafka\\.[^`]+)` \\| \\w+ \\| `(\\w+)` \\|")
+        .matcher(Files.readString(Path.of("../docs/reference/mbeans.md")))
+        .results()
+        .forEach(row -> listed.put(row.group(2), row.group(1)));
+    Map<String, String> names = new TreeMap<>();
+    MBeanTable.ENTRIES.forEach((metric, entry) -> names.put(metric, entry.name()));
+    assertThat(listed).containsExactlyEntriesOf(names);
+    assertThat(Files.readString(Path.of("../docs/reference/metrics.md")))
+        .contains(names.keySet().stream().map(metric -> "| `" + metric + "` |").toList());
+  }
+}
