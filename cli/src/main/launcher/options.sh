@@ -57,6 +57,8 @@ set_options() {
     *-Xmx*) options+=(${TIDELOG_HEAP:+"-Xmx$TIDELOG_HEAP"} ${sizes#"$initial"} $young) ;;
     *) options+=("-Xmx${TIDELOG_HEAP:-${heap_mib}m}" $sizes $young) ;;
   esac
+  # Most agents read MBeans.
+  case $users in *-javaagent:*) options+=(-Dtidelog.agent=true) ;; esac
   # An archive that does not fit, for example beside an agent, only makes startup slower.
   options+=('-Xlog:cds*=off:stderr')
   if [ "$java_version" -ge 25 ]; then options+=('-Xlog:aot*=off:stderr'); fi

@@ -15,6 +15,8 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * What the console needs of a running broker.
@@ -56,6 +58,42 @@ public record BrokerInternals(
       protocols.put(listener.name(), settings.protocols().protocolOf(listener.name()));
     }
     return protocols;
+  }
+
+  /** Whether the node has an authorizer, or any listener with TLS or SASL. */
+  public static boolean isSecured(BrokerSettings settings) {
+    return !settings.explicit().getOrDefault("authorizer.class.name", "").isEmpty()
+        || Stream.concat(settings.listeners().stream(), settings.controllerListeners().stream())
+            .anyMatch(
+                listener -> !settings.protocols().protocolOf(listener.name()).equals("PLAINTEXT"));
+  }
+
+  /** Where a program on this host reaches a listener. */
+  public static Optional<InetSocketAddress> addressOf(BrokerSettings settings, String name) {
+    return settings.listeners().stream()
+        .filter(listener -> listener.name().equals(name))
+        .findFirst()
+        .map(BrokerInternals::fromHere);
+  }
+
+  /** The address of the first controller listener, as it is advertised. */
+  public static Optional<InetSocketAddress> controllerAddressOf(BrokerSettings settings) {
+    if (settings.cluster() != null) {
+      return settings.cluster().controllerEndpoints().stream()
+          .findFirst()
+          .map(first -> InetSocketAddress.createUnresolved(first.host(), first.port()));
+    }
+    return Stream.concat(
+            settings.controllerListeners().stream(),
+            settings.optionalControllerListeners().stream())
+        .findFirst()
+        .map(first -> settings.advertisedControllers().getOrDefault(first.name(), fromHere(first)));
+  }
+
+  private static InetSocketAddress fromHere(Listener listener) {
+    return listener.address().getHostString().matches("[0.:]*")
+        ? InetSocketAddress.createUnresolved("localhost", listener.address().getPort())
+        : listener.address();
   }
 
   /** The host names that the settings advertise to clients. */

@@ -3,19 +3,20 @@ package io.tidelog.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidelog.broker.Broker;
+import io.tidelog.broker.BrokerInternals;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.broker.StartupError;
 import io.tidelog.cli.security.FirstUsers;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.config.BitnamiConflicts;
 import io.tidelog.config.BitnamiVariables;
-import io.tidelog.config.ClusterSettings;
 import io.tidelog.config.GivenSettings;
 import io.tidelog.config.IgnoredSettings;
 import io.tidelog.disk.OperatingSystem;
 import io.tidelog.metrics.snapshot.Health;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -244,7 +245,7 @@ final class Container {
       try {
         writeClientFile();
         if (isForZooKeeper(values)) {
-          writeZooKeeperFile(values);
+          writeZooKeeperFile(settings);
         }
       } catch (IOException e) {
         LOG.warn("Could not write to /{}: {}", STATE, e.toString());
@@ -271,19 +272,21 @@ final class Container {
   }
 
   /** Gives Kafka's tools the address that replaces --zookeeper, if it needs no login. */
-  private void writeZooKeeperFile(Map<String, String> values) throws IOException {
+  private void writeZooKeeperFile(BrokerSettings settings) throws IOException {
+    Map<String, String> values = settings.explicit();
     String name =
         values.getOrDefault(
             "inter.broker.listener.name",
             values.getOrDefault("security.inter.broker.protocol", "PLAINTEXT"));
-    String protocols = values.getOrDefault("listener.security.protocol.map", "PLAINTEXT:PLAINTEXT");
-    boolean isPlaintext = ClusterSettings.items(protocols).contains(name + ":PLAINTEXT");
-    for (String listener : ClusterSettings.items(values.getOrDefault("listeners", ""))) {
-      if (isPlaintext && listener.startsWith(name + "://")) {
-        String address =
-            listener.replaceFirst(".*//", "").replaceFirst("^(0\\.0\\.0\\.0)?:", "localhost:");
-        writeState("tidelog-zookeeper", address + " " + values.get("zookeeper.connect") + "\n");
-      }
+    if ("PLAINTEXT".equals(BrokerInternals.protocolsOf(settings).get(name))) {
+      InetSocketAddress address = BrokerInternals.addressOf(settings, name).orElseThrow();
+      String host =
+          address.getHostString().contains(":")
+              ? "[" + address.getHostString() + "]"
+              : address.getHostString();
+      writeState(
+          "tidelog-zookeeper",
+          host + ":" + address.getPort() + " " + values.get("zookeeper.connect") + "\n");
     }
   }
 
@@ -315,9 +318,9 @@ final class Container {
     OperatingSystem.writePrivate(root.resolve(STATE).resolve(name), text.getBytes(UTF_8));
   }
 
-  /** Empty outside the image. */
+  /** Empty unless the image or a script of Kafka's name has started the node. */
   List<String> linesThatToolsWaitFor(BrokerSettings settings) {
-    return isImage
+    return isImage || environment.containsKey(KafkaVariables.APPLIED)
         ? List.of(
             "For tools that wait for Kafka's log lines: Transitioning from RECOVERY to RUNNING; [KafkaServer id=%d] started; Kafka Server started"
                 .formatted(settings.nodeId().orElse(1)))

@@ -83,6 +83,18 @@ final class ServeSettings {
     for (String warning : given.warnings()) {
       LOG.warn(warning);
     }
+    for (String warning : KafkaVariables.warnings(environment)) {
+      LOG.warn(warning);
+    }
+    return validated(given);
+  }
+
+  /** The validated settings of a file alone. */
+  static BrokerSettings ofFile(Path file) {
+    return validated(readFile(file));
+  }
+
+  private static BrokerSettings validated(GivenSettings given) {
     try {
       return BrokerSettings.of(given.values(), given.origins());
     } catch (InvalidSettingException e) {

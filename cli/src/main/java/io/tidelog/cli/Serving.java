@@ -73,9 +73,9 @@ final class Serving {
   }
 
   private int serve(BrokerSettings settings, Container container, CountDownLatch asked) {
-    try {
+    try (ServedJmx jmx = new ServedJmx(settings)) {
       if (settings.explicit().getOrDefault(TestApiSpec.ADDRESS, "").isEmpty()) {
-        serveNode(settings, container, asked);
+        serveNode(settings, container, jmx, asked);
       } else {
         serveTestNode(settings, container, asked);
       }
@@ -92,7 +92,8 @@ final class Serving {
     return ExitCode.OK;
   }
 
-  private void serveNode(BrokerSettings settings, Container container, CountDownLatch asked)
+  private void serveNode(
+      BrokerSettings settings, Container container, ServedJmx jmx, CountDownLatch asked)
       throws IOException, InterruptedException {
     // The console closes last, so that its health checks report the shutdown.
     try (ServedConsole console =
@@ -103,11 +104,16 @@ final class Serving {
       }
       CompletableFuture<String> failure = broker.failure();
       failure.thenRun(asked::countDown);
-      announce(() -> broker, settings, container, asked);
-      if (console == null) {
-        asked.await();
-      } else {
-        console.serveUntil(asked, broker);
+      jmx.show(broker);
+      try {
+        announce(() -> broker, settings, container, asked);
+        if (console == null) {
+          asked.await();
+        } else {
+          console.serveUntil(asked, broker);
+        }
+      } finally {
+        jmx.hide();
       }
       requireNo(failure);
     }

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.List;
 import java.util.jar.Attributes;
 import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
@@ -55,6 +56,10 @@ final class PackageTree {
     Path app = Files.createDirectories(root.resolve("app"));
     new JarOutputStream(Files.newOutputStream(app.resolve("tidelog.jar")), manifest).close();
     Files.writeString(app.resolve("build-id"), "1\n");
+    for (String name :
+        List.of("kafka-server-start.sh", "kafka-server-stop.sh", "kafka-storage.sh")) {
+      copy(PROJECT.resolve("dist/package/bin").resolve(name), root.resolve("bin").resolve(name));
+    }
     return copy(PROJECT.resolve("dist/package/bin/tidelog"), root.resolve("bin/tidelog"));
   }
 

@@ -138,7 +138,7 @@ public class ProcessCluster extends ClusterHarness implements AutoCloseable {
   }
 
   /** In this JVM, which saves starting another. */
-  private void formatIfNew(int id, Path properties) throws IOException {
+  void formatIfNew(int id, Path properties) throws IOException {
     if (Files.exists(directory(id).resolve("meta.properties"))) {
       return;
     }

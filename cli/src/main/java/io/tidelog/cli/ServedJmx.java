@@ -1,0 +1,118 @@
+package io.tidelog.cli;
+
+import io.tidelog.broker.Broker;
+import io.tidelog.broker.BrokerInternals;
+import io.tidelog.broker.BrokerSettings;
+import io.tidelog.cli.terminal.CommandException;
+import io.tidelog.config.Build;
+import io.tidelog.config.ClusterSettings;
+import io.tidelog.console.metrics.MBeans;
+import java.io.IOException;
+import java.util.Map;
+import org.apache.kafka.common.metrics.JmxReporter;
+import org.apache.kafka.server.metrics.KafkaYammerMetrics;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The MBeans and the JMX port of {@code tidelog serve}. Unless wanted, it loads none of JMX. */
+final class ServedJmx implements AutoCloseable {
+  private static final String SETTING = "tidelog.jmx.enable";
+
+  /** Set by the launcher. Asking the JVM for its options would slow startup. */
+  private static final String HAS_AGENT = "tidelog.agent";
+
+  /** Set by Kafka's scripts if the user's own options do not say how to protect the port. */
+  private static final String OWN_PORT = "tidelog.jmx.port";
+
+  private static final String JDK = "com.sun.management.jmxremote";
+  private static final String JDK_FILE = "com.sun.management.config.file";
+
+  private final Logger log = LoggerFactory.getLogger(Serving.class);
+  private final boolean isOn;
+  private final int nodeId;
+  private @Nullable JmxPort port;
+  private @Nullable MBeans beans;
+
+  /**
+   * Opens the port, so that a mistake is reported before the broker starts.
+   *
+   * @throws CommandException if it cannot be opened
+   */
+  ServedJmx(BrokerSettings settings) {
+    String wanted = settings.explicit().getOrDefault(SETTING, "auto");
+    isOn = wanted.equals("auto") ? isWatched() : wanted.equals("true");
+    nodeId = settings.nodeId().orElse(1);
+    if (isOn || ClusterSettings.isCluster(settings.explicit())) {
+      hideMetadataLog();
+    }
+    if (System.getProperty(OWN_PORT) != null) {
+      port =
+          JmxPort.open(
+              System.getProperty(OWN_PORT),
+              System.getProperty(JDK + ".host"),
+              BrokerInternals.isSecured(settings));
+      log.warn(port.describe());
+    } else if (System.getProperty(JDK + ".port") != null) {
+      describePortOfJdk();
+    }
+  }
+
+  private static boolean isWatched() {
+    for (String name : new String[] {HAS_AGENT, OWN_PORT, JDK, JDK + ".port", JDK_FILE}) {
+      if (System.getProperty(name) != null) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Kafka's Raft log registers a broker's MBeans, which would count only that log. */
+  private static void hideMetadataLog() {
+    KafkaYammerMetrics.INSTANCE.configure(Map.of(JmxReporter.EXCLUDE_CONFIG, "kafka\\..*"));
+  }
+
+  private void describePortOfJdk() {
+    String number = System.getProperty(JDK + ".port");
+    if (System.getProperty(JDK_FILE) != null) {
+      log.info(
+          "JMX port {} is open, and protected as {} says.", number, System.getProperty(JDK_FILE));
+      return;
+    }
+    boolean hasLogin = Boolean.parseBoolean(System.getProperty(JDK + ".authenticate", "true"));
+    boolean hasTls = Boolean.parseBoolean(System.getProperty(JDK + ".ssl", "true"));
+    String text =
+        "JMX port %s is open on %s, %s a login and %s TLS, as the JVM's options say."
+            .formatted(
+                number,
+                System.getProperty(JDK + ".host", "all addresses"),
+                hasLogin ? "with" : "without",
+                hasTls ? "with" : "without");
+    if (hasLogin) {
+      log.info(text);
+    } else {
+      log.warn(text);
+    }
+  }
+
+  /** Registers the MBeans, if they are wanted. */
+  void show(Broker node) {
+    if (isOn) {
+      beans = new MBeans(node, nodeId, Build.VERSION);
+    }
+  }
+
+  /** Call it before the node closes. */
+  void hide() {
+    if (beans != null) {
+      beans.close();
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    if (port != null) {
+      port.close();
+    }
+  }
+}

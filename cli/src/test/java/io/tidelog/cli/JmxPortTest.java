@@ -1,0 +1,79 @@
+package io.tidelog.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tidelog.broker.BrokerInternals;
+import io.tidelog.broker.BrokerSettings;
+import io.tidelog.cli.terminal.CommandException;
+import io.tidelog.testkit.Ports;
+import java.io.IOException;
+import java.net.Socket;
+import java.util.List;
+import java.util.Map;
+import javax.management.Attribute;
+import javax.management.MBeanServerConnection;
+import javax.management.ObjectName;
+import javax.management.remote.JMXConnector;
+import javax.management.remote.JMXConnectorFactory;
+import javax.management.remote.JMXServiceURL;
+import org.junit.jupiter.api.Test;
+
+class JmxPortTest {
+  @Test
+  void a_secured_node_opens_it_only_on_loopback_and_only_for_reading() throws Exception {
+    int port = Ports.free();
+    JMXServiceURL url =
+        new JMXServiceURL("service:jmx:rmi:///jndi/rmi://127.0.0.1:" + port + "/jmxrmi");
+    try (JmxPort opened = JmxPort.open("" + port, null, /* isSecured= */ true);
+        JMXConnector connector = JMXConnectorFactory.connect(url)) {
+      assertThat(opened.describe()).contains("open on 127.0.0.1 for reading, without a login");
+      assertThatThrownBy(() -> new Socket("127.0.0.2", port).close())
+          .isInstanceOf(IOException.class);
+
+      MBeanServerConnection server = connector.getMBeanServerConnection();
+      ObjectName memory = new ObjectName("java.lang:type=Memory");
+      assertThat(server.queryNames(new ObjectName("java.lang:*"), null)).contains(memory);
+      assertThat(server.getMBeanInfo(memory).getAttributes()).isNotEmpty();
+      assertThat(server.getAttributes(memory, new String[] {"HeapMemoryUsage"})).hasSize(1);
+      assertThatThrownBy(() -> server.invoke(memory, "gc", null, null))
+          .hasMessageContaining("only reads");
+      assertThatThrownBy(() -> server.unregisterMBean(memory)).hasMessageContaining("only reads");
+      assertThatThrownBy(() -> server.setAttribute(memory, new Attribute("Verbose", false)))
+          .isInstanceOfAny(SecurityException.class, IOException.class);
+
+      assertThatThrownBy(() -> JmxPort.open("" + port, "127.0.0.1", true))
+          .hasMessageContaining("Cannot open JMX port " + port);
+    }
+    assertThatThrownBy(() -> JmxPort.open("tcp://x", null, true))
+        .isInstanceOf(CommandException.class);
+  }
+
+  @Test
+  void an_authorizer_or_one_listener_with_a_login_makes_a_node_secured() {
+    assertThat(BrokerInternals.isSecured(BrokerSettings.defaults())).isFalse();
+    for (Map<String, String> settings :
+        List.of(
+            Map.of("authorizer.class.name", "com.example.Rules"),
+            Map.of(
+                "listeners", "PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0",
+                "sasl.enabled.mechanisms", "SCRAM-SHA-256"))) {
+      assertThat(BrokerInternals.isSecured(BrokerSettings.of(settings))).isTrue();
+    }
+  }
+
+  @Test
+  void serve_names_the_variables_that_only_kafkas_scripts_read() {
+    Map<String, String> unit = Map.of("KAFKA_OPTS", "-Da=b", "JMX_PORT", "9999");
+    assertThat(KafkaVariables.warnings(unit))
+        .singleElement()
+        .asString()
+        .contains("Ignoring KAFKA_OPTS, JMX_PORT");
+    Map<String, String> script =
+        Map.of("JMX_PORT", "9999", "KAFKA_LOG4J_OPTS", "-Dx", KafkaVariables.APPLIED, "true");
+    assertThat(KafkaVariables.warnings(script))
+        .singleElement()
+        .asString()
+        .contains("TIDELOG_LOG_LEVEL");
+  }
+}
