@@ -136,8 +136,6 @@ public final class EndSearch {
           if (continuations.isEmpty()) {
             empty.forEach(this::consider);
           }
-          // Such a replica would skip new records below its start offset.
-          empty.forEach(probe -> lostEnd = Math.max(lostEnd, probe.logStartOffset));
           return List.copyOf(silent);
         });
   }
@@ -153,6 +151,9 @@ public final class EndSearch {
       return reader
           .endOfEpoch(probe.id, epoch)
           .thenCompose(response -> walk(probe, nextEpoch(probe, epoch, response)));
+    }
+    if (probe.isEmpty()) {
+      lostEnd = Math.max(lostEnd, probe.logStartOffset); // Consumers may have read up to there.
     }
     if (isUndamaged() && probe.isEmpty() && probe.logStartOffset > base) {
       empty.add(probe);

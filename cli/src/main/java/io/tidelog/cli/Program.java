@@ -6,6 +6,7 @@ import io.tidelog.cli.backup.RestoreCommand;
 import io.tidelog.cli.backup.TakeOverCommand;
 import io.tidelog.cli.cluster.ClusterCommand;
 import io.tidelog.cli.cluster.HealthCommand;
+import io.tidelog.cli.cluster.KafkaStorage;
 import io.tidelog.cli.configs.ConfigsCommand;
 import io.tidelog.cli.dump.DumpCommand;
 import io.tidelog.cli.explain.ExplainBytesCommand;
@@ -35,6 +36,7 @@ import io.tidelog.disk.NioDisk;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -93,6 +95,10 @@ final class Program {
    * Runs a command line. Picocli reflects on each command, so it gets only the one that is named.
    */
   static int execute(Streams streams, StopRequest stop, String... args) {
+    if (args.length > 0 && args[0].equals("kafka-storage")) { // Only the package's script calls it.
+      return withStreams(streams, KafkaStorage.commandLine(streams, ServeSettings::ofFile))
+          .execute(Arrays.copyOfRange(args, 1, args.length));
+    }
     Map<String, Supplier<Object>> commands = commands(streams, stop);
     boolean isNamed = args.length > 0 && commands.containsKey(args[0]) && !args[0].equals("help");
     return parser(streams, isNamed ? List.of(commands.get(args[0])) : commands.values())
@@ -144,6 +150,10 @@ final class Program {
     CommandLine program = new CommandLine(new Program());
     commands.forEach(command -> program.addSubcommand(command.get()));
     OptionSynonyms.addTo(program);
+    return withStreams(streams, program);
+  }
+
+  private static CommandLine withStreams(Streams streams, CommandLine program) {
     return program
         .setParameterExceptionHandler((error, args) -> UsageErrors.report(error))
         .setOut(new PrintWriter(streams.out(), true, StandardCharsets.UTF_8))

@@ -8,9 +8,6 @@ import io.tidelog.config.Build;
 import io.tidelog.config.ClusterSettings;
 import io.tidelog.console.metrics.MBeans;
 import java.io.IOException;
-import java.util.Map;
-import org.apache.kafka.common.metrics.JmxReporter;
-import org.apache.kafka.server.metrics.KafkaYammerMetrics;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,7 +41,7 @@ final class ServedJmx implements AutoCloseable {
     isOn = wanted.equals("auto") ? isWatched() : wanted.equals("true");
     nodeId = settings.nodeId().orElse(1);
     if (isOn || ClusterSettings.isCluster(settings.explicit())) {
-      hideMetadataLog();
+      MBeans.hideThoseOfMetadataLog();
     }
     if (System.getProperty(OWN_PORT) != null) {
       port =
@@ -65,11 +62,6 @@ final class ServedJmx implements AutoCloseable {
       }
     }
     return false;
-  }
-
-  /** Kafka's Raft log registers a broker's MBeans, which would count only that log. */
-  private static void hideMetadataLog() {
-    KafkaYammerMetrics.INSTANCE.configure(Map.of(JmxReporter.EXCLUDE_CONFIG, "kafka\\..*"));
   }
 
   private void describePortOfJdk() {

@@ -8,7 +8,6 @@ import io.tidelog.cli.terminal.Streams;
 import io.tidelog.cli.verify.VerifyCommand;
 import io.tidelog.disk.NioDisk;
 import java.time.InstantSource;
-import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 
@@ -69,9 +68,6 @@ public final class Tidelog {
     Optional<ServeOptions> serve = ServeOptions.ofPlain(args);
     if (serve.isPresent()) {
       return Optional.of(() -> new Serving(streams, stop).run(serve.get()));
-    }
-    if (args.length > 0 && args[0].equals(KafkaStorage.COMMAND)) {
-      return Optional.of(() -> KafkaStorage.run(streams, Arrays.copyOfRange(args, 1, args.length)));
     }
     return VerifyCommand.ofPlain(new NioDisk(), streams, args).map(verify -> verify);
   }

@@ -1,6 +1,9 @@
 package io.tidelog.simulation;
 
 import java.util.BitSet;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
 
 /** What the share consumers have done with the records of one partition. */
 final class ShareLedger {
@@ -14,6 +17,9 @@ final class ShareLedger {
   /** A broker has confirmed that these are accepted or rejected. */
   private final BitSet confirmed = new BitSet();
 
+  /** A lost tail can return with the same records, which stay accepted. */
+  private final Set<Entry> acceptedRecords = new HashSet<>();
+
   private final BitSet deadLetters = new BitSet();
   private long end;
 
@@ -24,6 +30,7 @@ final class ShareLedger {
 
   void accepted(long offset) {
     accepted.set((int) offset);
+    Optional.ofNullable(partition.at(offset)).ifPresent(acceptedRecords::add);
   }
 
   void confirmed(long offset) {
@@ -93,6 +100,7 @@ final class ShareLedger {
       if (accepted.get(offset)
           || deadLetters.get(offset)
           || entry == null
+          || acceptedRecords.contains(entry)
           || entry.marker() != null
           || partition.mayBeDeleted(entry)) {
         continue;

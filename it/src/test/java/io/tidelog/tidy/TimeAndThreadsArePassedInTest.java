@@ -40,6 +40,7 @@ class TimeAndThreadsArePassedInTest {
   private static final String SOURCE = "it is the real implementation, or chooses it";
   private static final String SOCKETS = "it serves real sockets, which a simulation replaces";
   private static final String LOG_RATE = "it only limits the rate of log lines";
+  private static final String PLUGINS = "it waits for plugins, which no simulation has";
   private static final String NOT_A_NODE = "it runs in a tool or in the caller of the library";
 
   /** The classes that may use the system directly, and why. */
@@ -54,6 +55,8 @@ class TimeAndThreadsArePassedInTest {
           entry("cluster/KraftNode", SOURCE),
           entry("protocol/RequestFaults", LOG_RATE),
           entry("security/acl/AuditLog", LOG_RATE),
+          entry("security/acl/PluginHost", PLUGINS),
+          entry("security/acl/PluginThreads", PLUGINS),
           entry("net/Loop", SOCKETS),
           entry("handler/SaslApis", SOCKETS),
           entry("handler/ControllerDispatcher", SOCKETS),

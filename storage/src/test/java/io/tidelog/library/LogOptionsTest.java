@@ -16,6 +16,9 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -118,7 +121,7 @@ class LogOptionsTest {
           var unused = table.appendAsync(NewRecord.of("k" + i % 55, "v".repeat(1900)));
           i++;
         } catch (LogFullException full) {
-          Thread.sleep(1);
+          Thread.yield();
         }
       }
       assertThat(table.sizeBytes()).isLessThanOrEqualTo(128 << 10);
@@ -148,15 +151,13 @@ class LogOptionsTest {
     Log log = library.directory.log("log", NONE.compacted().fsync(false).segmentBytes(4096));
     log.append("k", "v".repeat(3000));
     FutureTask<Long> rolling = new FutureTask<>(() -> log.append("k", "v".repeat(3000)));
-    Thread appender = new Thread(rolling);
+    AtomicBoolean isFirst = new AtomicBoolean(true);
     library.beforeSync =
         file -> {
-          if (file.toString().endsWith(".log") && appender.getState() == Thread.State.NEW) {
-            appender.start();
-            while (appender.getState() != Thread.State.BLOCKED && !rolling.isDone()) {
-              Thread.yield();
-            }
-            assertThat(rolling).isNotDone();
+          if (file.toString().endsWith(".log") && isFirst.getAndSet(false)) {
+            new Thread(rolling).start();
+            assertThatThrownBy(() -> rolling.get(500, TimeUnit.MILLISECONDS))
+                .isInstanceOf(TimeoutException.class);
           }
         };
     log.flush();

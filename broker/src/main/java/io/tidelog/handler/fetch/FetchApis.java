@@ -1,7 +1,7 @@
 package io.tidelog.handler.fetch;
 
 import io.tidelog.handler.common.AdvertisedAddress;
-import io.tidelog.metrics.FetchProbe;
+import io.tidelog.metrics.FetchGauges;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Workers;
 import io.tidelog.replica.CombinedNode;
@@ -42,7 +42,7 @@ public final class FetchApis implements Closeable {
             cache.limits(),
             elapsedMs,
             new SplittableRandom(around.random().nextLong()));
-    node.features().add(new Probe(purgatory, sessions));
+    node.features().add(new Gauges(purgatory, sessions));
     handlers =
         Map.of(
             ApiKeys.FETCH,
@@ -61,8 +61,8 @@ public final class FetchApis implements Closeable {
             ApiKeys.OFFSET_FOR_LEADER_EPOCH, new OffsetForLeaderEpochHandler(cache, access));
   }
 
-  private record Probe(DelayedFetch.Purgatory purgatory, FetchSessions cache)
-      implements FetchProbe {
+  private record Gauges(DelayedFetch.Purgatory purgatory, FetchSessions cache)
+      implements FetchGauges {
     @Override
     public int delayedFetches() {
       return purgatory.size();

@@ -2,7 +2,7 @@ package io.tidelog.handler.produce;
 
 import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.handler.common.LogErrors;
-import io.tidelog.metrics.ProduceProbe;
+import io.tidelog.metrics.ProduceGauges;
 import io.tidelog.protocol.EventLoop;
 import io.tidelog.protocol.PeerFaults;
 import io.tidelog.protocol.Request;
@@ -24,7 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Produce: starts a {@link ProduceOperation} with the append queue of the request's loop. */
-final class ProduceHandler implements LoopHandler, ProduceProbe {
+final class ProduceHandler implements LoopHandler, ProduceGauges {
   private static final Logger LOG = LoggerFactory.getLogger(ProduceHandler.class);
 
   private final MetadataCache cache;

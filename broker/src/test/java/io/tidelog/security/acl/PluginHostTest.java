@@ -1,5 +1,6 @@
 package io.tidelog.security.acl;
 
+import static io.tidelog.net.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.protocol.EventLoop;
@@ -17,7 +18,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.RequestHeader;
@@ -58,12 +58,6 @@ class PluginHostTest {
             }));
   }
 
-  private static void until(BooleanSupplier condition) throws InterruptedException {
-    while (!condition.getAsBoolean()) {
-      Thread.sleep(5);
-    }
-  }
-
   /** Returns the responses so far. */
   private List<String> send(ConfiguredAuthorizer access, String user) throws Exception {
     InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 9092);
@@ -100,14 +94,14 @@ class PluginHostTest {
       for (int i = 0; i < 2 * PluginThreads.MAX_THREADS; i++) {
         send(access, "slow");
       }
-      until(() -> blocked.get() == PluginThreads.MAX_PER_CLIENT);
+      await(() -> blocked.get() == PluginThreads.MAX_PER_CLIENT);
       List<String> other = send(access, "other");
-      until(() -> other.contains("none"));
+      await(() -> other.contains("none"));
       assertThat(served).containsExactly("other");
       assertThat(blocked).hasValue(PluginThreads.MAX_PER_CLIENT);
 
       released.complete(null);
-      until(() -> served.size() == 2 * PluginThreads.MAX_THREADS + 1);
+      await(() -> served.size() == 2 * PluginThreads.MAX_THREADS + 1);
     } finally {
       released.complete(null);
     }
@@ -120,9 +114,9 @@ class PluginHostTest {
       for (int i = 0; i <= PluginThreads.MAX_PER_CLIENT; i++) {
         responses.add(send(access, "slow"));
       }
-      until(() -> responses.stream().noneMatch(List::isEmpty));
+      await(() -> responses.stream().noneMatch(List::isEmpty));
       released.complete(null);
-      until(() -> ended.get() == blocked.get());
+      await(() -> ended.get() == blocked.get());
 
       assertThat(served).isEmpty();
       assertThat(responses)

@@ -15,6 +15,7 @@ import javax.management.ObjectName;
 import org.apache.kafka.common.metrics.JmxReporter;
 import org.apache.kafka.common.metrics.KafkaMetricsContext;
 import org.apache.kafka.common.utils.internals.AppInfoParser;
+import org.apache.kafka.server.metrics.KafkaYammerMetrics;
 
 /** Shows a node's metrics in the JVM's MBean server, under Kafka's names. */
 public final class MBeans implements AutoCloseable {
@@ -65,6 +66,11 @@ public final class MBeans implements AutoCloseable {
     var unused =
         sampler.scheduleWithFixedDelay(
             beans::sample, PERIOD_SECONDS, PERIOD_SECONDS, TimeUnit.SECONDS);
+  }
+
+  /** Kafka's Raft log registers a broker's MBeans, which would count only that log. */
+  public static void hideThoseOfMetadataLog() {
+    KafkaYammerMetrics.INSTANCE.configure(Map.of(JmxReporter.EXCLUDE_CONFIG, "kafka\\..*"));
   }
 
   private void writeController(Exposition out) throws IOException {

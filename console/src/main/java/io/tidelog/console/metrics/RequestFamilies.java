@@ -2,8 +2,8 @@ package io.tidelog.console.metrics;
 
 import io.tidelog.console.metrics.Exposition.Row;
 import io.tidelog.metrics.ApiStats;
-import io.tidelog.metrics.FetchProbe;
-import io.tidelog.metrics.ProduceProbe;
+import io.tidelog.metrics.FetchGauges;
+import io.tidelog.metrics.ProduceGauges;
 import io.tidelog.metrics.snapshot.BrokerMonitor;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -82,8 +82,8 @@ final class RequestFamilies {
         "Time of the fetches of consumers and of followers.",
         fetches,
         ApiStats::latency);
-    FetchProbe fetch = monitor.features().find(FetchProbe.class).orElseThrow();
-    ProduceProbe produce = monitor.features().find(ProduceProbe.class).orElseThrow();
+    FetchGauges fetch = monitor.features().find(FetchGauges.class).orElseThrow();
+    ProduceGauges produce = monitor.features().find(ProduceGauges.class).orElseThrow();
     out.gauge(
         "kafka_server_delayedoperationpurgatory_purgatorysize",
         "Requests that wait for records, replicas or a sync.",

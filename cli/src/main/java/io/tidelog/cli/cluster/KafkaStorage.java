@@ -1,4 +1,4 @@
-package io.tidelog.cli;
+package io.tidelog.cli.cluster;
 
 import io.tidelog.broker.BrokerInternals;
 import io.tidelog.broker.BrokerSettings;
@@ -8,9 +8,7 @@ import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.config.ClusterSettings;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.function.Function;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.metadata.storage.Formatter;
 import org.apache.kafka.metadata.storage.FormatterException;
@@ -38,11 +37,9 @@ import picocli.CommandLine.ScopeType;
   "UnusedVariable",
   "UnusedMethod"
 }) // picocli sets the option and calls the methods
-final class KafkaStorage {
-  /** The first argument that the script passes to the launcher. */
-  static final String COMMAND = "kafka-storage";
-
+public final class KafkaStorage {
   private final Streams streams;
+  private final Function<Path, BrokerSettings> reader;
 
   @Option(
       names = {"-h", "--help"},
@@ -51,19 +48,18 @@ final class KafkaStorage {
       description = "Print this help and exit.")
   private boolean isHelpWanted;
 
-  private KafkaStorage(Streams streams) {
+  private KafkaStorage(Streams streams, Function<Path, BrokerSettings> reader) {
+    this.reader = reader;
     this.streams = streams;
   }
 
-  static int run(Streams streams, String... args) {
-    return new CommandLine(new KafkaStorage(streams))
-        .addSubcommand(new Format(streams))
-        .setAbbreviatedOptionsAllowed(true)
-        .setOut(new PrintWriter(streams.out(), true, StandardCharsets.UTF_8))
-        .setErr(new PrintWriter(streams.err(), true, StandardCharsets.UTF_8))
-        .setExecutionExceptionHandler(
-            (thrown, command, parsed) -> new Failures(streams.err()).exitCode(COMMAND, thrown))
-        .execute(args);
+  /**
+   * @param reader reads and validates a settings file
+   */
+  public static CommandLine commandLine(Streams streams, Function<Path, BrokerSettings> reader) {
+    return new CommandLine(new KafkaStorage(streams, reader))
+        .addSubcommand(new Format(streams, reader))
+        .setAbbreviatedOptionsAllowed(true);
   }
 
   @Command(name = "random-uuid", description = "Print an id for a new cluster.")
@@ -80,7 +76,7 @@ final class KafkaStorage {
           Path file)
       throws IOException {
     int exitCode = ExitCode.OK;
-    for (Path directory : directoriesOf(ServeSettings.ofFile(file))) {
+    for (Path directory : directoriesOf(reader.apply(file))) {
       Path identity = directory.resolve(MetaProperties.FILE_NAME);
       if (Files.exists(identity)) {
         streams.out().println("Found log directory: " + directory);
@@ -109,6 +105,7 @@ final class KafkaStorage {
   @Command(name = "format", description = "Format the data directories.")
   private static final class Format implements Callable<Integer> {
     private final Streams streams;
+    private final Function<Path, BrokerSettings> reader;
 
     @Option(
         names = {"-c", "--config"},
@@ -151,13 +148,14 @@ final class KafkaStorage {
         paramLabel = "NAME=LEVEL")
     private Map<String, Short> features = new LinkedHashMap<>();
 
-    Format(Streams streams) {
+    Format(Streams streams, Function<Path, BrokerSettings> reader) {
+      this.reader = reader;
       this.streams = streams;
     }
 
     @Override
     public Integer call() throws Exception {
-      BrokerSettings settings = ServeSettings.ofFile(file);
+      BrokerSettings settings = reader.apply(file);
       Map<String, String> values = settings.explicit();
       List<String> roles = ClusterSettings.items(values.getOrDefault("process.roles", ""));
       List<String> directories = directoriesOf(settings).stream().map(Path::toString).toList();

@@ -1,7 +1,7 @@
 package io.tidelog.metrics;
 
 /** The fetches of a broker at this moment. Thread-safe. */
-public interface FetchProbe {
+public interface FetchGauges {
   /** Those that wait for records. */
   int delayedFetches();
 
