@@ -20,6 +20,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
@@ -87,7 +88,10 @@ class EndSearchTest {
   }
 
   private static PartitionData probe(PartitionLog log, int epoch) {
-    PartitionData data = new PartitionData().setHighWatermark(log.view().highWatermark());
+    PartitionData data =
+        new PartitionData()
+            .setHighWatermark(log.view().highWatermark())
+            .setLogStartOffset(log.view().start());
     try {
       var end = Leader.diverging(log, epoch, Long.MAX_VALUE);
       data.setDivergingEpoch(
@@ -142,6 +146,29 @@ class EndSearchTest {
         .setRecords(
             MemoryRecords.withRecords(
                 offset, Compression.NONE, epoch, new SimpleRecord(1, new byte[1])));
+  }
+
+  @Test
+  void the_log_does_not_end_below_the_start_of_a_replica_that_retention_has_emptied()
+      throws IOException {
+    other(2, 1, 2);
+    other(4, 1, 1, 1, 1).dropSegmentsBelow(4);
+    assertThat(settle()).hasSize(4);
+  }
+
+  @Test
+  void retention_keeps_a_tail_until_its_replica_has_followed_a_leader() throws IOException {
+    PartitionLog log = create("expired");
+    log.apply(LogSettings.of(Map.of("retention.bytes", "0")));
+    log.replica().becomeFollower(EPOCH);
+    log.replica().appendAsFollower(EPOCH, ((MemoryRecords) batchAt(0, 1).records()).buffer());
+    log.replica().raiseHighWatermarkSoon(EPOCH, 1); // As a checkpoint does at startup.
+    store.enforceRetention(log);
+    assertThat(log.view().start()).isZero();
+
+    log.replica().raiseHighWatermark(EPOCH, 1);
+    store.enforceRetention(log);
+    assertThat(log.view().start()).isEqualTo(1);
   }
 
   @Test

@@ -32,6 +32,8 @@ public final class LogReplica {
   /** Changed under the log's lock. */
   private volatile ReplicaRole role = ReplicaRole.INITIAL;
 
+  private volatile boolean hasServed;
+
   LogReplica(PartitionLog log, LogSurroundings around, ReplicaHost host) {
     this.log = log;
     this.around = around;
@@ -59,6 +61,7 @@ public final class LogReplica {
    * @throws FencedLogException the replica has followed in this epoch or has seen a later one
    */
   public long becomeLeader(int leaderEpoch) {
+    hasServed = true;
     long[] start = new long[1];
     log.betweenAppends(
         true,
@@ -157,6 +160,9 @@ public final class LogReplica {
    * unless the replica has a role in this leader epoch.
    */
   public void raiseHighWatermark(int leaderEpoch, long offset) {
+    if (!hasServed) {
+      hasServed = true;
+    }
     LogView seen = log.view();
     if (Math.min(offset, seen.end()) > seen.highWatermark()) {
       log.betweenAppends(true, () -> raise(leaderEpoch, offset));
@@ -185,6 +191,11 @@ public final class LogReplica {
     if (!log.isClosed() && role.kind() != Kind.NONE && role.epoch() == leaderEpoch) {
       log.advanceHighWatermark(offset);
     }
+  }
+
+  /** Whether it has led, or has got a high watermark from a leader, since the log was opened. */
+  public boolean hasServed() {
+    return hasServed;
   }
 
   /** A high watermark that waits for the lock. */

@@ -72,7 +72,7 @@ final class RetentionPass {
     int count = condemned.size();
     // The owner of the remote log applies retention, by raising the log start offset.
     while (count > 0
-        && log.settings().isTiered()
+        && (log.settings().isTiered() || mayHaveOnlyTail(log))
         && condemned.get(count - 1).reason() != Verdict.Reason.START_OFFSET) {
       count--;
     }
@@ -85,6 +85,16 @@ final class RetentionPass {
     } else {
       group.put(log, condemned.get(count - 1));
     }
+  }
+
+  /**
+   * After a power cut, the next leader may have to copy this replica's last records. If they were
+   * deleted, it could neither restore their offsets nor reuse them.
+   */
+  private boolean mayHaveOnlyTail(PartitionLog log) {
+    return log.isReplica()
+        && !log.replica().hasServed()
+        && !space.isFull(log.directory().getParent());
   }
 
   /** Only a sealed segment frees its space, and a full disk would never fill the active one. */
