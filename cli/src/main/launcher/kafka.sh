@@ -3,20 +3,20 @@
 
 # apply_kafka_variables: the user's own TIDELOG_JAVA_OPTS come last, so they win.
 apply_kafka_variables() {
-  local jmx=com.sun.management.jmxremote port=${JMX_PORT:-} own ours=''
-  own="${KAFKA_HEAP_OPTS:-} ${KAFKA_JVM_PERFORMANCE_OPTS:-} ${KAFKA_JMX_OPTS:-} ${KAFKA_OPTS:-} ${TIDELOG_JAVA_OPTS:-}"
-  case "$own ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-}" in
-    *-D$jmx.authenticate=* | *-D$jmx.ssl=* | *-D$jmx.password.file=* | *-D$jmx.login.config=* | *-Dcom.sun.management.config.file=*)
-      # The user has chosen the protection, and the JDK opens the port. Its default asks for a login.
-      [ -z "$port" ] || ours="-D$jmx.port=$port"
-      [[ -z $port || $own == *-D$jmx.rmi.port=* ]] || ours+=" -D$jmx.rmi.port=$port"
-      [[ -n ${KAFKA_JMX_OPTS:-} || $own == *management.config.file=* || $ours$own != *-D$jmx.port=* ]] || ours+=" -D$jmx.ssl=false"
-      ;;
-    *)
-      # Kafka's default has no login. The node opens the port, because it knows whether it is secured.
-      [ -z "$port" ] || ours="-Dtidelog.jmx.port=$port"
-      own=${own//-D$jmx.port=/-Dtidelog.jmx.port=}
-      ;;
-  esac
-  export TIDELOG_JAVA_OPTS="$ours $own" TIDELOG_KAFKA_SCRIPT=true
+  local jmx=-Dcom.sun.management.jmxremote port=${JMX_PORT:-} kafkas=${KAFKA_OPTS:-} ours='' chosen setting
+  local others="${KAFKA_HEAP_OPTS:-} ${KAFKA_JVM_PERFORMANCE_OPTS:-} ${TIDELOG_JAVA_OPTS:-} ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${_JAVA_OPTIONS:-}"
+  # Any option of JMX chooses the protection, except these few in KAFKA_OPTS.
+  chosen=$kafkas
+  for setting in port rmi.port host local.only; do chosen=${chosen//"$jmx.$setting="/}; done
+  if [[ -z ${KAFKA_JMX_OPTS:-} && ! "$chosen $others" =~ com\.sun\.management\.(jmxremote\.|config) ]]; then
+    # Kafka's default has no login. The node opens the port, because it knows whether it is secured.
+    [ -z "$port" ] || ours="-Dtidelog.jmx.port=$port"
+    kafkas=${kafkas//"$jmx.port="/-Dtidelog.jmx.port=}
+  elif [[ -n $port && "${KAFKA_JMX_OPTS:-} $kafkas $others" != *$jmx.port=* ]]; then
+    # The JDK opens it, and by default asks for a login. Kafka turns TLS off without KAFKA_JMX_OPTS.
+    ours="$jmx.port=$port $jmx.rmi.port=$port"
+    [[ -n ${KAFKA_JMX_OPTS:-} || "$kafkas $others" =~ jmxremote[a-z.]*\.ssl|management\.config ]] || ours+=" $jmx.ssl=false"
+  fi
+  export TIDELOG_KAFKA_SCRIPT=true
+  export TIDELOG_JAVA_OPTS="$ours ${KAFKA_HEAP_OPTS:-} ${KAFKA_JVM_PERFORMANCE_OPTS:-} ${KAFKA_JMX_OPTS:-} $kafkas ${TIDELOG_JAVA_OPTS:-}"
 }

@@ -107,7 +107,7 @@ final class JmxPort implements Closeable {
                   port,
                   bound == null ? "all addresses" : bound,
                   isConfined
-                      ? " This node is secured, so other hosts need your own options in KAFKA_JMX_OPTS."
+                      ? " This node is secured, so other hosts need a login: set com.sun.management.jmxremote.password.file in KAFKA_OPTS."
                       : ""));
     } catch (IOException e) {
       throw ServedConsole.cannotListen(
@@ -129,7 +129,7 @@ final class JmxPort implements Closeable {
             (proxy, method, arguments) -> {
               if (!READS.contains(method.getName()) && method.getDeclaringClass() != Object.class) {
                 throw new SecurityException(
-                    "This JMX port has no login, so it only reads. Set KAFKA_JMX_OPTS for more.");
+                    "This JMX port has no login, so it only reads. Give it a login for more.");
               }
               try {
                 return method.invoke(all, arguments);

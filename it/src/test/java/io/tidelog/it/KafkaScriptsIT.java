@@ -58,7 +58,10 @@ class KafkaScriptsIT {
           """
           9999 | ''                    | ''                   | -Dtidelog.jmx.port=9999
           ''   | ''                    | J.port=9999          | -Dtidelog.jmx.port=9999
-          9999 | J.host=127.0.0.1      | ''                   | -Dtidelog.jmx.port=9999 J.host=127.0.0.1
+          9999 | ''                    | J.host=127.0.0.1     | -Dtidelog.jmx.port=9999 J.host=127.0.0.1
+          9999 | J.host=0.0.0.0        | ''                   | J.port=9999 J.rmi.port=9999 J.host=0.0.0.0
+          9999 | ''                    | J.registry.ssl=true  | J.port=9999 J.rmi.port=9999 J.registry.ssl=true
+          ''   | ''                    | J.port=1 J.access.file=/a | J.port=1 J.access.file=/a
           9999 | J.authenticate=false  | ''                   | J.port=9999 J.rmi.port=9999 J.authenticate=false
           9999 | ''                    | J.password.file=/pw  | J.port=9999 J.rmi.port=9999 J.ssl=false J.password.file=/pw
           ''   | ''                    | ''                   | ''
@@ -84,6 +87,18 @@ class KafkaScriptsIT {
         .contains("-Xmx1G", "-javaagent:/a.jar", "-Dtidelog.agent=true")
         .containsSequence("serve", "/s", "--override", "a=b c")
         .doesNotContain("-name");
+  }
+
+  @Test
+  void a_port_in_tidelogs_own_variable_keeps_the_protection_of_the_jdk() throws Exception {
+    String port = "-Dcom.sun.management.jmxremote.port=9999";
+    shell
+        .set("JAVA_HOME", PackageTree.fakeJava(root.resolve("jre")))
+        .set("JMX_PORT", 1)
+        .set("TIDELOG_JAVA_OPTS", port);
+    assertThat(shell.start(bin.resolve("kafka-server-start.sh"), "/s").output())
+        .filteredOn(each -> each.matches("-D[a-z.]*jmx.*=.*"))
+        .containsExactly(port);
   }
 
   @Test
@@ -121,7 +136,7 @@ class KafkaScriptsIT {
 
     shell
         .set("JMX_PORT", jmxPort)
-        .set("KAFKA_JMX_OPTS", "-Dcom.sun.management.jmxremote.host=127.0.0.1")
+        .set("KAFKA_OPTS", "-Dcom.sun.management.jmxremote.host=127.0.0.1")
         .set("LOG_DIR", root.resolve("log"))
         .start(
             bin.resolve("kafka-server-start.sh"),
