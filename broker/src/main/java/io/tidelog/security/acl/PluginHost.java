@@ -13,6 +13,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -131,7 +132,11 @@ final class PluginHost {
         if (!isOver.getAndSet(true)) {
           threads.cancel(client, task);
           faults.log(request.peer(), "timeout", () -> "Rejected " + request + ". " + reason());
-          fail(new TimeoutException(reason()));
+          if (request.apiKey() == ApiKeys.PRODUCE) {
+            closeConnection(); // Otherwise the requests behind it would overtake its retry.
+          } else {
+            fail(new TimeoutException(reason()));
+          }
         }
       }
 

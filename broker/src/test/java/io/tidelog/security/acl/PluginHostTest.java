@@ -19,7 +19,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.RequestUtils;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
@@ -60,22 +62,29 @@ class PluginHostTest {
 
   /** Returns the responses so far. */
   private List<String> send(ConfiguredAuthorizer access, String user) throws Exception {
+    return send(access, user, new MetadataRequestData());
+  }
+
+  private List<String> send(ConfiguredAuthorizer access, String user, ApiMessage body)
+      throws Exception {
+    ApiKeys api = ApiKeys.forId(body.apiKey());
+    Permission permission =
+        api == ApiKeys.PRODUCE ? Permission.WRITE_TOPIC : Permission.DESCRIBE_TOPIC;
     InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 9092);
     Peer peer = new Peer("connection", address, address, "PLAINTEXT");
     peer.setPrincipal(new KafkaPrincipal("User", user));
-    RequestHeader header = new RequestHeader(ApiKeys.METADATA, (short) 12, "client", 1);
+    RequestHeader header = new RequestHeader(api, (short) 12, "client", 1);
     Request request =
-        new RequestDecoder(SupportedApis.builder().add(ApiKeys.METADATA).build())
+        new RequestDecoder(SupportedApis.builder().add(api).build())
             .decode(
-                RequestUtils.serialize(
-                    header.data(), header.headerVersion(), new MetadataRequestData(), (short) 12),
+                RequestUtils.serialize(header.data(), header.headerVersion(), body, (short) 12),
                 peer,
                 recording(EventLoop.class, new ArrayList<>()),
                 () -> {});
     RequestHandler handler =
         (asked, responder) -> {
           try {
-            if (access.allows(asked, Permission.DESCRIBE_TOPIC, "orders")) {
+            if (access.allows(asked, permission, "orders")) {
               served.add(user);
             }
             responder.none();
@@ -102,6 +111,18 @@ class PluginHostTest {
 
       released.complete(null);
       await(() -> served.size() == 2 * PluginThreads.MAX_THREADS + 1);
+    } finally {
+      released.complete(null);
+    }
+  }
+
+  @Test
+  void a_produce_that_times_out_closes_its_connection_so_that_none_overtakes_it() throws Exception {
+    try (ConfiguredAuthorizer access = new ConfiguredAuthorizer(new SlowForOne(), 100)) {
+      List<String> responses =
+          send(access, "slow", new ProduceRequestData().setTransactionalId(null));
+      await(() -> !responses.isEmpty());
+      assertThat(responses).containsExactly("closeConnection");
     } finally {
       released.complete(null);
     }
