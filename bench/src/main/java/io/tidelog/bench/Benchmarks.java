@@ -3,6 +3,7 @@ package io.tidelog.bench;
 import io.tidelog.bench.cluster.ClusterBench;
 import io.tidelog.bench.console.ConsoleBench;
 import io.tidelog.bench.console.DecodeBench;
+import io.tidelog.bench.console.ExporterBench;
 import io.tidelog.bench.console.RegistryBench;
 import io.tidelog.bench.console.ResetBench;
 import io.tidelog.bench.embedded.EmbeddedBench;
@@ -164,6 +165,12 @@ public final class Benchmarks implements Callable<Integer> {
   @Command(description = "Metrics and pages with 10,000 partitions, or on three nodes.")
   int console(@Parameters(paramLabel = "try|cluster") List<String> words) throws Exception {
     return ConsoleBench.run(orNone(words));
+  }
+
+  @Command(description = "A scrape of the JMX exporter with 5,000 partitions, beside Kafka.")
+  int exporter() throws Exception {
+    Path agent = files(Path.of("target/dependency"), "jmx_prometheus_javaagent-*.jar").get(0);
+    return ExporterBench.run(agent.toAbsolutePath());
   }
 
   @Command(description = "The library, beside a bare file, RocksDB, SQLite and Chronicle Queue.")

@@ -19,6 +19,7 @@ import javax.management.remote.JMXConnectorFactory;
 import javax.management.remote.JMXServiceURL;
 import org.junit.jupiter.api.Test;
 
+@SuppressWarnings("BanJNDI") // It connects only to its own port.
 class JmxPortTest {
   @Test
   void a_secured_node_opens_it_only_on_loopback_and_only_for_reading() throws Exception {

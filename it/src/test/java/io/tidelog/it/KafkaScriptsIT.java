@@ -113,6 +113,7 @@ class KafkaScriptsIT {
     formatStartWatchAndStop(Map.of("tidelog.cluster.enable", "true"));
   }
 
+  @SuppressWarnings("BanJNDI") // It connects only to its own node.
   private void formatStartWatchAndStop(Map<String, String> more) throws Exception {
     int port = Ports.free();
     int jmxPort = Ports.free();
