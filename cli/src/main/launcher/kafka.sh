@@ -12,11 +12,12 @@ apply_kafka_variables() {
     # Kafka's default has no login. The node opens the port, because it knows whether it is secured.
     [ -z "$port" ] || ours="-Dtidelog.jmx.port=$port"
     kafkas=${kafkas//"$jmx.port="/-Dtidelog.jmx.port=}
-  elif [[ -n $port && "${KAFKA_JMX_OPTS:-} $kafkas $others" != *$jmx.port=* ]]; then
+  elif [[ -n $port && $others != *$jmx.port=* ]]; then
     # The JDK opens it, and by default asks for a login. Kafka turns TLS off without KAFKA_JMX_OPTS.
-    ours="$jmx.port=$port $jmx.rmi.port=$port"
+    ours="$jmx.port=$port"
+    [[ "${KAFKA_JMX_OPTS:-} $kafkas $others" == *$jmx.rmi.port=* ]] || ours+=" $jmx.rmi.port=$port"
     [[ -n ${KAFKA_JMX_OPTS:-} || "$kafkas $others" =~ jmxremote[a-z.]*\.ssl|management\.config ]] || ours+=" $jmx.ssl=false"
   fi
   export TIDELOG_KAFKA_SCRIPT=true
-  export TIDELOG_JAVA_OPTS="$ours ${KAFKA_HEAP_OPTS:-} ${KAFKA_JVM_PERFORMANCE_OPTS:-} ${KAFKA_JMX_OPTS:-} $kafkas ${TIDELOG_JAVA_OPTS:-}"
+  export TIDELOG_JAVA_OPTS="${KAFKA_HEAP_OPTS:-} ${KAFKA_JVM_PERFORMANCE_OPTS:-} ${KAFKA_JMX_OPTS:-} $ours $kafkas ${TIDELOG_JAVA_OPTS:-}"
 }

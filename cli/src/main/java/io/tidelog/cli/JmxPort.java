@@ -107,7 +107,7 @@ final class JmxPort implements Closeable {
                   port,
                   bound == null ? "all addresses" : bound,
                   isConfined
-                      ? " This node is secured, so other hosts need a login: set com.sun.management.jmxremote.password.file in KAFKA_OPTS."
+                      ? " This node is secured, so other hosts need a login: set com.sun.management.jmxremote.password.file and access.file in KAFKA_OPTS."
                       : ""));
     } catch (IOException e) {
       throw ServedConsole.cannotListen(

@@ -8,6 +8,8 @@ import io.tidelog.config.Build;
 import io.tidelog.config.ClusterSettings;
 import io.tidelog.console.metrics.MBeans;
 import java.io.IOException;
+import java.util.Properties;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,16 +45,28 @@ final class ServedJmx implements AutoCloseable {
     if (isOn || ClusterSettings.isCluster(settings.explicit())) {
       MBeans.hideThoseOfMetadataLog();
     }
-    if (System.getProperty(OWN_PORT) != null) {
+    if (System.getProperty(JDK + ".port") != null) {
+      describePortOfJdk();
+    } else if (System.getProperty(OWN_PORT) != null && asksForProtection(System.getProperties())) {
+      log.warn(
+          "JMX port {} stays closed, because a file of JVM options sets its protection. Name that file in KAFKA_JMX_OPTS.",
+          System.getProperty(OWN_PORT));
+    } else if (System.getProperty(OWN_PORT) != null) {
       port =
           JmxPort.open(
               System.getProperty(OWN_PORT),
               System.getProperty(JDK + ".host"),
               BrokerInternals.isSecured(settings));
       log.warn(port.describe());
-    } else if (System.getProperty(JDK + ".port") != null) {
-      describePortOfJdk();
     }
+  }
+
+  /** The scripts cannot see options in files, and the node's own port would ignore a login. */
+  static boolean asksForProtection(Properties options) {
+    Set<String> harmless = Set.of(JDK + ".host", JDK + ".rmi.port", JDK + ".local.only");
+    return options.stringPropertyNames().stream()
+        .filter(name -> name.startsWith(JDK + ".") || name.equals(JDK_FILE))
+        .anyMatch(name -> !harmless.contains(name));
   }
 
   private static boolean isWatched() {

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.net.Socket;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import javax.management.Attribute;
 import javax.management.MBeanServerConnection;
 import javax.management.ObjectName;
@@ -61,6 +62,16 @@ class JmxPortTest {
                 "sasl.enabled.mechanisms", "SCRAM-SHA-256"))) {
       assertThat(BrokerInternals.isSecured(BrokerSettings.of(settings))).isTrue();
     }
+  }
+
+  @Test
+  void options_that_the_nodes_own_port_would_ignore_keep_it_closed() {
+    Properties options = new Properties();
+    options.setProperty("com.sun.management.jmxremote", "");
+    options.setProperty("com.sun.management.jmxremote.host", "0.0.0.0");
+    assertThat(ServedJmx.asksForProtection(options)).isFalse();
+    options.setProperty("com.sun.management.jmxremote.password.file", "/passwords");
+    assertThat(ServedJmx.asksForProtection(options)).isTrue();
   }
 
   @Test

@@ -59,10 +59,12 @@ class KafkaScriptsIT {
           9999 | ''                    | ''                   | -Dtidelog.jmx.port=9999
           ''   | ''                    | J.port=9999          | -Dtidelog.jmx.port=9999
           9999 | ''                    | J.host=127.0.0.1     | -Dtidelog.jmx.port=9999 J.host=127.0.0.1
-          9999 | J.host=0.0.0.0        | ''                   | J.port=9999 J.rmi.port=9999 J.host=0.0.0.0
+          9999 | J.host=0.0.0.0        | ''                   | J.host=0.0.0.0 J.port=9999 J.rmi.port=9999
           9999 | ''                    | J.registry.ssl=true  | J.port=9999 J.rmi.port=9999 J.registry.ssl=true
           ''   | ''                    | J.port=1 J.access.file=/a | J.port=1 J.access.file=/a
-          9999 | J.authenticate=false  | ''                   | J.port=9999 J.rmi.port=9999 J.authenticate=false
+          9999 | J.authenticate=false  | ''                   | J.authenticate=false J.port=9999 J.rmi.port=9999
+          9999 | J.port=1              | ''                   | J.port=1 J.port=9999 J.rmi.port=9999
+          9999 | J.rmi.port=1          | ''                   | J.rmi.port=1 J.port=9999
           9999 | ''                    | J.password.file=/pw  | J.port=9999 J.rmi.port=9999 J.ssl=false J.password.file=/pw
           ''   | ''                    | ''                   | ''
           """)

@@ -12,6 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -132,11 +133,7 @@ final class PluginHost {
         if (!isOver.getAndSet(true)) {
           threads.cancel(client, task);
           faults.log(request.peer(), "timeout", () -> "Rejected " + request + ". " + reason());
-          if (request.apiKey() == ApiKeys.PRODUCE) {
-            closeConnection(); // Otherwise the requests behind it would overtake its retry.
-          } else {
-            fail(new TimeoutException(reason()));
-          }
+          reject(new TimeoutException(reason()));
         }
       }
 
@@ -171,12 +168,20 @@ final class PluginHost {
         inQueue.end();
         work.accept(this);
       } catch (Throwable thrown) {
-        fail(thrown);
+        reject(thrown);
       } finally {
         CURRENT.remove();
         if (request.quota() != null) {
           request.quota().recordWorkerTime(System.nanoTime() - startNanos);
         }
+      }
+    }
+
+    private void reject(Throwable cause) {
+      if (request.apiKey() == ApiKeys.PRODUCE && cause instanceof RetriableException) {
+        closeConnection(); // Otherwise the requests behind it would overtake its retry.
+      } else {
+        fail(cause);
       }
     }
 
