@@ -155,7 +155,7 @@ final class ScriptedCluster implements AutoCloseable {
     FetchApis fetch = new FetchApis(node, address, 10, 50 << 20, around, workers);
     Frames.NoFacts facts = new Frames.NoFacts();
     Map<ApiKeys, RequestHandler> handlers = new EnumMap<>(fetch.handlers());
-    handlers.putAll(ProduceApis.handlers(cache, access, null, workers, null));
+    handlers.putAll(ProduceApis.handlers(cache, access, null, workers, node.features()));
     handlers.putAll(AdminApis.handlers(node, facts, address, around));
     handlers.replaceAll(
         (api, handler) ->
