@@ -811,6 +811,7 @@ class RangeRestoreTest {
   void retention_deletes_a_corrupt_tail_only_with_the_segment_after_it() throws IOException {
     SimDisk disk = damagedCopy(new SimDisk(1), Loss.FLIPPED_BYTES, SMALL);
     try (Replica replica = Replica.open(disk, DATA, SMALL)) {
+      fetchOnce(replica);
       Lab.values(replica.log);
       List<SegmentInfo> segments = replica.log.segmentInfos();
       long keptBytes =
@@ -826,6 +827,7 @@ class RangeRestoreTest {
   void retention_deletes_a_missing_range_only_with_the_segment_after_it() throws IOException {
     SimDisk disk = damagedCopy(new SimDisk(1), Loss.LOG_FILE, SMALL);
     try (Replica replica = Replica.open(disk, DATA, SMALL)) {
+      fetchOnce(replica);
       List<OffsetRange> lost = replica.log.lostRanges();
       long withoutFirst = replica.log.sizeBytes() - replica.log.segmentInfos().get(0).sizeBytes();
       replica.log.apply(LogSettings.of(Map.of("retention.bytes", Long.toString(withoutFirst))));
@@ -836,6 +838,25 @@ class RangeRestoreTest {
       replica.scheduler.advanceMs(600_000);
       assertThat(replica.log.view().start()).isGreaterThan(lost.get(0).end());
     }
+  }
+
+  @Test
+  void retention_waits_until_a_reopened_replica_has_fetched() throws IOException {
+    SimDisk disk = damagedCopy(new SimDisk(1), Loss.LOG_FILE, SMALL);
+    try (Replica replica = Replica.open(disk, DATA, SMALL)) {
+      replica.log.apply(LogSettings.of(Map.of("retention.bytes", "400")));
+      replica.scheduler.advanceMs(600_000);
+      assertThat(replica.log.view().start()).isZero();
+
+      fetchOnce(replica);
+      replica.scheduler.advanceMs(600_000);
+      assertThat(replica.log.view().start()).isPositive();
+    }
+  }
+
+  private static void fetchOnce(Replica replica) {
+    replica.log.replica().becomeFollower(5);
+    replica.log.replica().raiseHighWatermark(5, replica.log.view().end());
   }
 
   @Test
