@@ -31,6 +31,10 @@ import org.apache.kafka.server.authorizer.AuthorizerServerInfo;
  */
 record HostedAuthorizer(Authorizer plugin) implements Authorizer {
   private static RequestContext kafkas(AuthorizableRequestContext context) {
+    return PluginHost.oncePerRequest(context, HostedAuthorizer::convert);
+  }
+
+  private static RequestContext convert(AuthorizableRequestContext context) {
     Optional<Request> request =
         context instanceof Request own ? Optional.of(own) : Optional.empty();
     return new RequestContext(

@@ -11,11 +11,14 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.requests.RequestContext;
+import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -96,6 +99,20 @@ final class PluginHost {
     }
   }
 
+  /** As in Kafka, the decisions about one request get the same context object. */
+  static RequestContext oncePerRequest(
+      AuthorizableRequestContext context,
+      Function<AuthorizableRequestContext, RequestContext> conversion) {
+    Turn turn = CURRENT.get();
+    if (turn == null || !turn.request.equals(context)) {
+      return conversion.apply(context);
+    }
+    if (turn.context == null) {
+      turn.context = conversion.apply(context);
+    }
+    return turn.context;
+  }
+
   void close() {
     threads.close();
     timer.shutdownNow();
@@ -111,6 +128,9 @@ final class PluginHost {
     private final AtomicBoolean hasResponded = new AtomicBoolean();
     private volatile boolean isTimedOut;
     private Wait inQueue;
+
+    /** Null before the first decision. */
+    private RequestContext context;
 
     Turn(Request request, Responder responder, Consumer<Turn> work) {
       this.request = request;
