@@ -48,6 +48,7 @@ class MBeansTest {
   @Test
   @SuppressWarnings("try") // The MBeans are read by name.
   void the_mbeans_follow_the_broker_and_go_away_with_it(@TempDir Path data) throws Exception {
+    MBeans.hideThoseOfMetadataLog(); // As serve does. Other tests run clusters in this JVM.
     try (TestConsole console = TestConsole.start(data, Map.of());
         MBeans beans = new MBeans(console.broker(), 1, "0.6");
         var consumer =
