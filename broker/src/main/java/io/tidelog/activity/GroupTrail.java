@@ -36,6 +36,9 @@ public final class GroupTrail extends Recent.Entry {
   private final Deque<Noted> changes = new ArrayDeque<>(1);
   private final Progress progress = new Progress();
 
+  /** A sum, because a join must not walk all members on the event loop. */
+  private long participantBytes;
+
   /**
    * A member, or a client that commits without being one.
    *
@@ -70,6 +73,10 @@ public final class GroupTrail extends Recent.Entry {
       this.caller = caller;
       this.sinceNanos = nowNanos;
     }
+
+    long bytes() {
+      return PARTICIPANT_BYTES + (isMember ? 2L : 4L) * caller.clientId().length();
+    }
   }
 
   GroupTrail(String groupId, Recent<GroupTrail> table) {
@@ -87,14 +94,20 @@ public final class GroupTrail extends Recent.Entry {
     Seen seen = participants.get(key);
     if (seen == null) {
       if (participants.size() == MAX_PARTICIPANTS) {
-        participants.remove(participants.keySet().iterator().next());
+        forget(participants.keySet().iterator().next());
       }
       seen = new Seen(!memberId.isEmpty(), caller, nowNanos);
       participants.put(key, seen);
+      participantBytes += seen.bytes();
       resize();
     }
     seen.lastNanos = nowNanos;
     return seen;
+  }
+
+  private void forget(String key) {
+    Seen seen = participants.remove(key);
+    participantBytes -= seen == null ? 0 : seen.bytes();
   }
 
   synchronized void seen(String memberId, Caller caller, boolean isAskedToJoin, long nowNanos) {
@@ -113,7 +126,7 @@ public final class GroupTrail extends Recent.Entry {
   }
 
   synchronized void joined(String memberId, Caller caller, @Nullable String reason, long nowNanos) {
-    participants.remove(keyOf(memberId));
+    forget(keyOf(memberId));
     participant(memberId, caller, nowNanos);
     add(Kind.JOINED, memberId, caller, reason, nowNanos);
   }
@@ -147,10 +160,7 @@ public final class GroupTrail extends Recent.Entry {
 
   /** A caller is counted here too, because the table of clients may have forgotten it. */
   private void resize() {
-    long size = TRAIL_BYTES + 2L * groupId.length() + progress.bytes();
-    for (Seen seen : participants.values()) {
-      size += PARTICIPANT_BYTES + (seen.isMember ? 2L : 4L) * seen.caller.clientId().length();
-    }
+    long size = TRAIL_BYTES + 2L * groupId.length() + progress.bytes() + participantBytes;
     for (Noted change : changes) {
       size += CHANGE_BYTES + 2L * change.caller.clientId().length();
       size += change.reason == null ? 0 : 2L * change.reason.length();
@@ -186,6 +196,7 @@ public final class GroupTrail extends Recent.Entry {
   public synchronized <T> T withProgress(long nowNanos, Function<Progress, T> work) {
     T result = work.apply(progress);
     participants.values().removeIf(seen -> msBetween(seen.lastNanos, nowNanos) > MEMORY_MS);
+    participantBytes = participants.values().stream().mapToLong(Seen::bytes).sum();
     // The last change says why a group is empty.
     while (changes.size() > 1 && msBetween(changes.getFirst().at, nowNanos) > MEMORY_MS) {
       changes.removeFirst();
