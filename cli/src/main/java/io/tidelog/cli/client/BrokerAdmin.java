@@ -2,6 +2,7 @@ package io.tidelog.cli.client;
 
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.health.Facts;
+import io.tidelog.lag.GroupAges;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -18,7 +19,8 @@ import org.apache.kafka.common.security.scram.ScramLoginModule;
 
 /** Kafka's admin client, with its failures translated into one sentence. */
 public final class BrokerAdmin implements AutoCloseable {
-  private static final int BATCH_SIZE = 250;
+  /** A batch of groups must fit the query for their lag in time. */
+  private static final int BATCH_SIZE = GroupAges.MAX_GROUPS;
 
   private final Admin admin;
   private final BrokerOptions broker;

@@ -4,8 +4,10 @@ import io.tidelog.feature.JsonCall;
 import io.tidelog.health.Facts;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -21,6 +23,9 @@ public final class BrokerCalls implements AutoCloseable {
   private final List<Facts.Broker> brokers;
   private final long timeoutMs;
 
+  /** These brokers are not asked again, so that each delays the command only once. */
+  private final Set<Integer> silent = new HashSet<>();
+
   /**
    * The responses to one call.
    *
@@ -30,7 +35,11 @@ public final class BrokerCalls implements AutoCloseable {
   public record Responses<R>(Map<Integer, R> results, List<Integer> lacking) {}
 
   public BrokerCalls(BrokerOptions options, BrokerAdmin admin) {
-    this.brokers = admin.brokers();
+    this(options, admin.brokers());
+  }
+
+  BrokerCalls(BrokerOptions options, List<Facts.Broker> brokers) {
+    this.brokers = brokers;
     this.timeoutMs = options.timeoutMs();
     this.requests = new BrokerRequests(options, "tidelog");
   }
@@ -39,6 +48,9 @@ public final class BrokerCalls implements AutoCloseable {
   public <Q, R> Responses<R> ask(JsonCall<Q, R> call, Q query, Predicate<Collection<R>> isEnough) {
     Map<Integer, CompletableFuture<AbstractResponse>> pending = new HashMap<>();
     for (Facts.Broker broker : brokers) {
+      if (silent.contains(broker.id())) {
+        continue;
+      }
       pending.put(
           broker.id(),
           requests
@@ -52,8 +64,13 @@ public final class BrokerCalls implements AutoCloseable {
     while (!pending.isEmpty() && !isEnough.test(results.values())) {
       CompletableFuture.anyOf(pending.values().toArray(CompletableFuture<?>[]::new)).join();
       for (int id : List.copyOf(pending.keySet())) {
-        AbstractResponse response = pending.get(id).isDone() ? pending.remove(id).join() : null;
-        if (response != null) {
+        if (!pending.get(id).isDone()) {
+          continue;
+        }
+        AbstractResponse response = pending.remove(id).join();
+        if (response == null) {
+          silent.add(id);
+        } else {
           call.result((DescribeConfigsResponseData) response.data())
               .ifPresent(result -> results.put(id, result));
         }
