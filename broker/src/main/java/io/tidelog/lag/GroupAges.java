@@ -2,6 +2,7 @@ package io.tidelog.lag;
 
 import io.tidelog.feature.JsonCall;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +31,13 @@ public record GroupAges(String group, @Nullable Long commitAgoMs, List<Age> part
 
   /** How long the first record after the committed offset has waited; 0 if there is none. */
   public record Age(String topic, int partition, long lagMs) {}
+
+  /** The lag in time of several partitions; null if there are none, or if one is unknown. */
+  public static @Nullable Long oldest(List<@Nullable Long> lagsMs) {
+    return lagsMs.stream().anyMatch(Objects::isNull)
+        ? null
+        : lagsMs.stream().reduce(Math::max).orElse(null);
+  }
 
   /** Leaves out the topics that a user may not see. */
   public GroupAges about(Predicate<String> showsTopic) {

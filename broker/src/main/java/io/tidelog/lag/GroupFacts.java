@@ -104,13 +104,10 @@ public record GroupFacts(
     }
   }
 
-  /** The age of the oldest record that the group has not committed; null if none is known. */
+  /** The age of the oldest record that the group has not committed; null if it is unknown. */
   public @Nullable Long lagMs() {
-    return partitions.stream()
-        .map(Part::lagMs)
-        .filter(Objects::nonNull)
-        .reduce(Math::max)
-        .orElse(null);
+    return GroupAges.oldest(
+        partitions.stream().filter(part -> part.committed != null).map(Part::lagMs).toList());
   }
 
   Optional<Member> ownerOf(Part part) {

@@ -12,6 +12,7 @@ import io.tidelog.lag.LeaderReport.Wanted;
 import io.tidelog.lag.LeaderRounds.Reports;
 import io.tidelog.member.GroupMember;
 import io.tidelog.metrics.snapshot.GroupLag;
+import io.tidelog.metrics.snapshot.TopicLag;
 import io.tidelog.store.Surroundings;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -24,6 +25,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
@@ -92,36 +94,44 @@ final class GroupSurvey {
   List<GroupAges> agesOf(List<GroupLag> lags) throws InterruptedException {
     Set<Wanted> behind = new LinkedHashSet<>();
     for (GroupLag group : lags) {
-      partitionsOf(group, lag -> lag > 0)
+      topicsOf(group)
+          .flatMap(topic -> committedIn(topic, lag -> lag > 0))
           .limit(PARTITIONS_AT_A_TIME - behind.size())
           .forEach(behind::add);
     }
     Map<Wanted, LogFacts> logs = leaders.ask(behind, null).logs();
-    List<GroupAges> ages = new ArrayList<>();
-    for (GroupLag group : lags) {
-      List<Wanted> own = partitionsOf(group, lag -> lag > 0).toList();
-      List<GroupAges.Age> known = new ArrayList<>(agesIn(own, logs));
-      // The other partitions of a topic would understate its lag.
-      boolean isWhole = known.size() == own.size();
-      partitionsOf(group, lag -> lag == 0)
-          .forEach(one -> known.add(new GroupAges.Age(one.topic(), one.partition(), 0)));
-      ages.add(
-          new GroupAges(
-              group.groupId(), commitAgoMs(group.groupId()), isWhole ? known : List.of()));
+    return lags.stream()
+        .map(
+            group ->
+                new GroupAges(
+                    group.groupId(),
+                    commitAgoMs(group.groupId()),
+                    topicsOf(group).flatMap(topic -> agesOfWhole(topic, logs).stream()).toList()))
+        .toList();
+  }
+
+  /** Empty if one is unknown, because the other partitions would understate the topic's lag. */
+  static List<GroupAges.Age> agesOfWhole(TopicLag topic, Map<Wanted, LogFacts> logs) {
+    List<Wanted> behindOrUnknown = committedIn(topic, lag -> lag != 0).toList();
+    List<GroupAges.Age> ages = new ArrayList<>(agesIn(behindOrUnknown, logs));
+    if (ages.size() < behindOrUnknown.size()) {
+      return List.of();
     }
+    committedIn(topic, lag -> lag == 0)
+        .forEach(one -> ages.add(new GroupAges.Age(one.topic(), one.partition(), 0)));
     return ages;
   }
 
   /** The start offset of a share group is no position. */
-  private Stream<Wanted> partitionsOf(GroupLag group, LongPredicate hasLag) {
+  private Stream<TopicLag> topicsOf(GroupLag group) {
     ListedGroup known = listed.get(group.groupId());
-    return group.topics().stream()
-        .filter(topic -> known != null && !Coordinated.isShare(known))
-        .flatMap(
-            topic ->
-                topic.partitions().stream()
-                    .filter(one -> hasLag.test(one.lag()))
-                    .map(one -> new Wanted(topic.topic(), one.partition(), one.committedOffset())));
+    return known == null || Coordinated.isShare(known) ? Stream.empty() : group.topics().stream();
+  }
+
+  private static Stream<Wanted> committedIn(TopicLag topic, LongPredicate hasLag) {
+    return topic.partitions().stream()
+        .filter(one -> one.committedOffset() >= 0 && hasLag.test(one.lag()))
+        .map(one -> new Wanted(topic.topic(), one.partition(), one.committedOffset()));
   }
 
   private static List<GroupAges.Age> agesIn(List<Wanted> wanted, Map<Wanted, LogFacts> logs) {
@@ -235,6 +245,16 @@ final class GroupSurvey {
 
   /** All facts about a group that this node would coordinate. It need not exist. */
   GroupFacts facts(String id) throws InterruptedException {
+    return facts(id, GroupSurvey::wanted);
+  }
+
+  /** The facts that need no read of a log, so the age of each unread record is unknown. */
+  GroupFacts factsWithoutRecords(String id) throws InterruptedException {
+    return facts(id, (name, offset) -> wanted(name, null));
+  }
+
+  private GroupFacts facts(String id, BiFunction<TopicPartition, Long, Wanted> ofCommit)
+      throws InterruptedException {
     ListedGroup group = listed.get(id);
     if (group == null) {
       var errors = leaders.ask(List.of(), new LeaderReport.Inquiry(id, List.of())).errors();
@@ -266,7 +286,7 @@ final class GroupSurvey {
     }
     SortedMap<TopicPartition, Wanted> wanted = new TreeMap<>(Coordinated.ORDER);
     owners.keySet().forEach(name -> wanted.put(name, wanted(name, null)));
-    committed.forEach((name, offset) -> wanted.put(name, wanted(name, offset)));
+    committed.forEach((name, offset) -> wanted.put(name, ofCommit.apply(name, offset)));
     Set<Caller> callers = new HashSet<>(callersOf(participants));
     members.forEach(member -> callers.add(member.caller()));
     Reports reports =

@@ -72,7 +72,10 @@ public final class GroupWatch implements NodeFeature {
           survey(GroupWatch::problems)
               .whenComplete(
                   (problems, failure) -> {
-                    losing = problems == null ? List.of() : problems;
+                    // A survey that failed does not show that the loss has ended.
+                    if (failure == null) {
+                      losing = problems;
+                    }
                     isFollowing.set(false);
                   });
     }
@@ -81,7 +84,7 @@ public final class GroupWatch implements NodeFeature {
   private static List<Problem> problems(GroupSurvey survey) throws InterruptedException {
     List<Problem> problems = new ArrayList<>();
     for (String id : survey.follow().stream().sorted().limit(MAX_SUSPECTS).toList()) {
-      problems.addAll(Deletions.problems(survey.facts(id)));
+      problems.addAll(Deletions.problems(survey.factsWithoutRecords(id)));
     }
     return problems;
   }

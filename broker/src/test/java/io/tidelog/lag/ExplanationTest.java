@@ -78,6 +78,15 @@ class ExplanationTest {
   }
 
   @Test
+  void a_group_has_no_lag_in_time_while_that_of_a_committed_partition_is_unknown() {
+    part("a", 100, MINUTE, 0, null);
+    parts.add(new Part("t", 1, 2, null, "a", 0, null, null));
+    assertThat(facts().lagMs()).isEqualTo(MINUTE);
+    parts.add(new Part("t", 2, 2, 100L, "a", 0, null, null));
+    assertThat(facts().lagMs()).isNull();
+  }
+
+  @Test
   void a_partition_that_waits_for_its_turn_at_a_slow_member_is_not_stuck() {
     part("a", 100, 5 * MINUTE, 2 * MINUTE, SILENT);
     assertThat(kinds()).containsExactly(Kind.STUCK);

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class Backlog {
   private final Map<TopicPartition, Long> deleted = new HashMap<>();
   private final Map<TopicPartition, Long> lagsMs = new HashMap<>();
+  private final @Nullable Long oldestMs;
   private final @Nullable Long commitAgoMs;
   private final Output output;
 
@@ -32,13 +33,14 @@ final class Backlog {
           .forEach(
               one -> lagsMs.put(new TopicPartition(one.topic(), one.partition()), one.lagMs()));
     }
+    this.oldestMs = GroupAges.oldest(lag.committed().keySet().stream().map(lagsMs::get).toList());
   }
 
   Row addTotals(Row row) {
     add(
         row,
         deleted.values().stream().reduce(Long::sum).orElse(null),
-        lagsMs.values().stream().reduce(Math::max).orElse(null));
+        oldestMs);
     if (commitAgoMs == null) {
       return row;
     }
