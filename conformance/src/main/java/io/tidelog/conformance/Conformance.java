@@ -55,10 +55,7 @@ final class Conformance {
     } else {
       Files.writeString(resultsFile, "");
     }
-    Set<String> done =
-        results.stream()
-            .map(result -> result.name().replaceAll("\\[.*", ""))
-            .collect(Collectors.toSet());
+    Set<String> done = results.stream().map(Result::method).collect(Collectors.toSet());
     Job.find(options.chosen()).stream()
         .map(job -> job.without(done))
         .filter(job -> !job.methods().isEmpty())

@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
 record Exceptions(List<Line> lines) {
   enum Kind {
     DIFFERS(Result.Outcome.FAILED),
-    VARIES(Result.Outcome.LEFT_OUT),
+    WOULD_DIFFER(Result.Outcome.LEFT_OUT),
     INTERNALS(Result.Outcome.NEEDS_INTERNALS),
     UNRUNNABLE(Result.Outcome.LEFT_OUT),
     OMITTED(Result.Outcome.LEFT_OUT);
@@ -42,7 +42,7 @@ record Exceptions(List<Line> lines) {
   }
 
   private static final Pattern HEADING =
-      Pattern.compile("(differs|varies|internals|unrunnable|omitted): \\S.*");
+      Pattern.compile("(differs|would differ|internals|unrunnable|omitted): \\S.*");
   private static final Pattern CASES =
       Pattern.compile(" +(\\S+)(?: +(single|cluster))?(?: +\"(.+)\")?");
 
@@ -53,7 +53,7 @@ record Exceptions(List<Line> lines) {
       Matcher heading = HEADING.matcher(text);
       Matcher cases = CASES.matcher(text);
       if (heading.matches()) {
-        kind = Kind.valueOf(heading.group(1).toUpperCase(Locale.ROOT));
+        kind = Kind.valueOf(heading.group(1).replace(' ', '_').toUpperCase(Locale.ROOT));
       } else if (kind != null && cases.matches()) {
         Set<Mode> modes =
             cases.group(2) == null

@@ -124,8 +124,12 @@ record Job(String jar, String className, List<String> methods) {
         methods.stream().filter(method -> !done.contains(className + "#" + method)).toList());
   }
 
+  boolean sharesSetup() {
+    return methods.size() > 1;
+  }
+
   String name() {
-    return methods.size() == 1 ? className + "#" + methods.get(0) : className;
+    return sharesSetup() ? className : className + "#" + methods.get(0);
   }
 
   String line() {

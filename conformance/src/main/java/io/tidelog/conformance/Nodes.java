@@ -30,6 +30,10 @@ final class Nodes {
     return List.copyOf(ALL);
   }
 
+  static List<Node> running() {
+    return ALL.stream().filter(Node::isRunning).toList();
+  }
+
   /** A restart with other settings makes a new node with the same id. */
   static Node newest(Predicate<Node> role) {
     return ALL.stream().filter(role).reduce((older, newer) -> newer).orElseThrow();

@@ -1,19 +1,28 @@
 package io.tidelog.conformance;
 
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toList;
+import static java.util.stream.Collectors.toMap;
+
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BinaryOperator;
 import java.util.stream.Stream;
 
 /** Judges results by the list of exceptions, and counts them. */
 record Report(Exceptions exceptions) {
+  private static final String ROW = "%-17s %7s %13s %8s %7s %11s%n";
+
+  /** A method counts under the last of these that one of its cases has. */
   private enum Column {
     PASSED,
-    DIFFERS,
     NOT_RUNNABLE,
     OMITTED,
+    DIFFERS,
     UNEXPECTED
   }
 
@@ -26,7 +35,7 @@ record Report(Exceptions exceptions) {
       return Column.UNEXPECTED;
     }
     return switch (line.kind()) {
-      case DIFFERS, VARIES -> Column.DIFFERS;
+      case DIFFERS, WOULD_DIFFER -> Column.DIFFERS;
       case INTERNALS, UNRUNNABLE -> Column.NOT_RUNNABLE;
       case OMITTED -> Column.OMITTED;
     };
@@ -60,28 +69,25 @@ record Report(Exceptions exceptions) {
         .toList();
   }
 
+  /** Counts methods, because the cases of an omitted method are unknown. */
   String table(List<Result> results) {
-    Map<String, List<Result>> rows = new TreeMap<>();
-    for (Result result : results) {
-      for (String jar : List.of("all", result.jar())) {
-        rows.computeIfAbsent(
-                "%-8s %s".formatted(result.mode().label(), jar), key -> new ArrayList<>())
-            .add(result);
-      }
-    }
-    rows.put("total", results);
-    String format = "%-25s %7s %8s %13s %8s %11s%n";
+    Map<String, List<Result>> byJar =
+        results.stream().collect(groupingBy(Result::jar, TreeMap::new, toList()));
     StringBuilder table =
         new StringBuilder(
-            format.formatted(
-                "mode     jar", "passed", "differs", "not runnable", "omitted", "unexpected"));
-    rows.forEach(
-        (title, row) -> {
-          List<Column> columns = row.stream().map(this::columnOf).toList();
-          Stream<Integer> counts =
-              Stream.of(Column.values()).map(column -> Collections.frequency(columns, column));
-          table.append(format.formatted(Stream.concat(Stream.of(title), counts).toArray()));
-        });
-    return table.toString();
+            ROW.formatted(
+                "methods of jar", "passed", "not runnable", "omitted", "differ", "unexpected"));
+    byJar.forEach((jar, own) -> table.append(row(jar, own)));
+    return table.append(row("total", results)).toString();
+  }
+
+  private String row(String title, List<Result> results) {
+    Collection<Column> methods =
+        results.stream()
+            .collect(toMap(Result::method, this::columnOf, BinaryOperator.maxBy(Column::compareTo)))
+            .values();
+    Stream<Integer> counts =
+        Stream.of(Column.values()).map(column -> Collections.frequency(methods, column));
+    return ROW.formatted(Stream.concat(Stream.of(title), counts).toArray());
   }
 }

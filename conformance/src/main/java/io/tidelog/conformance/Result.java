@@ -26,6 +26,11 @@ record Result(Outcome outcome, Mode mode, String jar, String name, long millis, 
         fields[5]);
   }
 
+  /** The name without its invocation. */
+  String method() {
+    return name.replaceAll("\\[.*", "");
+  }
+
   String line() {
     return String.join(
         "\t",

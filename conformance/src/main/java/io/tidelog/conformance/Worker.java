@@ -173,7 +173,8 @@ final class Worker implements TestExecutionListener {
       if (mode == Mode.CLUSTER && Nodes.fitSingleNode()) {
         mergeable.add(name);
       }
-      Nodes.retain(nodesOfClass);
+      // A class may start the cluster that its cases share within the first of them.
+      Nodes.retain(job.sharesSetup() ? Nodes.running() : nodesOfClass);
     }
   }
 }
