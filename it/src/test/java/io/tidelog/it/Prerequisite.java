@@ -23,6 +23,7 @@ public enum Prerequisite {
   PYTHON_CLIENTS,
   PYTEST,
   KERBEROS,
+  POSTGRESQL,
   /** What the Python client needs for Avro, Protobuf and JSON Schema. */
   SERIALIZERS,
   PID_NAMESPACES,
