@@ -161,7 +161,7 @@ public final class Benchmarks implements Callable<Integer> {
   }
 
   @Command(description = "A cloud volume, a slow disk, half a core and eight processors.")
-  int machines(@Parameters(paramLabel = "quick|try|MACHINE|LOAD") List<String> words)
+  int machines(@Parameters(paramLabel = "quick|hour|try|MACHINE|LOAD") List<String> words)
       throws Exception {
     return MachinesBench.run(orNone(words));
   }

@@ -6,8 +6,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -96,21 +98,26 @@ enum MachineLoad {
   OFFSET_COMMITS(false) {
     @Override
     Run prepare(Brokers brokers) throws Exception {
-      brokers.create(TOPIC, 200, Map.of());
-      Map<TopicPartition, OffsetAndMetadata> all = each(200, () -> new OffsetAndMetadata(1));
-      brokers.admin().alterConsumerGroupOffsets("group-0", all).all().get();
-      return times ->
-          times.atRate(
-              50,
-              i ->
-                  brokers
-                      .admin()
-                      .alterConsumerGroupOffsets("group-" + i % 250, all)
-                      .all()
-                      .toCompletionStage());
+      IntFunction<CompletionStage<?>> commit = offsetCommits(brokers);
+      return times -> times.atRate(COMMITS_PER_SECOND, commit);
+    }
+  },
+
+  /** As many commits as {@link #OFFSET_COMMITS} has in a sample, without its pauses. */
+  HURRIED_COMMITS(false) {
+    @Override
+    Run prepare(Brokers brokers) throws Exception {
+      IntFunction<CompletionStage<?>> commit = offsetCommits(brokers);
+      return times -> {
+        for (int i = 0; i < times.span().toSeconds() * COMMITS_PER_SECOND; i++) {
+          int number = i;
+          times.time(() -> commit.apply(number).toCompletableFuture().get());
+        }
+      };
     }
   };
 
+  private static final int COMMITS_PER_SECOND = 50;
   private static final String TOPIC = "load";
   private static final byte[] VALUE = new byte[1024];
   private static final Map<String, Object> NO_LINGER = Map.of("linger.ms", 0);
@@ -131,6 +138,14 @@ enum MachineLoad {
 
   String label() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+
+  private static IntFunction<CompletionStage<?>> offsetCommits(Brokers brokers) throws Exception {
+    brokers.create(TOPIC, 200, Map.of());
+    Map<TopicPartition, OffsetAndMetadata> all = each(200, () -> new OffsetAndMetadata(1));
+    brokers.admin().alterConsumerGroupOffsets("group-0", all).all().get();
+    return i ->
+        brokers.admin().alterConsumerGroupOffsets("group-" + i % 250, all).all().toCompletionStage();
   }
 
   /**

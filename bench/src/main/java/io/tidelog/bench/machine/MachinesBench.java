@@ -18,9 +18,12 @@ import java.util.function.Function;
 
 /** Runs each {@link MachineLoad} on each {@link Machine}, with Tidelog and with Kafka in turn. */
 public final class MachinesBench {
-  private static final Plan FULL = plan("full", 3, 20, 40);
-  private static final Plan QUICK = plan("quick", 3, 5, 5);
   private static final Plan TRY = plan("try", 1, 1, 1);
+
+  /** The first is the default. */
+  private static final Plan[] PLANS = {
+    plan("full", 3, 20, 40), plan("quick", 3, 5, 5), plan("hour", 1, 1, 3_600), TRY
+  };
 
   private static final Figure RATE = Figure.of("acknowledged", "1/s");
   private static final Figure P50 = Figure.of("p50", "ms");
@@ -41,12 +44,12 @@ public final class MachinesBench {
   /** Measures, and returns the exit code. */
   public static int run(List<String> arguments) throws Exception {
     List<String> words = new ArrayList<>(arguments);
-    Plan plan = words.remove("try") ? TRY : words.remove("quick") ? QUICK : FULL;
+    Plan plan = take(words, PLANS, Plan::name).get(0);
     List<Machine> machines = take(words, Machine.values(), Machine::label);
     List<MachineLoad> loads = take(words, MachineLoad.values(), MachineLoad::label);
     if (!words.isEmpty()) {
       System.err.printf(
-          "unknown arguments %s; expected quick or try, and any of %s and %s%n",
+          "unknown arguments %s; expected quick, hour or try, and any of %s and %s%n",
           words,
           Arrays.stream(Machine.values()).map(Machine::label).toList(),
           Arrays.stream(MachineLoad.values()).map(MachineLoad::label).toList());
@@ -119,7 +122,7 @@ public final class MachinesBench {
           case DURABLE -> List.of(RATE.atLeast(2));
           case TRANSACTIONS -> List.of(RATE.atLeast(0.7));
           case DELETE_RECORDS -> List.of(P50.valueAtMost(50));
-          case OFFSET_COMMITS -> List.of(MEMORY.valueAtMost(250));
+          case OFFSET_COMMITS, HURRIED_COMMITS -> List.of(MEMORY.valueAtMost(250));
           default -> List.of();
         };
     return plain.stream()
