@@ -40,6 +40,18 @@ class UpgradeIT {
     }
   }
 
+  @Test
+  void a_cluster_goes_back_to_the_last_release_under_all_exactly_once_clients(
+      @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path root) throws Exception {
+    try (CrashLoop nodes = new CrashLoop(root, 3, 1)) {
+      upgrade(nodes, Program.RELEASE_0_5);
+      for (int id = 3; id >= 1; id--) {
+        nodes.replace(id, Program.RELEASE_0_5);
+      }
+      nodes.finish();
+    }
+  }
+
   /** The nodes are configured by IP address. Only 0.4 needs the reverse name in the certificate. */
   @ParameterizedTest
   @CsvSource({
