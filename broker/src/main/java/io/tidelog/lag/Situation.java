@@ -114,6 +114,10 @@ final class Situation {
         parts.stream().anyMatch(part -> part.lag() > 0 && part.log().next() < part.log().end());
     if (parts.stream().allMatch(part -> part.committed() == null)) {
       return "It has no committed offsets.";
+    } else if (parts.stream().anyMatch(part -> part.committed() != null && part.log() == null)) {
+      return lag == 0
+          ? "Its lag is unknown."
+          : "Its lag is at least " + Plural.grouped(lag, "offset") + ".";
     } else if (lag == 0) {
       return "It has no lag.";
     } else if (hasRecords

@@ -84,6 +84,9 @@ class ExplanationTest {
     assertThat(facts().lagMs()).isEqualTo(MINUTE);
     parts.add(new Part("t", 2, 2, 100L, "a", 0, null, null));
     assertThat(facts().lagMs()).isNull();
+    assertThat(Explanation.of(facts(), Explanation.PATIENCE_MS))
+        .flatMap(Cause::evidence)
+        .contains("Its lag is at least 900 offsets.");
   }
 
   @Test
