@@ -145,7 +145,11 @@ enum MachineLoad {
     Map<TopicPartition, OffsetAndMetadata> all = each(200, () -> new OffsetAndMetadata(1));
     brokers.admin().alterConsumerGroupOffsets("group-0", all).all().get();
     return i ->
-        brokers.admin().alterConsumerGroupOffsets("group-" + i % 250, all).all().toCompletionStage();
+        brokers
+            .admin()
+            .alterConsumerGroupOffsets("group-" + i % 250, all)
+            .all()
+            .toCompletionStage();
   }
 
   /**

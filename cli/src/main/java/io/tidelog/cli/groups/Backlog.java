@@ -37,10 +37,7 @@ final class Backlog {
   }
 
   Row addTotals(Row row) {
-    add(
-        row,
-        deleted.values().stream().reduce(Long::sum).orElse(null),
-        oldestMs);
+    add(row, deleted.values().stream().reduce(Long::sum).orElse(null), oldestMs);
     if (commitAgoMs == null) {
       return row;
     }

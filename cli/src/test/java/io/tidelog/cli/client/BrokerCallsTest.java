@@ -18,7 +18,8 @@ class BrokerCallsTest {
   @Test
   void a_broker_that_hangs_is_awaited_only_once(@TempDir Path data) throws Exception {
     GroupAges.Query query = new GroupAges.Query(List.of("g"));
-    try (Broker bootstrap = Broker.start(BrokerSettings.embedded(data)); ServerSocket hanging = new ServerSocket(0, 10, InetAddress.getByName("127.0.0.1"))) {
+    try (Broker bootstrap = Broker.start(BrokerSettings.embedded(data));
+        ServerSocket hanging = new ServerSocket(0, 10, InetAddress.getByName("127.0.0.1"))) {
       int port = hanging.getLocalPort();
       BrokerOptions options =
           CommandLine.populateCommand(

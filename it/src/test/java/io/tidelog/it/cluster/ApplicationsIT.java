@@ -117,7 +117,9 @@ class ApplicationsIT {
       Set<Long> stored = new HashSet<>();
       int crashes = 0;
       do {
-        assertThat(crashes++).as("kills that left no number in the log twice").isLessThan(MAX_CRASHES);
+        assertThat(crashes++)
+            .as("kills that left no number in the log twice")
+            .isLessThan(MAX_CRASHES);
         awaitOpenTransaction(committed, all);
         cluster.killAll();
         pipeline.kill();

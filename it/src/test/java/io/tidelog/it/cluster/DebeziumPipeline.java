@@ -110,7 +110,10 @@ final class DebeziumPipeline extends Pipeline {
     // Debezium may repeat the rows that are written while it takes its first snapshot.
     eventually()
         .untilAsserted(
-            () -> assertThat(root.resolve("application.log")).content().contains("Processing messages"));
+            () ->
+                assertThat(root.resolve("application.log"))
+                    .content()
+                    .contains("Processing messages"));
   }
 
   private String send(String method, String path, String body)
