@@ -14,6 +14,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
 import kafka.server.SharedServer;
 import net.bytebuddy.ByteBuddy;
 import net.bytebuddy.agent.ByteBuddyAgent;
@@ -96,6 +98,7 @@ public final class Adapter implements ClassFileTransformer {
     // These look for leaked threads. One failed case would fail all later cases of its JVM.
     advise(TEST_KIT + "junit.ClusterTestExtensions", named("afterEach"), Skip.class);
     advise("kafka.server.QuorumTestHarness$", named("verifyNoUnexpectedThreads"), Skip.class);
+    advise("org.apache.kafka.raft.KafkaRaftClient", named("shutdown"), AwaitShutdown.class);
   }
 
   private void replaceServers() {
@@ -235,6 +238,21 @@ public final class Adapter implements ClassFileTransformer {
     @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class)
     static boolean skips() {
       return !usesTls;
+    }
+  }
+
+  /** A test that does not wait can get its next response from the leader that it has shut down. */
+  interface AwaitShutdown {
+    @Advice.OnMethodExit
+    static void await(@Advice.Return CompletionStage<Void> shutdown) {
+      StackWalker stack = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
+      if (stack.getCallerClass().getName().endsWith("Test")) {
+        try {
+          shutdown.toCompletableFuture().join();
+        } catch (CompletionException timedOut) {
+          // The client has stopped all the same, and the test can still see the failure.
+        }
+      }
     }
   }
 
