@@ -32,8 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Whole applications deliver each record exactly once while every node is killed in turn, and when
- * they are killed together with all nodes. {@code -Dapplications.program=kafka} shows that the test
- * is fair.
+ * they are killed together with all nodes. {@code -Dapplications.program=kafka} runs them on Kafka.
  */
 @Tag("long")
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
@@ -58,7 +57,7 @@ class ApplicationsIT {
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
   void flink_counts_each_record_once(int nodes) throws Exception {
-    try (ProcessCluster cluster = start(nodes);
+    try (ProcessCluster cluster = cluster(nodes);
         Pipeline flink = new FlinkPipeline(root, cluster.bootstrap())) {
       survivesKills(cluster, flink);
     }
@@ -68,34 +67,22 @@ class ApplicationsIT {
   @ValueSource(ints = {1, 3})
   void debezium_copies_each_row_once(int nodes) throws Exception {
     Prerequisite.POSTGRESQL.require();
-    try (ProcessCluster cluster = start(nodes);
+    try (ProcessCluster cluster = cluster(nodes);
         Pipeline debezium = new DebeziumPipeline(root, cluster.bootstrap(), nodes)) {
       survivesKills(cluster, debezium);
     }
   }
 
-  private ProcessCluster start(int nodes) throws IOException {
+  private ProcessCluster cluster(int nodes) {
     System.out.println("The logs and directories are in " + root);
-    ProcessCluster cluster =
-        new ProcessCluster(
-            root,
-            nodes,
-            Map.of(
-                "tidelog.cluster.enable", Boolean.toString(nodes > 1),
-                "num.partitions", "3",
-                "default.replication.factor", Integer.toString(nodes),
-                "min.insync.replicas", Integer.toString(Math.min(2, nodes))));
-    for (int id = 1; id <= nodes; id++) {
-      cluster.launch(PROGRAM, id, cluster.settingsOf(id), List.of());
-    }
-    return cluster;
+    Map<String, String> settings = new HashMap<>(ProcessCluster.replicatedOn(nodes));
+    settings.put("num.partitions", "3");
+    return new ProcessCluster(root, nodes, settings);
   }
 
   private void survivesKills(ProcessCluster cluster, Pipeline pipeline) throws Exception {
     int[] ids = cluster.ids().stream().mapToInt(Integer::intValue).toArray();
-    for (int id : ids) {
-      cluster.awaitReady(id);
-    }
+    cluster.start(PROGRAM, ids);
     NewTopic output = new NewTopic(Pipeline.OUTPUT, OUTPUT.size(), (short) ids.length);
     cluster.admin().createTopics(List.of(output)).all().get();
     pipeline.start();
@@ -207,7 +194,8 @@ class ApplicationsIT {
     eventually()
         .untilAsserted(
             () ->
-                assertThat(HealthWatch.findingsOf(cluster.bootstrap()))
-                    .noneMatch(finding -> finding.kind().startsWith("under-")));
+                assertThat(cluster.partitions())
+                    .isNotEmpty()
+                    .allMatch(one -> one.isr().size() == one.replicas().size(), "in sync"));
   }
 }

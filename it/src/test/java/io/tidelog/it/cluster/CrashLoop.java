@@ -25,7 +25,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
-import org.apache.kafka.clients.admin.ListTopicsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartitionInfo;
@@ -65,13 +64,7 @@ final class CrashLoop implements AutoCloseable {
     ids = IntStream.rangeClosed(1, nodes).boxed().toList();
     random = new Random(seed);
     cluster =
-        new ProcessCluster(
-            root,
-            nodes,
-            Map.of(
-                "tidelog.cluster.enable", Boolean.toString(nodes > 1),
-                "default.replication.factor", Integer.toString(nodes),
-                "min.insync.replicas", Integer.toString(Math.min(2, nodes)))) {
+        new ProcessCluster(root, nodes, ProcessCluster.replicatedOn(nodes)) {
           @Override
           public Map<String, String> settingsOf(int id) {
             Map<String, String> settings = super.settingsOf(id);
@@ -228,8 +221,7 @@ final class CrashLoop implements AutoCloseable {
     eventually()
         .untilAsserted(
             () -> {
-              var all = cluster.admin().listTopics(new ListTopicsOptions().listInternal(true));
-              List<TopicPartitionInfo> partitions = describe(List.copyOf(all.names().get()));
+              List<TopicPartitionInfo> partitions = cluster.partitions();
               assertThat(partitions).allMatch(one -> one.isr().size() == ids.size(), "in sync");
               if (!partitions.stream().allMatch(CrashLoop::hasPreferredLeader)) {
                 cluster.admin().electLeaders(ElectionType.PREFERRED, null).partitions().get();

@@ -104,9 +104,7 @@ final class DebeziumPipeline extends Pipeline {
          "transaction.boundary": "interval", "transaction.boundary.interval.ms": "1000"}
         """
             .formatted(databasePort);
-    eventually()
-        .ignoreExceptions()
-        .untilAsserted(() -> assertThat(send("PUT", "config", config)).contains("\"tasks\""));
+    eventually().untilAsserted(() -> assertThat(configure(config)).contains("\"tasks\""));
     // Debezium may repeat the rows that are written while it takes its first snapshot.
     eventually()
         .untilAsserted(
@@ -116,14 +114,13 @@ final class DebeziumPipeline extends Pipeline {
                     .contains("Processing messages"));
   }
 
-  private String send(String method, String path, String body)
-      throws IOException, InterruptedException {
-    URI uri = URI.create("http://127.0.0.1:" + restPort + "/connectors/shop/" + path);
+  private String configure(String config) throws IOException, InterruptedException {
+    URI uri = URI.create("http://127.0.0.1:" + restPort + "/connectors/shop/config");
     return http.send(
             HttpRequest.newBuilder(uri)
                 .timeout(Duration.ofSeconds(10))
                 .header("Content-Type", "application/json")
-                .method(method, HttpRequest.BodyPublishers.ofString(body))
+                .PUT(HttpRequest.BodyPublishers.ofString(config))
                 .build(),
             HttpResponse.BodyHandlers.ofString())
         .body();

@@ -145,7 +145,7 @@ public final class HealthWatch implements AutoCloseable {
   }
 
   /** Runs the command. A cluster that cannot be reached is the finding {@code no-broker}. */
-  static List<Finding> findingsOf(String bootstrap) {
+  private static List<Finding> findingsOf(String bootstrap) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     ByteArrayOutputStream errors = new ByteArrayOutputStream();
     Streams streams =

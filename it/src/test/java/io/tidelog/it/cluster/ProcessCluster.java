@@ -16,12 +16,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import kafka.tools.StorageTool;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
+import org.apache.kafka.clients.admin.ListTopicsOptions;
+import org.apache.kafka.common.TopicPartitionInfo;
 import org.awaitility.core.ConditionTimeoutException;
 
 /**
@@ -80,6 +83,14 @@ public class ProcessCluster extends ClusterHarness implements AutoCloseable {
   ProcessCluster(Path root, int voters, Map<String, String> settings, Hosts hosts) {
     super(root, voters, settings);
     this.hosts = hosts;
+  }
+
+  /** The settings with which every partition has a replica on each node. One node runs alone. */
+  static Map<String, String> replicatedOn(int nodes) {
+    return Map.of(
+        "tidelog.cluster.enable", Boolean.toString(nodes > 1),
+        "default.replication.factor", Integer.toString(nodes),
+        "min.insync.replicas", Integer.toString(Math.min(2, nodes)));
   }
 
   /** Starts these nodes together, because each may wait for the quorum, and waits for them. */
@@ -220,6 +231,15 @@ public class ProcessCluster extends ClusterHarness implements AutoCloseable {
   /** The id of the quorum's leader. */
   int activeController() throws ExecutionException, InterruptedException {
     return admin().describeMetadataQuorum().quorumInfo().get().leaderId();
+  }
+
+  /** Those of internal topics too. */
+  List<TopicPartitionInfo> partitions() throws ExecutionException, InterruptedException {
+    Set<String> topics =
+        admin().listTopics(new ListTopicsOptions().listInternal(true)).names().get();
+    return admin().describeTopics(topics).allTopicNames().get().values().stream()
+        .flatMap(topic -> topic.partitions().stream())
+        .toList();
   }
 
   @Override
