@@ -44,7 +44,9 @@ public final class MachinesBench {
   /** Measures, and returns the exit code. */
   public static int run(List<String> arguments) throws Exception {
     List<String> words = new ArrayList<>(arguments);
-    Plan plan = take(words, PLANS, Plan::name).get(0);
+    Plan plan =
+        Arrays.stream(PLANS).filter(one -> words.contains(one.name())).findFirst().orElse(PLANS[0]);
+    words.remove(plan.name());
     List<Machine> machines = take(words, Machine.values(), Machine::label);
     List<MachineLoad> loads = take(words, MachineLoad.values(), MachineLoad::label);
     if (!words.isEmpty()) {
