@@ -31,7 +31,21 @@ final class Arrivals {
 
   private long knownMs;
 
-  private record Key(Uuid topic, int partition, int leaderEpoch) {}
+  private record Key(Uuid topic, int partition, int leaderEpoch) {
+    // The JVM would generate classes for these methods at each restart.
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Key key
+          && topic.equals(key.topic)
+          && partition == key.partition
+          && leaderEpoch == key.leaderEpoch;
+    }
+
+    @Override
+    public int hashCode() {
+      return 31 * (31 * topic.hashCode() + partition) + leaderEpoch;
+    }
+  }
 
   /** Times and high watermarks, the oldest first. */
   static final class Timeline {

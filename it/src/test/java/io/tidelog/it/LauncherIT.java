@@ -130,11 +130,9 @@ class LauncherIT {
 
         try (KafkaProducer<String, String> producer = TestClients.producer(address)) {
           producer.send(new ProducerRecord<>("t", run)).get();
-          if (run.equals("first")) {
-            assertThat(Files.readAllLines(loaded))
-                .as("until the first record")
-                .noneMatch(line -> line.contains("source: __JVM_LookupDefineClass__"));
-          }
+          assertThat(Files.readAllLines(loaded))
+              .as("%s, until the first record", run)
+              .noneMatch(line -> line.contains("source: __JVM_LookupDefineClass__"));
         }
         if (run.equals("first")) {
           process.toHandle().destroy();
