@@ -28,16 +28,16 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.InitProducerIdResponse;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The pool for stored state, in a broker process with a heap of 128 MiB and the default limits. */
+/** The pool for stored state, in a broker process with a small heap and the default limits. */
 @Tag("long")
 class FullPoolIT {
+  private static final int SMALL_HEAP_MIB = 128;
   private static final int WIDE = 100;
   private static final long IDLE_BYTES = 20 << 20;
   private static final Set<Errors> REJECTIONS =
@@ -56,13 +56,14 @@ class FullPoolIT {
   }
 
   /**
-   * @param steps how many add 1 to 3 MiB
+   * @param steps how many add 1 to 8 MiB. New threads and the samples for the lag add up to 200 KiB
+   *     meanwhile, so a kind needs more if its charge is tight.
    */
   private record Kind(String name, int steps, Step step) {}
 
   private List<Kind> kinds() {
     return List.of(
-        new Kind("transactional ids", 5_000, name -> client.init(name).error()),
+        new Kind("transactional ids", 20_000, name -> client.init(name).error()),
         new Kind("open transactions", 1_000, this::openTransaction),
         new Kind("groups", 1_500, name -> client.commit(name, 1, "")),
         new Kind("offsets", 200, name -> client.commit(name, WIDE, "")),
@@ -71,7 +72,7 @@ class FullPoolIT {
         new Kind("consumer members", 100, name -> client.subscribe(name, List.of("wide"))),
         new Kind("producer states", 120, name -> newProducer()),
         new Kind("partitions", 30, name -> client.create(name, 20)),
-        new Kind("configs", 200, name -> client.configure(name, 1_000)),
+        new Kind("configs", 400, name -> client.configure(name, 1_000)),
         new Kind("schemas", 100, this::register));
   }
 
@@ -119,14 +120,14 @@ class FullPoolIT {
     return Errors.POLICY_VIOLATION;
   }
 
-  private void start() throws Exception {
+  private void start(int heapMiB) throws Exception {
     metricsPort = Ports.free();
     registryPort = Ports.free();
     broker =
         BrokerProcess.start(
             BrokerProcess.Options.of(directory.resolve("data"))
                 .withJvm(
-                    "-Xmx128m",
+                    "-Xmx" + heapMiB + "m",
                     "-XX:+UseSerialGC",
                     "-XX:NewRatio=9",
                     "-XX:MarkSweepDeadRatio=0",
@@ -154,9 +155,8 @@ class FullPoolIT {
         .until(() -> client.error(request, version) == Errors.NONE);
   }
 
-  @BeforeEach
-  void startWithTopics() throws Exception {
-    start();
+  private void startWithTopics(int heapMiB) throws Exception {
+    start(heapMiB);
     assertThat(client.create("wide", WIDE)).isEqualTo(Errors.NONE);
     assertThat(client.create("rolling", 20, "segment.ms", "1")).isEqualTo(Errors.NONE);
   }
@@ -199,8 +199,9 @@ class FullPoolIT {
 
   @Test
   void each_kind_is_charged_about_the_heap_that_it_takes() throws Exception {
+    startWithTopics(192); // From 200 MiB on, the coordinators keep buffers outside the pool.
     List<Kind> kinds = new ArrayList<>(kinds());
-    kinds.add(new Kind("segments", 100, name -> roll()));
+    kinds.add(new Kind("segments", 400, name -> roll()));
     kinds.add(
         new Kind(
             "fetch sessions",
@@ -229,6 +230,7 @@ class FullPoolIT {
   @ValueSource(strings = {"none", "offsets"})
   void with_every_kind_full_existing_clients_go_on_also_after_a_kill(String first)
       throws Exception {
+    startWithTopics(SMALL_HEAP_MIB);
     goOn(0);
     fill(kinds().stream().filter(kind -> kind.name.equals(first)).toList());
     fill(kinds());
@@ -246,7 +248,7 @@ class FullPoolIT {
     goOn(1);
 
     kill();
-    start();
+    start(SMALL_HEAP_MIB);
 
     goOn(2);
     assertThat(metric("used", "transactional_ids")).isEqualTo(ids);
