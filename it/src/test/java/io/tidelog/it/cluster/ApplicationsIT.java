@@ -57,7 +57,7 @@ class ApplicationsIT {
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
   void flink_counts_each_record_once(int nodes) throws Exception {
-    try (ProcessCluster cluster = cluster(nodes);
+    try (ProcessCluster cluster = start(nodes);
         Pipeline flink = new FlinkPipeline(root, cluster.bootstrap())) {
       survivesKills(cluster, flink);
     }
@@ -67,22 +67,29 @@ class ApplicationsIT {
   @ValueSource(ints = {1, 3})
   void debezium_copies_each_row_once(int nodes) throws Exception {
     Prerequisite.POSTGRESQL.require();
-    try (ProcessCluster cluster = cluster(nodes);
+    try (ProcessCluster cluster = start(nodes);
         Pipeline debezium = new DebeziumPipeline(root, cluster.bootstrap(), nodes)) {
       survivesKills(cluster, debezium);
     }
   }
 
-  private ProcessCluster cluster(int nodes) {
+  private ProcessCluster start(int nodes) throws IOException {
     System.out.println("The logs and directories are in " + root);
     Map<String, String> settings = new HashMap<>(ProcessCluster.replicatedOn(nodes));
     settings.put("num.partitions", "3");
-    return new ProcessCluster(root, nodes, settings);
+    ProcessCluster cluster = new ProcessCluster(root, nodes, settings);
+    // No wait here, so that the caller closes the cluster also if a node does not start.
+    for (int id = 1; id <= nodes; id++) {
+      cluster.launch(PROGRAM, id, cluster.settingsOf(id), List.of());
+    }
+    return cluster;
   }
 
   private void survivesKills(ProcessCluster cluster, Pipeline pipeline) throws Exception {
     int[] ids = cluster.ids().stream().mapToInt(Integer::intValue).toArray();
-    cluster.start(PROGRAM, ids);
+    for (int id : ids) {
+      cluster.awaitReady(id);
+    }
     NewTopic output = new NewTopic(Pipeline.OUTPUT, OUTPUT.size(), (short) ids.length);
     cluster.admin().createTopics(List.of(output)).all().get();
     pipeline.start();
