@@ -120,10 +120,8 @@ class LeaderRules {
    * The minimum is capped at the number of replicas. One that is being added counts only once the
    * controller could elect it, so a partition accepts writes while it gets its second replica.
    */
-  static boolean isFirstCopy(PartitionRegistration state, int id) {
-    return Replicas.contains(state.addingReplicas, id)
-        && !Replicas.contains(state.isr, id)
-        && !Replicas.contains(state.elr, id);
+  boolean countsForMinIsr(Replica follower) {
+    return !follower.isFirstCopy;
   }
 
   /** A new member must have what this leader has committed. */
@@ -169,6 +167,12 @@ class LeaderRules {
     if (isNewer(state.partitionEpoch)) {
       adopt(state.isr, state.partitionEpoch);
     }
+  }
+
+  static boolean isFirstCopy(PartitionRegistration state, int id) {
+    return Replicas.contains(state.addingReplicas, id)
+        && !Replicas.contains(state.isr, id)
+        && !Replicas.contains(state.elr, id);
   }
 
   private void assign(PartitionRegistration state, int newMinIsr) {
@@ -371,7 +375,7 @@ class LeaderRules {
     }
     int counted = 1;
     for (Replica follower : followers) {
-      counted += follower.isFirstCopy ? 0 : 1;
+      counted += countsForMinIsr(follower) ? 1 : 0;
     }
     return isr.length < counted;
   }

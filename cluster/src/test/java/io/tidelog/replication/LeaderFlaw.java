@@ -4,7 +4,9 @@ import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.apache.kafka.common.metadata.PartitionRecord;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.metadata.PartitionRegistration;
@@ -14,6 +16,7 @@ public enum LeaderFlaw {
   IGNORES_PROPOSED_MEMBERS,
   IGNORES_MEMBERS_BEING_REMOVED,
   COMMITS_BELOW_MIN_ISR,
+  NEVER_COUNTS_AN_ADDED_REPLICA,
   ADMITS_BELOW_HIGH_WATERMARK,
   ADMITS_BELOW_EPOCH_START,
   PROPOSES_WITHOUT_BROKER_EPOCH,
@@ -63,6 +66,7 @@ public enum LeaderFlaw {
 
   private static final class Flawed extends LeaderRules {
     private final LeaderFlaw flaw;
+    private final Set<Replica> added = new HashSet<>();
 
     Flawed(Start start, LeaderFlaw flaw) {
       super(start);
@@ -81,6 +85,14 @@ public enum LeaderFlaw {
     @Override
     boolean mayCommit() {
       return flaw == COMMITS_BELOW_MIN_ISR || super.mayCommit();
+    }
+
+    @Override
+    boolean countsForMinIsr(Replica follower) {
+      if (flaw == NEVER_COUNTS_AN_ADDED_REPLICA && follower.isFirstCopy) {
+        added.add(follower);
+      }
+      return super.countsForMinIsr(follower) && !added.contains(follower);
     }
 
     @Override

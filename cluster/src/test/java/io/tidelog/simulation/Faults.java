@@ -171,7 +171,13 @@ final class Faults {
       case POWER_CUT ->
           (sim.scenario.isFsync() && events.percent(25) ? sim.machines : List.of(machine))
               .forEach(this::cutPower);
-      case REASSIGNMENT -> reassign(partition);
+      case REASSIGNMENT -> {
+        if (sim.scenario.has(Scenario.Extra.GROWTH)) {
+          shrinkAndGrow(partition);
+        } else {
+          reassign(partition);
+        }
+      }
       case DELETE_RECORDS -> deleteRecords(partition);
       case DAMAGE -> damageSome(machine, partition);
       case LATE_FETCH -> prepareLateFetch(partition);
@@ -499,6 +505,21 @@ final class Faults {
               events.count("reassignment");
               sim.controller.reassign(partition, replicas);
             });
+  }
+
+  private void shrinkAndGrow(History partition) {
+    PartitionRegistration state = sim.controller.state(partition);
+    if (state.leader >= 0 && sim.isInSync(partition)) {
+      sim.controller.reassign(partition, List.of(state.leader));
+      events.after(
+          events.random.nextInt(100, 1000),
+          () -> {
+            if (sim.controller.state(partition).replicas.length == 1) {
+              events.count("growth from one replica");
+            }
+            sim.controller.reassign(partition, Replicas.toList(state.replicas));
+          });
+    }
   }
 
   private void deleteRecords(History partition) {

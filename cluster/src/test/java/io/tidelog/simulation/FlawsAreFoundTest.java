@@ -46,6 +46,7 @@ class FlawsAreFoundTest {
   private static Scenario scenarioFor(LeaderFlaw rule, long seed) {
     return switch (rule) {
       case COMMITS_BELOW_MIN_ISR -> focused(seed, false, Fault.STALLED_FETCHES);
+      case NEVER_COUNTS_AN_ADDED_REPLICA -> Scenario.growth(seed);
       case COUNTS_ITS_UNSYNCED_RECORDS -> focused(seed, true, Fault.POWER_CUT);
       case ADMITS_BELOW_EPOCH_START ->
           focused(seed, false, Fault.STALLED_FETCHES, Fault.ELECTION, Fault.SHUTDOWN);

@@ -50,6 +50,9 @@ final class History {
   /** The brokers whose replicas were ever damaged. */
   final Set<Integer> damagedOn = new HashSet<>();
 
+  /** Whether the leader may be the only replica at some time. */
+  private final boolean mayCommitAlone;
+
   /** Whether an operator has given up offsets. */
   boolean isGivenUp;
 
@@ -125,6 +128,7 @@ final class History {
     this.machines = sim.machines;
     this.topic = topic;
     this.index = index;
+    this.mayCommitAlone = isSole() || sim.scenario.has(Scenario.Extra.GROWTH);
     this.name = new io.tidelog.checkpoint.TopicPartition(topic.name(), index);
     this.retentionMs = Long.parseLong(topic.configs().getOrDefault("retention.ms", "-1"));
   }
@@ -281,7 +285,7 @@ final class History {
   /** Takes what has come below the high watermark of a replica. */
   void observe(int brokerId, PartitionLog log) {
     long highWatermark = log.view().highWatermark();
-    if (isSole()) {
+    if (mayCommitAlone) {
       ReplicaFiles.from(machines.get(brokerId - 1), this, end())
           .batches
           .forEach(stored -> learn(stored.batch()));

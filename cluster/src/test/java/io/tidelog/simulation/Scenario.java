@@ -44,6 +44,8 @@ record Scenario(
     SOLE_REPLICA,
     /** A {@link ShareWorkload}. */
     SHARE_GROUP,
+    /** A reassignment leaves a partition one replica, and the next adds the others again. */
+    GROWTH,
     /** An {@link OrdinaryDay}. The extras below occur only with it. */
     ORDINARY_DAY,
     /** All topics have one replica, including those of the coordinators. */
@@ -139,6 +141,18 @@ record Scenario(
       faults.removeAll(ShareWorkload.DESTRUCTIVE);
     }
     return plain.with(faults, extras);
+  }
+
+  /** Partitions grow from one replica, which is below min.insync.replicas. No disk loses data. */
+  static Scenario growth(long seed) {
+    Set<Fault> faults =
+        Set.of(
+            Fault.REASSIGNMENT,
+            Fault.STALLED_FETCHES,
+            Fault.LATE_PROPOSAL,
+            Fault.LATE_METADATA,
+            Fault.ELECTION);
+    return new Scenario(seed, 3, false, 200, false, false, -1, 500, faults, Set.of(Extra.GROWTH));
   }
 
   /** Transactions at the default durability, under the faults of an {@link OrdinaryDay}. */

@@ -316,7 +316,7 @@ final class Simulation {
                 && !health.hasUnnamedSkip());
   }
 
-  private boolean isInSync(History partition) {
+  boolean isInSync(History partition) {
     PartitionRegistration state = controller.state(partition);
     return state.replicas.length == partition.topic.replicas()
         && state.isr.length == state.replicas.length;

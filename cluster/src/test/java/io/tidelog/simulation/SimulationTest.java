@@ -93,6 +93,18 @@ class SimulationTest {
   }
 
   @Test
+  void nothing_committed_is_lost_while_a_partition_grows_from_one_replica() {
+    int growths = 0;
+    for (long seed = 0; seed < (Sample.isLongRun() ? 200 : 5); seed++) {
+      Simulation sim = new Simulation(Scenario.growth(seed), Flaw.NONE);
+
+      assertThat(Seeds.violationOf(sim)).as("seed %d", seed).isNull();
+      growths += sim.events.counts().getOrDefault("growth from one replica", 0);
+    }
+    assertThat(growths).isPositive();
+  }
+
+  @Test
   @Tag("long")
   void health_calls_no_transaction_hanging_while_its_coordinator_waits_to_lead() {
     Flaw damage =
