@@ -7,6 +7,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.List;
+import java.util.function.Supplier;
 import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.raft.RaftClient;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
@@ -17,7 +18,8 @@ import org.apache.kafka.server.mutable.BoundedListTooLongException;
  * The controller has not applied them yet at that point. It would resign after the Raft client's
  * own exception. The other records pass the {@link ElrFilter}.
  */
-record CheckedAppends(RaftClient<ApiMessageAndVersion> client, Limit limit, ElrFilter elr)
+record CheckedAppends(
+    RaftClient<ApiMessageAndVersion> client, Limit limit, Supplier<ControllerInternals> controller)
     implements InvocationHandler {
   @SuppressWarnings("unchecked")
   RaftClient<ApiMessageAndVersion> proxy() {
@@ -33,7 +35,7 @@ record CheckedAppends(RaftClient<ApiMessageAndVersion> client, Limit limit, ElrF
       if (method.getName().equals("prepareAppend")) {
         List<ApiMessageAndVersion> records = (List<ApiMessageAndVersion>) arguments[1];
         MetadataBatch.check(records, limit);
-        return elr.prepareAppend(client, (int) arguments[0], records);
+        ElrFilter.correct(records, (topicId, index) -> controller.get().partition(topicId, index));
       }
       return method.invoke(client, arguments);
     } catch (PolicyViolationException e) {

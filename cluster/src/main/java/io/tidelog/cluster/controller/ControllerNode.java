@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.apache.kafka.common.utils.Time;
@@ -74,13 +75,15 @@ public final class ControllerNode {
             (name, range) -> features.put(name, VersionRange.of(range.lowest(), range.highest())));
     long idleMs = settings.number("metadata.max.idle.interval.ms");
     long balanceS = settings.number("leader.imbalance.check.interval.seconds");
+    // The controller's thread can append before build() returns.
+    CompletableFuture<ControllerInternals> built = new CompletableFuture<>();
     QuorumController.Builder builder =
         new QuorumController.Builder(context.nodeId(), context.clusterId())
             .setTime(time)
             .setThreadNamePrefix(context.threadPrefix() + "controller-")
             .setRaftClient(
                 new CheckedAppends(
-                        raft.client(), context.host().limits().metadataBytes(), new ElrFilter())
+                        raft.client(), context.host().limits().metadataBytes(), built::join)
                     .proxy())
             .setFatalFaultHandler(context.fatal())
             .setNonFatalFaultHandler(context.logged())
@@ -112,7 +115,9 @@ public final class ControllerNode {
             .setDelegationTokenExpiryCheckIntervalMs(
                 settings.number("delegation.token.expiry.check.interval.ms"));
     try {
-      return builder.build();
+      QuorumController controller = builder.build();
+      built.complete(new ControllerInternals(controller));
+      return controller;
     } catch (Exception e) {
       throw new IOException("The controller could not be created: " + e.getMessage(), e);
     }

@@ -3,69 +3,61 @@ package io.tidelog.cluster.controller;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiFunction;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.metadata.ClearElrRecord;
 import org.apache.kafka.common.metadata.PartitionChangeRecord;
-import org.apache.kafka.common.metadata.RemoveTopicRecord;
-import org.apache.kafka.raft.RaftClient;
+import org.apache.kafka.metadata.PartitionRegistration;
+import org.apache.kafka.metadata.Replicas;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 /**
- * Keeps removed replicas out of the eligible leader replicas.
+ * After each change of a partition, its eligible leader replicas are replicas that it had both
+ * before and after the change.
  *
- * <p>QuorumController leaves them there when a reassignment ends below {@code min.insync.replicas}.
- * It never elects them, and while they are there it does not elect the last known leader either.
+ * <p>QuorumController leaves a removed replica eligible when a reassignment ends below {@code
+ * min.insync.replicas}. While it is there, the last known leader is not elected. If it is added
+ * again, it can be elected with an empty log.
  *
  * <p>QuorumController replays the objects that it has appended, so a record changed here changes
- * its state too. Only the records of the current epoch are consulted: an image may be out of date.
+ * its state too.
  */
 final class ElrFilter {
-  // Only the controller's thread appends.
-  private final Map<Partition, Known> known = new HashMap<>();
-  private int knownEpoch = -1;
-
   private record Partition(Uuid topicId, int index) {}
 
-  /** A list is null until a record of this epoch has set it. */
-  private record Known(List<Integer> replicas, List<Integer> elr) {
-    static final Known NOTHING = new Known(null, null);
-  }
+  private ElrFilter() {}
 
-  /** Corrects the records, and then passes them to the client. */
-  long prepareAppend(
-      RaftClient<ApiMessageAndVersion> client, int epoch, List<ApiMessageAndVersion> records) {
-    if (epoch != knownEpoch) {
-      known.clear();
-      knownEpoch = epoch;
-    }
-    Map<Partition, Known> changed = new HashMap<>();
-    for (ApiMessageAndVersion record : records) {
+  /**
+   * Corrects one batch of records. The controller never clears the ELR of a topic and changes a
+   * partition in the same batch.
+   *
+   * @param states a partition before the batch, or null if it does not exist
+   */
+  static void correct(
+      List<ApiMessageAndVersion> batch, BiFunction<Uuid, Integer, PartitionRegistration> states) {
+    Map<Partition, PartitionRegistration> changed = new HashMap<>();
+    for (ApiMessageAndVersion record : batch) {
       if (record.message() instanceof PartitionChangeRecord change) {
         Partition partition = new Partition(change.topicId(), change.partitionId());
-        Known before =
-            changed.getOrDefault(partition, known.getOrDefault(partition, Known.NOTHING));
-        changed.put(partition, filter(change, before));
-      } else if (record.message() instanceof RemoveTopicRecord removal) {
-        known.keySet().removeIf(partition -> partition.topicId().equals(removal.topicId()));
-      } else if (record.message() instanceof ClearElrRecord) {
-        // It names its topic without the id. Forgetting too much is safe.
-        known.replaceAll((partition, was) -> new Known(was.replicas(), null));
-        changed.replaceAll((partition, was) -> new Known(was.replicas(), null));
+        PartitionRegistration before =
+            changed.computeIfAbsent(partition, key -> states.apply(key.topicId(), key.index()));
+        if (before != null) {
+          correct(change, before);
+          changed.put(partition, before.merge(change));
+        }
       }
     }
-    long lastOffset = client.prepareAppend(epoch, records);
-    known.putAll(changed); // Not earlier: the controller drops a batch that was rejected.
-    return lastOffset;
   }
 
-  private static Known filter(PartitionChangeRecord change, Known before) {
-    List<Integer> replicas = change.replicas() == null ? before.replicas() : change.replicas();
-    List<Integer> elr =
-        change.eligibleLeaderReplicas() == null ? before.elr() : change.eligibleLeaderReplicas();
-    if (replicas != null && elr != null && !replicas.containsAll(elr)) {
-      elr = elr.stream().filter(replicas::contains).toList();
-      change.setEligibleLeaderReplicas(elr);
+  private static void correct(PartitionChangeRecord change, PartitionRegistration before) {
+    PartitionRegistration after = before.merge(change);
+    List<Integer> eligible =
+        Replicas.toList(after.elr).stream()
+            .filter(
+                id ->
+                    Replicas.contains(before.replicas, id) && Replicas.contains(after.replicas, id))
+            .toList();
+    if (eligible.size() < after.elr.length) {
+      change.setEligibleLeaderReplicas(eligible);
     }
-    return new Known(replicas, elr);
   }
 }

@@ -9,10 +9,12 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.apache.kafka.common.DirectoryId;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
@@ -27,12 +29,14 @@ import org.apache.kafka.common.message.BrokerRegistrationRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableReplicaAssignment;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
+import org.apache.kafka.common.metadata.PartitionChangeRecord;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.BrokerRegistrationResponse;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.metadata.PartitionRegistration;
+import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -44,6 +48,9 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class ElrFilterTest {
   private static final String TOPIC = "orders";
+
+  /** Not 0, because the controller caps a topic's min.insync.replicas at the replicas of that. */
+  private static final int PARTITION = 1;
 
   private final Map<Integer, Long> epochs = new HashMap<>();
   private TestCluster cluster;
@@ -63,7 +70,14 @@ class ElrFilterTest {
     }
     CreatableTopic topic =
         new CreatableTopic().setName(TOPIC).setNumPartitions(-1).setReplicationFactor((short) -1);
-    topic.assignments().add(new CreatableReplicaAssignment().setBrokerIds(List.of(11, 12, 13)));
+    for (int index = 0; index <= PARTITION; index++) {
+      topic
+          .assignments()
+          .add(
+              new CreatableReplicaAssignment()
+                  .setPartitionIndex(index)
+                  .setBrokerIds(List.of(11, 12, 13)));
+    }
     CreateTopicsRequestData create = new CreateTopicsRequestData();
     create.topics().add(topic);
     send(create);
@@ -104,6 +118,46 @@ class ElrFilterTest {
     assertLastLeaderReturnsAfterCrashOf(12, 14, 11);
   }
 
+  /** Broker 12 would be elected with an empty log. */
+  @Test
+  void a_replica_that_was_eligible_under_an_earlier_controller_is_not_when_it_is_added_again()
+      throws IOException {
+    cluster.stop(1);
+    cluster.start(1);
+    reassign(11);
+    await("one replica is left", () -> state().replicas.length == 1);
+
+    reassign(11, 12);
+    await("the reassignment has begun", () -> state().addingReplicas.length == 1);
+
+    assertThat(state().elr).isEmpty();
+  }
+
+  /** Kafka's controller, or that of an earlier release, has left such a state. */
+  @Test
+  void a_removed_replica_that_is_still_eligible_stops_being_so_when_it_is_added_again() {
+    PartitionRegistration inherited =
+        state().merge(change().setReplicas(List.of(11, 13)).setDirectories(directories(2)));
+    PartitionChangeRecord adding =
+        change().setReplicas(List.of(11, 13, 12)).setDirectories(directories(3));
+
+    ElrFilter.correct(batchOf(adding), (topicId, index) -> inherited);
+
+    assertThat(inherited.elr).contains(12);
+    assertThat(inherited.merge(adding).elr).containsExactly(13);
+  }
+
+  @Test
+  void a_change_does_not_undo_an_earlier_one_of_its_batch() {
+    PartitionChangeRecord crashOf13 = change().setEligibleLeaderReplicas(List.of(12));
+    PartitionChangeRecord removalOf12 =
+        change().setReplicas(List.of(11, 13)).setDirectories(directories(2));
+
+    ElrFilter.correct(batchOf(crashOf13, removalOf12), (topicId, index) -> state());
+
+    assertThat(state().merge(crashOf13).merge(removalOf12).elr).isEmpty();
+  }
+
   @Test
   void a_cleared_elr_does_not_come_back() throws IOException {
     send(AdminTable.step(0, ConfigResource.Type.TOPIC.id(), TOPIC, "min.insync.replicas", "4"));
@@ -114,16 +168,34 @@ class ElrFilterTest {
     assertThat(state().elr).isEmpty();
   }
 
-  /** Reassigns the partition, and lets broker 14 catch up, which completes the reassignment. */
-  private void moveTo(Integer... replicas) throws IOException {
-    ReassignablePartition target = new ReassignablePartition().setReplicas(List.of(replicas));
+  private static PartitionChangeRecord change() {
+    return new PartitionChangeRecord().setPartitionId(PARTITION);
+  }
+
+  private static List<Uuid> directories(int count) {
+    return Collections.nCopies(count, DirectoryId.UNASSIGNED);
+  }
+
+  private static List<ApiMessageAndVersion> batchOf(ApiMessage... records) {
+    return Stream.of(records).map(record -> new ApiMessageAndVersion(record, (short) 2)).toList();
+  }
+
+  private void reassign(Integer... replicas) throws IOException {
+    ReassignablePartition target =
+        new ReassignablePartition().setPartitionIndex(PARTITION).setReplicas(List.of(replicas));
     send(
         new AlterPartitionReassignmentsRequestData()
             .setTopics(
                 List.of(new ReassignableTopic().setName(TOPIC).setPartitions(List.of(target)))));
+  }
+
+  /** Reassigns the partition, and lets broker 14 catch up, which completes the reassignment. */
+  private void moveTo(Integer... replicas) throws IOException {
+    reassign(replicas);
     await("the reassignment has begun", () -> state().addingReplicas.length == 1);
     PartitionData proposal =
         new PartitionData()
+            .setPartitionIndex(PARTITION)
             .setLeaderEpoch(state().leaderEpoch)
             .setPartitionEpoch(state().partitionEpoch)
             .setNewIsrWithEpochs(
@@ -219,7 +291,7 @@ class ElrFilterTest {
   }
 
   private PartitionRegistration state() {
-    return image().topics().getTopic(TOPIC).partitions().get(0);
+    return image().topics().getTopic(TOPIC).partitions().get(PARTITION);
   }
 
   private int elrSize() {
