@@ -57,7 +57,7 @@ public enum LeaderFlaw {
   }
 
   /** The methods of {@link LeaderRules} that some flaw overrides. */
-  public static List<String> removedRules() {
+  static List<String> removedRules() {
     return Arrays.stream(Flawed.class.getDeclaredMethods())
         .filter(method -> !method.isSynthetic())
         .map(Method::getName)

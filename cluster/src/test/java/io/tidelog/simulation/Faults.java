@@ -171,13 +171,7 @@ final class Faults {
       case POWER_CUT ->
           (sim.scenario.isFsync() && events.percent(25) ? sim.machines : List.of(machine))
               .forEach(this::cutPower);
-      case REASSIGNMENT -> {
-        if (sim.scenario.has(Scenario.Extra.GROWTH)) {
-          shrinkAndGrow(partition);
-        } else {
-          reassign(partition);
-        }
-      }
+      case REASSIGNMENT -> reassign(partition);
       case DELETE_RECORDS -> deleteRecords(partition);
       case DAMAGE -> damageSome(machine, partition);
       case LATE_FETCH -> prepareLateFetch(partition);
@@ -486,6 +480,10 @@ final class Faults {
   /** Replaces one replica, or cancels the move in progress. */
   private void reassign(History partition) {
     if (partition.isSole()) {
+      return;
+    }
+    if (sim.scenario.has(Scenario.Extra.GROWTH)) {
+      shrinkAndGrow(partition);
       return;
     }
     PartitionRegistration state = sim.controller.state(partition);

@@ -12,6 +12,11 @@ interface Flaw {
     return Map.of();
   }
 
+  /** Whether the controller is Kafka's even while partitions grow. */
+  default boolean keepsRemovedReplicasEligible() {
+    return false;
+  }
+
   /** Runs after each event of a broker whose logs are open. */
   default void afterEvent(Simulation sim, Machine machine) {}
 

@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.metadata.PartitionRegistration;
 
 /**
  * What a partition has committed, and which of it a consumer may miss. It learns the records from
@@ -49,9 +50,6 @@ final class History {
 
   /** The brokers whose replicas were ever damaged. */
   final Set<Integer> damagedOn = new HashSet<>();
-
-  /** Whether the leader may be the only replica at some time. */
-  private final boolean mayCommitAlone;
 
   /** Whether an operator has given up offsets. */
   boolean isGivenUp;
@@ -128,7 +126,6 @@ final class History {
     this.machines = sim.machines;
     this.topic = topic;
     this.index = index;
-    this.mayCommitAlone = isSole() || sim.scenario.has(Scenario.Extra.GROWTH);
     this.name = new io.tidelog.checkpoint.TopicPartition(topic.name(), index);
     this.retentionMs = Long.parseLong(topic.configs().getOrDefault("retention.ms", "-1"));
   }
@@ -283,9 +280,10 @@ final class History {
   }
 
   /** Takes what has come below the high watermark of a replica. */
-  void observe(int brokerId, PartitionLog log) {
+  void observe(int brokerId, PartitionLog log, PartitionRegistration state) {
     long highWatermark = log.view().highWatermark();
-    if (mayCommitAlone) {
+    // Only the one replica of a partition commits alone, until an added one joins the ISR.
+    if (state.replicas.length - state.addingReplicas.length == 1 && state.isr.length <= 1) {
       ReplicaFiles.from(machines.get(brokerId - 1), this, end())
           .batches
           .forEach(stored -> learn(stored.batch()));

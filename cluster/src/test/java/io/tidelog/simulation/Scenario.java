@@ -143,16 +143,23 @@ record Scenario(
     return plain.with(faults, extras);
   }
 
-  /** Partitions grow from one replica, which is below min.insync.replicas. No disk loses data. */
+  /**
+   * Partitions grow from one replica, which is below min.insync.replicas. Power cuts come only with
+   * fsync, because one replica may otherwise lose what it has committed.
+   */
   static Scenario growth(long seed) {
     Set<Fault> faults =
-        Set.of(
+        EnumSet.of(
             Fault.REASSIGNMENT,
             Fault.STALLED_FETCHES,
             Fault.LATE_PROPOSAL,
             Fault.LATE_METADATA,
             Fault.ELECTION);
-    return new Scenario(seed, 3, false, 200, false, false, -1, 500, faults, Set.of(Extra.GROWTH));
+    boolean isFsync = seed % 3 == 2;
+    if (seed % 3 > 0) {
+      faults.addAll(List.of(Fault.SHUTDOWN, isFsync ? Fault.POWER_CUT : Fault.KILL));
+    }
+    return new Scenario(seed, 3, isFsync, 200, false, false, -1, 500, faults, Set.of(Extra.GROWTH));
   }
 
   /** Transactions at the default durability, under the faults of an {@link OrdinaryDay}. */

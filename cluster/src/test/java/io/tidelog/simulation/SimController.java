@@ -80,6 +80,9 @@ final class SimController {
   }
 
   void start() {
+    if (sim.scenario.has(Scenario.Extra.GROWTH) && !sim.flaw.keepsRemovedReplicasEligible()) {
+      kafka.filterElr();
+    }
     kafka.write(
         List.of(
             level(MetadataVersion.FEATURE_NAME, MetadataVersion.LATEST_PRODUCTION.featureLevel()),

@@ -434,7 +434,7 @@ final class Simulation {
         partition.observeUnavailable(log, unavailable);
       }
       if (log != null && log.view().highWatermark() > partition.end()) {
-        partition.observe(machine.id, log);
+        partition.observe(machine.id, log, controller.state(partition));
         hasCommitted = true;
       }
     }

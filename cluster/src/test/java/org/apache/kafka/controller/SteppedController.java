@@ -1,5 +1,6 @@
 package org.apache.kafka.controller;
 
+import io.tidelog.cluster.controller.CorrectedRecords;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -61,6 +62,7 @@ public final class SteppedController {
   private final Time time;
   private final long sessionNanos;
   private long nextOffset = 1;
+  private boolean filtersElr;
 
   /**
    * Creates an active controller with no metadata.
@@ -219,7 +221,15 @@ public final class SteppedController {
     return cluster.defaultDir(brokerId);
   }
 
+  /** From now on it decides as Tidelog's controller does, instead of Kafka's. */
+  public void filterElr() {
+    filtersElr = true;
+  }
+
   private <T> T commit(ControllerResult<T> result) {
+    if (filtersElr) {
+      CorrectedRecords.correct(result.records(), replication::getPartition);
+    }
     if (!result.records().isEmpty()) {
       write(result.records().stream().map(ApiMessageAndVersion::message).toList());
     }
