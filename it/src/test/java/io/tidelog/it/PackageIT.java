@@ -6,13 +6,13 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.tidelog.testkit.ChildJvm;
 import io.tidelog.testkit.S3Server;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.jar.JarFile;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -128,15 +128,27 @@ class PackageIT {
   void the_archive_has_man_pages_completion_and_notices() throws Exception {
     assertThat(archive.resolve("share/man/man1/tidelog-topics-create.1")).isNotEmptyFile();
     assertThat(archive.resolve("share/bash-completion/completions/tidelog")).isNotEmptyFile();
-    assertThat(archive.resolve("share/CHANGELOG.md"))
-        .content(StandardCharsets.UTF_8)
-        .contains("](doc/")
-        .doesNotContain("](docs/");
+    assertThat(archive.resolve("share/CHANGELOG.md")).isNotEmptyFile();
     assertThat(archive.resolve("share/systemd/tidelog.service")).isNotEmptyFile();
     assertThat(archive.resolve("share/monitoring/alerts.yml")).isNotEmptyFile();
     assertThat(archive.resolve("share/monitoring/grafana-dashboard.json")).isNotEmptyFile();
     assertThat(archive.resolve("licenses"))
         .isDirectoryRecursivelyContaining("glob:**/kafka-clients-*/NOTICE");
+  }
+
+  @Test
+  void every_link_of_the_packaged_manual_leads_to_a_file() throws Exception {
+    Pattern link = Pattern.compile("]\\(([^)#:\\s]+)[)#]");
+    List<Path> targets = new ArrayList<>();
+    try (Stream<Path> files = Files.walk(archive.resolve("share"))) {
+      for (Path page : files.filter(file -> file.toString().endsWith(".md")).toList()) {
+        link.matcher(Files.readString(page))
+            .results()
+            .forEach(found -> targets.add(page.resolveSibling(found.group(1))));
+      }
+    }
+
+    assertThat(targets).isNotEmpty().filteredOn(Files::notExists).isEmpty();
   }
 
   @Test
