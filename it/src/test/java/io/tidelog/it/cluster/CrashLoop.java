@@ -132,7 +132,7 @@ final class CrashLoop implements AutoCloseable {
     boolean isLastLate = ids.size() > 1 && (isFirst || random.nextInt(3) == 0);
     int paused = order.get(isFirst ? ids.size() - 1 : random.nextInt(ids.size()));
     long leaders =
-        describe(List.of(JAVA_IDEMPOTENT)).stream()
+        cluster.partitionsOf(Set.of(JAVA_IDEMPOTENT)).stream()
             .map(TopicPartitionInfo::leader)
             .distinct()
             .count();
@@ -232,12 +232,6 @@ final class CrashLoop implements AutoCloseable {
 
   private static boolean hasPreferredLeader(TopicPartitionInfo partition) {
     return partition.replicas().get(0).equals(partition.leader());
-  }
-
-  private List<TopicPartitionInfo> describe(List<String> topics) throws Exception {
-    return cluster.admin().describeTopics(topics).allTopicNames().get().values().stream()
-        .flatMap(topic -> topic.partitions().stream())
-        .toList();
   }
 
   /** Ends the load, and checks its records, the replicas and health. */

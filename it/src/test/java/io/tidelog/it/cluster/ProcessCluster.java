@@ -235,8 +235,12 @@ public class ProcessCluster extends ClusterHarness implements AutoCloseable {
 
   /** Those of internal topics too. */
   List<TopicPartitionInfo> partitions() throws ExecutionException, InterruptedException {
-    Set<String> topics =
-        admin().listTopics(new ListTopicsOptions().listInternal(true)).names().get();
+    return partitionsOf(
+        admin().listTopics(new ListTopicsOptions().listInternal(true)).names().get());
+  }
+
+  List<TopicPartitionInfo> partitionsOf(Set<String> topics)
+      throws ExecutionException, InterruptedException {
     return admin().describeTopics(topics).allTopicNames().get().values().stream()
         .flatMap(topic -> topic.partitions().stream())
         .toList();
