@@ -61,13 +61,17 @@ class FullPoolIT {
    */
   private record Kind(String name, int steps, Step step) {}
 
-  private List<Kind> kinds() {
+  private interface Commit {
+    Errors run(String group, int partitions, String metadata) throws IOException;
+  }
+
+  private List<Kind> kinds(Commit commit) {
     return List.of(
         new Kind("transactional ids", 20_000, name -> client.init(name).error()),
-        new Kind("open transactions", 1_000, this::openTransaction),
-        new Kind("groups", 1_500, name -> client.commit(name, 1, "")),
-        new Kind("offsets", 200, name -> client.commit(name, WIDE, "")),
-        new Kind("offsets with metadata", 80, name -> client.commit(name, WIDE, "m".repeat(64))),
+        new Kind("open transactions", 4_000, this::openTransaction),
+        new Kind("groups", 1_500, name -> commit.run(name, 1, "")),
+        new Kind("offsets", 200, name -> commit.run(name, WIDE, "")),
+        new Kind("offsets with metadata", 80, name -> commit.run(name, WIDE, "m".repeat(64))),
         new Kind("classic members", 400, name -> client.joinAndSync(name, 2_000)),
         new Kind("consumer members", 100, name -> client.subscribe(name, List.of("wide"))),
         new Kind("producer states", 120, name -> newProducer()),
@@ -200,7 +204,8 @@ class FullPoolIT {
   @Test
   void each_kind_is_charged_about_the_heap_that_it_takes() throws Exception {
     startWithTopics(192); // From 200 MiB on, the coordinators keep buffers outside the pool.
-    List<Kind> kinds = new ArrayList<>(kinds());
+    // The history of a followed group is outside the pool too, and appears up to 10 s later.
+    List<Kind> kinds = new ArrayList<>(kinds(client::commitUnfollowed));
     kinds.add(new Kind("segments", 400, name -> roll()));
     kinds.add(
         new Kind(
@@ -232,8 +237,8 @@ class FullPoolIT {
       throws Exception {
     startWithTopics(SMALL_HEAP_MIB);
     goOn(0);
-    fill(kinds().stream().filter(kind -> kind.name.equals(first)).toList());
-    fill(kinds());
+    fill(kinds(client::commit).stream().filter(kind -> kind.name.equals(first)).toList());
+    fill(kinds(client::commit));
     while (metric("rejections_total", "segments") == 0) {
       serial++;
       assertThat(roll()).isEqualTo(Errors.NONE);

@@ -100,6 +100,28 @@ final class LimitClient implements AutoCloseable {
   }
 
   Errors commit(String group, int partitions, String metadata) throws IOException {
+    return error(commitRequest(group, partitions, metadata), 8);
+  }
+
+  /**
+   * Stores the same offsets, but also names a partition that does not exist. A request with an
+   * error adds no group to the table of recent groups.
+   */
+  Errors commitUnfollowed(String group, int partitions, String metadata) throws IOException {
+    OffsetCommitRequestData request = commitRequest(group, partitions, metadata);
+    request
+        .topics()
+        .get(0)
+        .partitions()
+        .add(new OffsetCommitRequestPartition().setPartitionIndex(Integer.MAX_VALUE));
+    return call(request, 8).errorCounts().keySet().stream()
+        .filter(error -> error != Errors.NONE && error != Errors.UNKNOWN_TOPIC_OR_PARTITION)
+        .findFirst()
+        .orElse(Errors.NONE);
+  }
+
+  private static OffsetCommitRequestData commitRequest(
+      String group, int partitions, String metadata) {
     OffsetCommitRequestTopic topic = new OffsetCommitRequestTopic().setName("wide");
     for (int i = 0; i < partitions; i++) {
       topic
@@ -110,7 +132,7 @@ final class LimitClient implements AutoCloseable {
                   .setCommittedLeaderEpoch(0)
                   .setCommittedMetadata(metadata));
     }
-    return error(new OffsetCommitRequestData().setGroupId(group).setTopics(List.of(topic)), 8);
+    return new OffsetCommitRequestData().setGroupId(group).setTopics(List.of(topic));
   }
 
   Errors join(String group, int metadataBytes) throws IOException {
