@@ -50,6 +50,7 @@
     <lz4.version>1.14.1</lz4.version>
     <snappy.version>1.1.10.12</snappy.version>
     <errorprone.version>2.42.0</errorprone.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <googleformat.version>1.28.0</googleformat.version>
     <spring.version>6.2.19</spring.version>
     <aws.version>2.59.7</aws.version>
@@ -183,6 +184,12 @@
   </dependencyManagement>
 
   <dependencies>
+    <!-- Annotations for the linter, which nothing loads at run time. -->
+    <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><scope>provided</scope></dependency>
+    <dependency>
+      <groupId>com.google.errorprone</groupId><artifactId>error_prone_annotations</artifactId><version>${errorprone.version}</version>
+      <scope>provided</scope>
+    </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>

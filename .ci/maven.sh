@@ -18,12 +18,32 @@ checked_commit=7a0d2b41550d
 # files_to_check [quick]: a regular expression for the paths of all Java files, or of those that differ from that commit.
 files_to_check() {
   # This also fails in a clone that lacks the commit.
-  if [ "$1" != quick ] || ! git diff --quiet -G'[eE]rror[pP]rone|google.*[fF]ormat' "$checked_commit" -- pom.xml lint/pom.xml 2>/dev/null; then
+  if [ "$1" != quick ] || ! git diff --quiet -G'[eE]rror[pP]rone|nullaway|google.*[fF]ormat' "$checked_commit" -- pom.xml lint/pom.xml 2>/dev/null; then
     echo '.*[.]java'
     return
   fi
   echo ".*/($({ git diff --name-only "$checked_commit" && git ls-files --others --exclude-standard; } |
     sed -n 's|.*/\([^/]*/[^/]*\.java\)$|\1|p' | paste -sd'|' -))"
+}
+
+# NullAway checks only classes with @NullMarked. Each product file that is newer than this commit needs the annotation.
+last_unmarked_commit=3281d3f65aa2
+
+check_null_marks() {
+  local file status=0
+  if ! git cat-file -e "$last_unmarked_commit" 2>/dev/null; then
+    say "not looking for new files without @NullMarked: this checkout lacks commit $last_unmarked_commit"
+    return 0
+  fi
+  while read -r file; do
+    case $file in
+      testkit/* | bench/* | conformance/* | examples/* | it/* | *-info.java) ;;
+      */src/main/java/*.java)
+        grep -q '^@NullMarked' "$file" || { say "$file is new: annotate its class with @NullMarked"; status=1; }
+        ;;
+    esac
+  done < <(git diff --name-only --find-renames --diff-filter=A "$last_unmarked_commit" && git ls-files --others --exclude-standard)
+  return $status
 }
 
 # What a run of tests asks of Maven, and a pattern for the directories of its reports.

@@ -130,13 +130,18 @@
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
             <!-- Off: matters of taste, and EnumOrdinal, which also minds values()[random.nextInt(n)]. -->
-            <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:EnumOrdinal:OFF -Xep:ArrayRecordComponent:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:OperatorPrecedence:OFF -Xep:BooleanLiteral:OFF -Xep:StringSplitter:OFF -Xep:VoidUsed:OFF -Xep:AddressSelection:OFF -Xep:CanonicalDuration:OFF -Xep:MissingSummary:OFF</arg>
+            <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:EnumOrdinal:OFF -Xep:ArrayRecordComponent:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:OperatorPrecedence:OFF -Xep:BooleanLiteral:OFF -Xep:StringSplitter:OFF -Xep:VoidUsed:OFF -Xep:AddressSelection:OFF -Xep:CanonicalDuration:OFF -Xep:MissingSummary:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</arg>
           </compilerArgs>
           <annotationProcessorPaths>
             <path>
               <groupId>com.google.errorprone</groupId>
               <artifactId>error_prone_core</artifactId>
               <version>${errorprone.version}</version>
+            </path>
+            <path>
+              <groupId>com.uber.nullaway</groupId>
+              <artifactId>nullaway</artifactId>
+              <version>${nullaway.version}</version>
             </path>
           </annotationProcessorPaths>
         </configuration>
