@@ -18,7 +18,7 @@ checked_commit=b736e0d6e4a6
 # files_to_check [quick]: a regular expression for the paths of all Java files, or of those that differ from that commit.
 files_to_check() {
   # This also fails in a clone that lacks the commit.
-  if [ "$1" != quick ] || ! git diff --quiet -G'[eE]rror[pP]rone|nullaway|google.*[fF]ormat' "$checked_commit" -- pom.xml lint/pom.xml 2>/dev/null; then
+  if [ "$1" != quick ] || ! git diff --quiet -G'ErrorProne|<(errorprone|nullaway)[.]version|google.*[fF]ormat' "$checked_commit" -- pom.xml lint/pom.xml 2>/dev/null; then
     echo '.*[.]java'
     return
   fi

@@ -94,7 +94,6 @@
             <goals><goal>copy-dependencies</goal><goal>build-classpath</goal></goals>
             <configuration>
               <includeScope>provided</includeScope>
-              <excludeArtifactIds>error_prone_annotations</excludeArtifactIds>
               <outputDirectory>${jar.contents}/META-INF/tidelog/lib</outputDirectory>
               <overWriteSnapshots>true</overWriteSnapshots>
               <outputFile>${jar.contents}/META-INF/tidelog/classpath</outputFile>
