@@ -27,7 +27,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -85,10 +84,9 @@ abstract class NodeStartup {
         new StateFile(around.disk(), directory.resolve(MetaProperties.CLONE_FILE_NAME), 0).remove();
       }
     }
+    boolean syncsTransactions = settings.server().syncsDecisions();
     store.syncDecisions(
-        settings.server().syncsDecisions()
-            ? Optional.of(SyncedTopics::decisionsIn)
-            : Optional.empty());
+        topic -> SyncedTopics.decisionsIn(topic, syncsTransactions), syncsTransactions);
     store.expireProducersEvery(settings.server().producerExpiryIntervalMs());
     store.scrub(settings.server().number("tidelog.scrub.bytes.per.second"));
     return store;

@@ -4,6 +4,7 @@ import io.tidelog.coordinator.share.ShareStateDecisions;
 import io.tidelog.coordinator.txn.TransactionDecisions;
 import io.tidelog.feature.RegistrySpec;
 import io.tidelog.log.Decisions;
+import java.util.Optional;
 import org.apache.kafka.common.internals.Topic;
 
 /**
@@ -13,12 +14,15 @@ import org.apache.kafka.common.internals.Topic;
 final class SyncedTopics {
   private SyncedTopics() {}
 
-  static Decisions decisionsIn(String topic) {
+  static Optional<Decisions> decisionsIn(String topic, boolean syncsTransactions) {
     return switch (topic) {
-      case Topic.TRANSACTION_STATE_TOPIC_NAME -> TransactionDecisions.ALL_BUT_COMPLETIONS;
-      case Topic.SHARE_GROUP_STATE_TOPIC_NAME -> ShareStateDecisions.SNAPSHOTS;
-      case RegistrySpec.TOPIC -> RegistrySpec.DECISIONS;
-      default -> Decisions.ABORT_MARKERS;
+      case Topic.SHARE_GROUP_STATE_TOPIC_NAME -> Optional.of(ShareStateDecisions.SNAPSHOTS);
+      case RegistrySpec.TOPIC -> Optional.of(RegistrySpec.DECISIONS);
+      case Topic.TRANSACTION_STATE_TOPIC_NAME ->
+          syncsTransactions
+              ? Optional.of(TransactionDecisions.ALL_BUT_COMPLETIONS)
+              : Optional.empty();
+      default -> syncsTransactions ? Optional.of(Decisions.ABORT_MARKERS) : Optional.empty();
     };
   }
 }

@@ -1237,7 +1237,7 @@ public final class BrokerConfigDef {
         "tidelog.transaction.sync.enable",
         BOOLEAN,
         "true",
-        "Whether the records of `__transaction_state` and `_schemas`, ABORT markers and the snapshots of share partitions are synced to disk before they commit. Without that, a power cut can leave a transaction open or expose aborted records, as in Kafka.");
+        "Whether the records of `__transaction_state` and ABORT markers are synced to disk before they commit. Without that, a power cut can leave a transaction open or expose aborted records, as in Kafka.");
     define(
         "add.partitions.to.txn.retry.backoff.ms",
         INT,

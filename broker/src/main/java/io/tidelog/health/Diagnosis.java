@@ -92,7 +92,8 @@ public final class Diagnosis {
     List<Integer> down = brokers(broker -> !broker.isUp());
     for (Broker broker : facts.brokers()) {
       if (broker.isSilent()) {
-        detail += "; broker %d does not respond (%s)".formatted(broker.id(), broker.silence());
+        detail +=
+            "; broker %d does not respond (%s)".formatted(broker.id(), broker.silence().reason());
       } else if (broker.isFenced()) {
         detail += "; broker %d is fenced".formatted(broker.id());
       }
@@ -101,20 +102,14 @@ public final class Diagnosis {
       String advice = "Read the brokers' logs, and check that clients reach advertised.listeners.";
       found.add(Kind.NO_BROKER.found(1, detail, advice, down, List.of()));
     } else if (!down.isEmpty()) {
-      String advice =
-          "Start %s, or look for the cause in the log.".formatted(Plural.named("broker", down));
+      String advice = NodeAdvice.of(facts, "broker", down);
       // A removal needs a controller.
       if (facts.quorum().state() != Quorum.State.NO_CONTROLLER) {
-        advice += " " + ifGone(down.get(0));
+        advice += NodeAdvice.ifGone(facts, down);
       }
       found.add(Kind.BROKER_DOWN.found(down.size(), detail, advice, down, List.of()));
     }
     ok(Check.BROKERS, detail);
-  }
-
-  private static String ifGone(int node) {
-    return "If node %1$d has lost its disk, run `tidelog cluster replace-disk %1$d` first. If it is gone for good, check with `tidelog cluster remove-node %1$d` whether the others can do without it."
-        .formatted(node);
   }
 
   private void checkQuorum() {
@@ -138,7 +133,7 @@ public final class Diagnosis {
                   voters,
                   survives == 0 ? "no further failure" : Plural.count(survives, "more failure"));
       if (!down.isEmpty()) {
-        String advice = "Start %s. %s".formatted(Plural.named("node", down), ifGone(down.get(0)));
+        String advice = NodeAdvice.of(facts, "node", down) + NodeAdvice.ifGone(facts, down);
         String detail = "down or lagging: " + Plural.named("voter", down);
         found.add(
             Kind.VOTER_DOWN
@@ -173,8 +168,9 @@ public final class Diagnosis {
       detail += "; no response from " + Plural.named("node", down);
     }
     String advice =
-        "Start %s. Until a majority of the voters runs, no leader or ISR changes, and the partitions are shown as they last were."
-            .formatted(down.isEmpty() ? "the controllers" : Plural.named("node", down));
+        "%s Until a majority of the voters runs, no leader or ISR changes, and the partitions are shown as they last were."
+            .formatted(
+                down.isEmpty() ? "Start the controllers." : NodeAdvice.of(facts, "node", down));
     int others = (int) voters.stream().filter(id -> !silent.contains(id)).count();
     boolean isExplained = !voters.isEmpty() && Quorum.survives(voters.size(), others) < 0;
     found.add(
@@ -244,7 +240,7 @@ public final class Diagnosis {
     List<Integer> down = missing.stream().filter(id -> !up.contains(id)).toList();
     String advice =
         !down.isEmpty()
-            ? "Start " + Plural.named("broker", down) + "."
+            ? NodeAdvice.of(facts, "broker", down)
             : missing.isEmpty()
                 ? "Check the disks of the brokers that hold them."
                 : "Wait for %s to catch up, or look for the cause in the log."

@@ -33,7 +33,7 @@ public record Facts(
       int port,
       String rack,
       boolean isFenced,
-      String silence,
+      Silence silence,
       NodeReport report) {
 
     /** A broker that was not asked yet. */
@@ -50,10 +50,17 @@ public record Facts(
       return !isFenced && !isSilent();
     }
 
-    Broker with(String whySilent, NodeReport response) {
+    Broker with(Silence whySilent, NodeReport response) {
       return new Broker(id, host, port, rack, isFenced, whySilent, response);
     }
   }
+
+  /**
+   * Why a broker did not respond.
+   *
+   * @param isTimeout false if the connection failed, as it does at once after a process has ended
+   */
+  public record Silence(String reason, boolean isTimeout) {}
 
   /**
    * A partition in the metadata.
@@ -147,7 +154,8 @@ public record Facts(
                         // The cause may name an internal address or a failed login.
                         mayDescribeCluster || !broker.isSilent()
                             ? broker.silence()
-                            : "not authorized to see why",
+                            : new Silence(
+                                "not authorized to see why", broker.silence().isTimeout()),
                         mayDescribeCluster || broker.isSilent()
                             ? broker.report().about(mayDescribeTopic, mayReadTopic)
                             : NodeReport.of(NodeReport.Coverage.DENIED)))

@@ -118,6 +118,10 @@ public record Finding(
     public static final Kind DISK_FULL = Check.DISK.failure("DISK_FULL");
     public static final Kind FLUSH_FAILING = Check.DISK.failure("FLUSH_FAILING");
     public static final Kind SYNC_STALLED = Check.DISK.failure("SYNC_STALLED");
+    public static final Kind SYNC_SLOW =
+        Check.DISK.warning(
+            "SYNC_SLOW",
+            "Transactions and topics with fsync wait for this disk, also where the broker only follows. Check the disk's latency, the kernel's log and the limits of the volume.");
     public static final Kind DISK_NEARLY_FULL = Check.DISK.warning("DISK_NEARLY_FULL");
     public static final Kind RETENTION_WAITS = Check.DISK.warning("RETENTION_WAITS");
     public static final Kind LOOP_BLOCKED =

@@ -52,6 +52,9 @@ public final class Reporter {
   /** A transaction whose last record is more recent than this is not suspected of hanging. */
   private static final long IDLE_TRANSACTION_MS = 60_000;
 
+  /** Ten times what a hard disk takes. */
+  private static final long SLOW_SYNC_MS = 250;
+
   /** Of the damaged replicas, and of the open transactions. */
   static final int MAX_ENTRIES = 1_000;
 
@@ -134,6 +137,9 @@ public final class Reporter {
     }
     pendingSyncsMs()
         .forEach((directory, waitMs) -> syncProblem(directory, waitMs).ifPresent(all::add));
+    node.store()
+        .usualSyncMs()
+        .forEach((directory, ms) -> slowSyncs(directory, ms).ifPresent(all::add));
     replicas().forEach(replica -> flushProblem(replica).ifPresent(all::add));
     replicas().forEach(replica -> addLosses(replica, all));
     node.cache().all().forEach(topic -> addLaggingAdditions(topic, all));
@@ -214,6 +220,14 @@ public final class Reporter {
                 "",
                 "a sync in %s has been pending for %d s".formatted(directory, waitMs / 1000),
                 "The disk hangs or is saturated. Check the kernel's log and the limits of the volume. What waits for the sync continues when it ends. If it does not end, stop this broker so that other replicas take over; its process may stay until the disk responds."));
+  }
+
+  private static Optional<Problem> slowSyncs(Path directory, long usualMs) {
+    String detail =
+        "most syncs in %s take %d ms or more".formatted(directory.toAbsolutePath(), usualMs);
+    return usualMs < SLOW_SYNC_MS
+        ? Optional.empty()
+        : Optional.of(new Problem(Kind.SYNC_SLOW, "", detail));
   }
 
   private static Optional<Problem> flushProblem(Partition replica) {

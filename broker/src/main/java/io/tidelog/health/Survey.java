@@ -131,12 +131,17 @@ public final class Survey {
   }
 
   /** Null if the broker has responded. */
-  private static String silenceOf(CompletableFuture<?> greeting) {
+  private static Facts.Silence silenceOf(CompletableFuture<?> greeting) {
     return greeting
         .handle(
             (body, failure) ->
-                failure == null ? null : reason(Errors.maybeUnwrapException(failure)))
-        .getNow("no response in time");
+                failure == null ? null : silenceAfter(Errors.maybeUnwrapException(failure)))
+        .getNow(new Facts.Silence("no response in time", true));
+  }
+
+  private static Facts.Silence silenceAfter(Throwable failure) {
+    return new Facts.Silence(
+        reason(failure), Errors.forException(failure) == Errors.REQUEST_TIMED_OUT);
   }
 
   private static String reason(Throwable failure) {

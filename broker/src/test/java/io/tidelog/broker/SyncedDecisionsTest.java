@@ -8,6 +8,7 @@ import io.tidelog.disk.DiskFile;
 import io.tidelog.health.FeatureReport.Problem;
 import io.tidelog.health.Finding;
 import io.tidelog.health.Reporter;
+import io.tidelog.log.AppendSource;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
@@ -28,7 +29,10 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -190,6 +194,47 @@ class SyncedDecisionsTest {
     try (Run run = new Run(version)) {
       run.completed(Errors.NONE).write("aborted").abort().write("c").commit();
       assertThat(run.committed()).containsExactly("a", "b", "c");
+    }
+  }
+
+  @Test
+  void a_broker_that_syncs_no_transaction_still_syncs_schemas_and_share_snapshots()
+      throws IOException {
+    syncs = false;
+    try (Run run = new Run(BUMPS_EPOCH).withNewProducer()) {
+      run.write("aborted").abort();
+      run.broker.create("_schemas");
+      PartitionLog schemas = run.log("_schemas");
+      byte[] schema = {1};
+      schemas.append(
+          MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(schema, schema)).buffer(),
+          0,
+          AppendSource.CLIENT);
+      await(() -> schemas.view().highWatermark() == 1);
+
+      assertThat(schemas.recoveryPoint()).isOne();
+      assertThat(SyncedTopics.decisionsIn("__share_group_state", false)).isPresent();
+      assertThat(run.log(ORDERS).recoveryPoint()).isZero();
+      assertThat(run.log(STATES).recoveryPoint()).isZero();
+    }
+  }
+
+  @Test
+  void health_reports_a_disk_while_most_of_its_syncs_are_slow() throws IOException {
+    try (Run run = new Run(BUMPS_EPOCH, new SimBroker.HeldScheduler()).withNewProducer()) {
+      failing =
+          call -> {
+            clock.advanceMs(call.kind() == DiskCall.Kind.SYNC ? 500 : 0);
+            return false;
+          };
+      run.write("a").commit().write("b").commit();
+      assertThat(run.problems()).isEmpty();
+      run.write("c").commit().write("d").commit();
+      assertThat(run.problems()).containsExactly(Finding.Kind.SYNC_SLOW);
+
+      failing = call -> false;
+      run.write("e").commit().write("f").commit().write("g").commit().write("h").commit();
+      assertThat(run.problems()).isEmpty();
     }
   }
 

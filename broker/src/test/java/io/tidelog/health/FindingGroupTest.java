@@ -47,7 +47,8 @@ class FindingGroupTest {
   }
 
   private static Broker dead(int id) {
-    return new Broker(id, null, -1, null, true).with("refused", NodeReport.of(Coverage.NONE));
+    return new Broker(id, null, -1, null, true)
+        .with(new Facts.Silence("refused", false), NodeReport.of(Coverage.NONE));
   }
 
   /** Nodes 1, 2 and 3 vote. */
@@ -111,6 +112,30 @@ class FindingGroupTest {
 
     assertThat(groups(brokers, quorumWithout(3), inSync(2, 1, 2), inSync(1, 1)))
         .contains("warning: under-replicated []");
+  }
+
+  private static List<String> adviceAbout(Broker third) {
+    List<Broker> brokers = List.of(running(1, GOOD), running(2, GOOD), third);
+    return Diagnosis.of(
+            new Facts("id", brokers, List.of(inSync(2, 1, 2)), quorumWithout(3), List.of()))
+        .stream()
+        .filter(one -> one.nodes().contains(3) && one.kind() != Finding.Kind.QUORUM_AT_RISK)
+        .map(Finding::advice)
+        .toList();
+  }
+
+  @Test
+  void the_advice_is_to_start_a_node_only_if_it_is_stopped() {
+    Broker hung =
+        dead(3).with(new Facts.Silence("no response", true), NodeReport.of(Coverage.NONE));
+    Broker fenced = dead(3).with(null, running(3, GOOD).report());
+
+    assertThat(adviceAbout(dead(3))).hasSize(3).allMatch(advice -> advice.startsWith("Start "));
+    assertThat(adviceAbout(hung)).hasSize(3).allMatch(advice -> advice.contains("may hang"));
+    assertThat(adviceAbout(fenced)).hasSize(3).allMatch(advice -> advice.contains("responded"));
+    assertThat(adviceAbout(running(3, GOOD)))
+        .hasSize(2)
+        .noneMatch(advice -> advice.contains("Start") || advice.contains("replace-disk"));
   }
 
   @Test

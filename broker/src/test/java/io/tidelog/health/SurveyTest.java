@@ -131,7 +131,9 @@ class SurveyTest {
   void why_a_broker_is_silent_needs_describe_on_the_cluster() {
     Facts.Broker silent =
         new Facts.Broker(1, null, -1, null, false)
-            .with("Cannot connect to inner:9094", NodeReport.of(Coverage.NONE));
+            .with(
+                new Facts.Silence("Cannot connect to inner:9094", false),
+                NodeReport.of(Coverage.NONE));
     Facts facts = new Facts("id", List.of(silent), List.of(), Quorum.UNKNOWN, List.of());
 
     assertThat(Diagnosis.of(facts.seenBy(topic -> true, topic -> true, true)).toString())

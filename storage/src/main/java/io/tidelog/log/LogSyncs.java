@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -55,6 +56,9 @@ public final class LogSyncs {
   private final SyncService service;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition gathered = lock.newCondition();
+
+  /** Appended since the last flush began. */
+  private final AtomicLong unflushedBytes = new AtomicLong();
 
   /** The first one is running, or waits for a place. */
   @GuardedBy("lock")
@@ -159,6 +163,21 @@ public final class LogSyncs {
   /** Flushes after a roll, so that recovery need not read the sealed segment. */
   void rolled(int segmentBytes) {
     CompletableFuture<Void> unused = requestFlush(0, segmentBytes);
+  }
+
+  /** Counts a published batch for the {@link WriteBack}. */
+  void appended(int bytes) {
+    long before = unflushedBytes.getAndAdd(bytes);
+    long mib = (before + bytes) / WriteBack.MIB - before / WriteBack.MIB;
+    if (mib > 0 && !isFrequent()) {
+      service.appended(this, mib);
+    }
+  }
+
+  /** Runs a flush on the caller's thread, so that the service knows of it. */
+  <T> T trackFlush(Job<T> flush) throws IOException {
+    unflushedBytes.set(0);
+    return service.trackFlush(this, log.awaitsSync(), flush);
   }
 
   /** Runs a job after those that were submitted before. */

@@ -789,6 +789,7 @@ public final class PartitionLog implements Appender {
     if (isDecision && (replica == null || replica.ledEpoch() >= 0)) {
       syncs.flushSoon(); // A follower asks for that after its whole response.
     }
+    syncs.appended(batch.sizeBytes());
     return Appended.now(batch, before.start());
   }
 
@@ -2295,7 +2296,7 @@ public final class PartitionLog implements Appender {
     flushLock.lock();
     try {
       LogView flushed = openView();
-      long end = flusher.flush(flushed);
+      long end = syncs.trackFlush(() -> flusher.flush(flushed));
       if (healing != null && healing.hasCopy() && healing.mayHaveGaps()) {
         lost.hasSegments(flushed);
       }

@@ -2,6 +2,7 @@ package io.tidelog.log;
 
 import io.tidelog.disk.GuardedBy;
 import io.tidelog.disk.Internal;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -37,6 +38,11 @@ public final class SyncService {
   @GuardedBy("this")
   private final Map<Key, Places> queues = new HashMap<>();
 
+  @GuardedBy("this")
+  private final Map<Path, Directory> directories = new HashMap<>();
+
+  private record Directory(AwaitedSyncs awaited, WriteBack writeBack) {}
+
   private record Key(Path dataDirectory, boolean isFrequent) {}
 
   private record Turn(LogSyncs log, long sinceMs) {}
@@ -62,6 +68,39 @@ public final class SyncService {
 
   long nanoTime() {
     return nanoTime.getAsLong();
+  }
+
+  private synchronized Directory directoryOf(LogSyncs log) {
+    return directories.computeIfAbsent(
+        log.dataDirectory(), first -> new Directory(new AwaitedSyncs(), new WriteBack()));
+  }
+
+  /** Appends are left to the kernel, unless their write-back would delay the syncs of clients. */
+  void appended(LogSyncs log, long mib) {
+    Directory directory = directoryOf(log);
+    if (directory.awaited.areRegular(elapsedMs.getAsLong())) {
+      directory.writeBack.appended(log, mib);
+    }
+  }
+
+  <T> T trackFlush(LogSyncs log, boolean isAwaited, LogSyncs.Job<T> flush) throws IOException {
+    Directory directory = directoryOf(log);
+    directory.writeBack.forget(log);
+    long begunMs = elapsedMs.getAsLong();
+    T result = flush.run();
+    if (isAwaited) {
+      directory.awaited.add(begunMs, elapsedMs.getAsLong());
+    }
+    return result;
+  }
+
+  /** How long a sync usually takes in each data directory where clients wait for syncs. */
+  public synchronized Map<Path, Long> usualMs() {
+    long nowMs = elapsedMs.getAsLong();
+    Map<Path, Long> usual = new TreeMap<>();
+    directories.forEach(
+        (path, directory) -> directory.awaited.usualMs(nowMs).ifPresent(ms -> usual.put(path, ms)));
+    return usual;
   }
 
   /** Runs the next job of a log that has no turn. */

@@ -71,7 +71,7 @@ public final class LogStore implements Closeable {
   private final FileCache fileCache;
   private final TaskFailures failures;
   private volatile long previousBrokerEpoch = -1;
-  private Optional<Function<String, Decisions>> decisions = Optional.empty();
+  private Function<String, Optional<Decisions>> decisions = topic -> Optional.empty();
   private boolean closed;
 
   private LogStore(
@@ -378,7 +378,7 @@ public final class LogStore implements Closeable {
   }
 
   private void serve(PartitionLog log) {
-    decisions.ifPresent(ofTopic -> log.syncDecisions(ofTopic.apply(log.topicPartition().topic())));
+    decisions.apply(log.topicPartition().topic()).ifPresent(log::syncDecisions);
     logs.put(log.topicPartition(), log);
   }
 
@@ -415,9 +415,11 @@ public final class LogStore implements Closeable {
    * once, before the first append.
    *
    * @param ofTopic the decisions in a topic of this name; empty to sync none
+   * @param coversTransactions whether they include all decisions of transactions
    */
   @Internal
-  public synchronized void syncDecisions(Optional<Function<String, Decisions>> ofTopic)
+  public synchronized void syncDecisions(
+      Function<String, Optional<Decisions>> ofTopic, boolean coversTransactions)
       throws IOException {
     decisions = ofTopic;
     partitions().forEach(this::serve);
@@ -433,8 +435,14 @@ public final class LogStore implements Closeable {
       }
     }
     for (DataDirectory directory : online()) {
-      directory.markDecisions(ofTopic.isPresent());
+      directory.markDecisions(coversTransactions);
     }
+  }
+
+  /** How long a sync usually takes in each data directory where clients wait for syncs. */
+  @Internal
+  public Map<Path, Long> usualSyncMs() {
+    return logSurroundings.host().syncService().usualMs();
   }
 
   /** How long the oldest pending sync of each data directory has waited, if it has one. */

@@ -215,6 +215,85 @@ class SyncServiceTest {
     store.delete(log.topicPartition());
   }
 
+  private void runSyncs() {
+    while (!underWay.isEmpty()) {
+      underWay.remove(0).run();
+    }
+  }
+
+  private void waitForTwoSyncs(Path directory, long apartMs) throws IOException {
+    written(directory, FSYNC);
+    runSyncs();
+    clock.advanceMs(apartMs);
+    written(directory, FSYNC);
+    runSyncs();
+  }
+
+  private static void appendMiB(PartitionLog log, int mib) throws IOException {
+    for (int i = 0; i < 2 * mib; i++) {
+      Lab.append(log, SimClock.START_MS, "x".repeat(WriteBack.MIB / 2));
+    }
+  }
+
+  @Test
+  void busy_logs_are_written_back_one_at_a_time_while_clients_wait_for_syncs() throws IOException {
+    waitForTwoSyncs(ONE, 1_000);
+    PartitionLog small = written(ONE, LogSettings.DEFAULTS);
+    PartitionLog large = written(ONE, LogSettings.DEFAULTS);
+    appendMiB(small, 2);
+    appendMiB(large, 5);
+    assertThat(underWay).isEmpty();
+
+    appendMiB(small, 6);
+    assertThat(underWay).hasSize(1);
+    assertThat(large.view().highWatermark()).isEqualTo(large.view().end());
+    underWay.remove(0).run();
+    assertThat(large.recoveryPoint()).isEqualTo(large.view().end());
+    assertThat(small.recoveryPoint()).isZero();
+    underWay.remove(0).run();
+
+    assertThat(small.recoveryPoint()).isEqualTo(small.view().end());
+    assertThat(underWay).isEmpty();
+  }
+
+  @Test
+  void the_write_back_continues_after_a_step_whose_log_was_deleted() throws IOException {
+    waitForTwoSyncs(ONE, 1_000);
+    PartitionLog deleted = written(ONE, LogSettings.DEFAULTS);
+    PartitionLog kept = written(ONE, LogSettings.DEFAULTS);
+    appendMiB(deleted, 8);
+    store.delete(deleted.topicPartition());
+    appendMiB(kept, 8);
+
+    runSyncs();
+
+    assertThat(kept.recoveryPoint()).isEqualTo(kept.view().end());
+  }
+
+  @Test
+  void neither_a_lone_transaction_nor_another_disk_starts_the_write_back() throws IOException {
+    waitForTwoSyncs(TWO, 1_000);
+    waitForTwoSyncs(ONE, 40);
+
+    appendMiB(written(ONE, LogSettings.DEFAULTS), 9);
+
+    assertThat(underWay).isEmpty();
+  }
+
+  @Test
+  void the_write_back_ends_two_minutes_after_the_last_sync_of_a_client() throws IOException {
+    waitForTwoSyncs(ONE, 1_000);
+    PartitionLog log = written(ONE, LogSettings.DEFAULTS);
+    clock.advanceMs(120_000);
+    appendMiB(log, 8);
+    underWay.remove(0).run();
+
+    clock.advanceMs(1);
+    appendMiB(log, 9);
+
+    assertThat(underWay).isEmpty();
+  }
+
   @Test
   void a_sync_that_gets_no_thread_begins_later() throws IOException {
     hasThreads = false;

@@ -359,7 +359,7 @@ class ReplicaLogTest {
       assertThat(leader.log.durableEnd()).isEqualTo(counted);
       assertThat(follower.log.durableEnd()).isEqualTo(counted);
       try (Replica killed = Replica.open(disk.snapshot(), TWO, Map.of())) {
-        killed.store.syncDecisions(Optional.of(topic -> Decisions.ABORT_MARKERS));
+        killed.store.syncDecisions(topic -> Optional.of(Decisions.ABORT_MARKERS), true);
         assertThat(killed.log.durableEnd()).isZero();
       }
 

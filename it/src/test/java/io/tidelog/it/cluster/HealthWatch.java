@@ -54,7 +54,7 @@ public final class HealthWatch implements AutoCloseable {
 
   /** They describe the machine or the test's setup, and stop no client. */
   private static final Set<String> STANDING =
-      Set.of("disk-nearly-full", "loop-blocked", "quorum-at-risk", "too-few-replicas");
+      Set.of("disk-nearly-full", "loop-blocked", "quorum-at-risk", "sync-slow", "too-few-replicas");
 
   private static final List<String> COORDINATORS =
       List.of(

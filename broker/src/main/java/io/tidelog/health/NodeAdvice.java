@@ -1,0 +1,64 @@
+package io.tidelog.health;
+
+import io.tidelog.text.Plural;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.NullMarked;
+
+/** What to do about a node that is missing from its place, by what a survey saw of its process. */
+@NullMarked
+enum NodeAdvice {
+  STOPPED("Start %s, or look for the cause in the log."),
+  /** A machine without power is as silent as a process that hangs. */
+  HUNG(
+      "Check the machine, the network and the disks of %s, which may hang rather than be stopped."),
+  RUNNING("Check the disks and the log of %s, which responded but may lag or wait for a disk."),
+  /** A dedicated controller, for example. */
+  NOT_ASKED("Start %s if stopped, and otherwise check the disks and the log.");
+
+  private final String sentence;
+
+  NodeAdvice(String sentence) {
+    this.sentence = sentence;
+  }
+
+  /** One sentence for the nodes in each state. */
+  static String of(Facts facts, String noun, List<Integer> nodes) {
+    Map<NodeAdvice, List<Integer>> byState = new TreeMap<>();
+    nodes.forEach(
+        id -> byState.computeIfAbsent(stateOf(facts, id), first -> new ArrayList<>()).add(id));
+    return byState.entrySet().stream()
+        .map(same -> same.getKey().sentence.formatted(Plural.named(noun, same.getValue())))
+        .collect(Collectors.joining(" "));
+  }
+
+  /** A further sentence about the first node that may never return, if there is one. */
+  static String ifGone(Facts facts, List<Integer> nodes) {
+    return nodes.stream()
+        .filter(id -> stateOf(facts, id) != RUNNING)
+        .findFirst()
+        .map(
+            id ->
+                " If node %1$d has lost its disk, run `tidelog cluster replace-disk %1$d` first. If it is gone for good, check with `tidelog cluster remove-node %1$d` whether the others can do without it."
+                    .formatted(id))
+        .orElse("");
+  }
+
+  private static NodeAdvice stateOf(Facts facts, int id) {
+    return facts.brokers().stream()
+        .filter(broker -> broker.id() == id)
+        .map(NodeAdvice::stateOf)
+        .findFirst()
+        .orElse(NOT_ASKED);
+  }
+
+  private static NodeAdvice stateOf(Facts.Broker broker) {
+    if (broker.isSilent()) {
+      return broker.silence().isTimeout() ? HUNG : STOPPED;
+    }
+    return broker.report().coverage() == NodeReport.Coverage.NOT_ASKED ? NOT_ASKED : RUNNING;
+  }
+}
