@@ -39,6 +39,11 @@ public record LeaderReplica(
   }
 
   @Override
+  public boolean isHandingOver() {
+    return leader.isHandingOver();
+  }
+
+  @Override
   public boolean mayBeDeposed() {
     return state.replicas.length > 1 && leader.mayMissElection();
   }

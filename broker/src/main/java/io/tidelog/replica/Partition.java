@@ -226,6 +226,11 @@ public sealed interface Partition
 
   // ---- Committing
 
+  /** Whether this broker leads, and is about to pass that on to an in-sync replica. */
+  default boolean isHandingOver() {
+    return false;
+  }
+
   /** Whether another broker may lead by now, although this one's metadata does not say so. */
   default boolean mayBeDeposed() {
     return false;

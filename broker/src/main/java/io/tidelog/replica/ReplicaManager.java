@@ -376,6 +376,21 @@ public final class ReplicaManager implements Closeable {
     }
   }
 
+  /**
+   * Begins the controlled shutdown: each leader that has a successor now {@linkplain
+   * Partition#isHandingOver hands over}. The future completes when what they have appended so far
+   * is committed or has failed. It has no timeout.
+   */
+  public CompletableFuture<?> drainLeaders() {
+    roles.beginShutdown();
+    return CompletableFuture.allOf(
+        cache.all().stream()
+            .flatMap(topic -> topic.ledPartitions().stream())
+            .filter(Partition::isHandingOver)
+            .map(leader -> leader.awaitCommit(leader.offsets().end() - 1))
+            .toArray(CompletableFuture<?>[]::new));
+  }
+
   public Healer healer() {
     return healer;
   }

@@ -36,6 +36,7 @@ final class Roles implements LeaderHost {
   private final long maxLagMs;
   private final LongAdder shrinks = new LongAdder();
   private final LongAdder expands = new LongAdder();
+  private volatile boolean isShuttingDown;
 
   Roles(MetadataCache cache, Surroundings around, ClusterControl control) {
     this.cache = cache;
@@ -219,6 +220,15 @@ final class Roles implements LeaderHost {
   @Override
   public boolean isMetadataStalled() {
     return control.isMetadataStalled();
+  }
+
+  void beginShutdown() {
+    isShuttingDown = true;
+  }
+
+  @Override
+  public boolean isShuttingDown() {
+    return isShuttingDown;
   }
 
   @Override

@@ -214,6 +214,11 @@ public final class Leader {
     return host.isMetadataStalled();
   }
 
+  /** Whether the controller is about to elect another member of the ISR. */
+  public boolean isHandingOver() {
+    return host.isShuttingDown() && isr().length > 1;
+  }
+
   /** The cap of min.insync.replicas, as far as the metadata shows it. */
   public static int countedReplicas(PartitionRegistration state) {
     return (int)

@@ -17,6 +17,11 @@ public interface LeaderHost {
     return false;
   }
 
+  /** Whether this broker is in its controlled shutdown. */
+  default boolean isShuttingDown() {
+    return false;
+  }
+
   /** replica.lag.time.max.ms. */
   long maxLagMs();
 

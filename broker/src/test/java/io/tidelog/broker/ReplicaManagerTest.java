@@ -117,6 +117,35 @@ class ReplicaManagerTest {
   }
 
   @Test
+  void a_leader_that_shuts_down_accepts_nothing_that_the_election_could_lose_or_repeat()
+      throws IOException {
+    Topic topic = cluster.create("orders", 1, 2);
+    Topic alone = cluster.create("alone", 1, 2);
+    cluster.publish(change(alone).setIsr(List.of(1)));
+    client.produce(topic, 0, Batches.of("a"));
+
+    CompletableFuture<?> drained = cluster.replicas().drainLeaders();
+
+    for (int acks : new int[] {1, -1}) {
+      assertThat(client.acks(acks).produce(topic, 0, Batches.of("b")).errorCode())
+          .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER.code());
+      assertThat(client.produce(alone, 0, Batches.of("b")).errorCode()).isZero();
+    }
+    assertThat(drained).isNotDone();
+    cluster.current(topic).onFollowerFetch(2, ScriptedCluster.brokerEpoch(2), 1, 0);
+    await(drained::isDone);
+
+    client.wire().sendUnanswered(client.acks(0).produceRequest(topic, 0, Batches.of("c")));
+    cluster.configure(
+        ConfigResource.Type.TOPIC, "orders", "message.timestamp.type", "LogAppendTime");
+    var idempotent =
+        client.acks(-1).timeoutMs(1).produce(topic, 0, Batches.idempotent(7, 0, 0, "d"));
+    assertThat(Errors.forCode(idempotent.errorCode())).isEqualTo(Errors.REQUEST_TIMED_OUT);
+
+    assertThat(idempotent.baseOffset()).isEqualTo(2);
+  }
+
+  @Test
   void a_truncation_delays_only_the_next_role_of_its_own_partition() throws Exception {
     CompletableFuture<Void> held = new CompletableFuture<>();
     CompletableFuture<Void> released = new CompletableFuture<>();

@@ -100,8 +100,10 @@ final class PartitionAppend implements Pipeline {
   void prepare(short acks, short version, boolean mayWait) {
     guard = null;
     offer = null;
-    if (!found.isUsable()) {
-      response.setErrorCode(found.error().code());
+    Errors error =
+        found.isUsable() && isForNextLeader(acks) ? Errors.NOT_LEADER_OR_FOLLOWER : found.error();
+    if (error != Errors.NONE) {
+      response.setErrorCode(error.code());
       rejected();
       return;
     }
@@ -147,6 +149,14 @@ final class PartitionAppend implements Pipeline {
   /** Of the topic as the request names it, which need not exist. */
   int topicHash() {
     return requested.name().hashCode() ^ requested.topicId().hashCode();
+  }
+
+  /**
+   * A batch that meets an election can be lost with acks=1, or be stored twice without idempotence,
+   * so it is left to the next leader. With acks=0 nobody would send it again.
+   */
+  private boolean isForNextLeader(short acks) {
+    return (acks == 1 || (acks == -1 && !batch.isIdempotent())) && partition().isHandingOver();
   }
 
   /** Checks the rules that depend on the request. The log validates the batch itself. */

@@ -17,6 +17,7 @@ import io.tidelog.controller.Outcome;
 import io.tidelog.controller.ProducerIds;
 import io.tidelog.protocol.Request;
 import io.tidelog.replica.CombinedNode;
+import io.tidelog.replica.ReplicaManager;
 import io.tidelog.store.LogStore;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -68,6 +69,9 @@ public final class KraftControl implements ClusterControl {
 
   private static final long HANDOVER_POLL_MS = 50;
 
+  /** The longest that a slow follower delays a handover. */
+  private static final long MAX_DRAIN_MS = 500;
+
   private final NodeContext context;
   private final MetadataSource raft;
   private final MetadataFeed feed;
@@ -85,6 +89,7 @@ public final class KraftControl implements ClusterControl {
 
   private boolean isClosed;
   private volatile DirectoryAssignments directories;
+  private volatile Optional<ReplicaManager> replicas = Optional.empty();
 
   /** Completes when the controller knows the directories of the replicas that startup found. */
   private CompletableFuture<Void> assigned;
@@ -135,7 +140,8 @@ public final class KraftControl implements ClusterControl {
 
   /** Applies the changes since {@link #holdMetadata}, and all later ones. */
   public void publishTo(CombinedNode node, LogStore store) {
-    feed.publishTo(node.replicas().orElseThrow()::publish);
+    replicas = node.replicas();
+    feed.publishTo(replicas.orElseThrow()::publish);
     directories = new DirectoryAssignments(new Directories(), node.cache(), store);
     assigned = directories.start();
     store.health().addListener(this::reportOffline);
@@ -194,6 +200,10 @@ public final class KraftControl implements ClusterControl {
 
   /** The controlled shutdown. It returns when this broker leads no partition, or gives up. */
   public void handOver() {
+    // Without a controller there will be no next leader to send producers to.
+    if (!lifecycle.missesHeartbeats()) {
+      replicas.ifPresent(this::drain);
+    }
     long startMs = context.time().hiResClockMs();
     CompletableFuture<?> allowed = lifecycle.askToShutDown();
     CompletableFuture<?> applied = allowed.thenCompose(unused -> feed.when(this::isFencedIn));
@@ -216,6 +226,17 @@ public final class KraftControl implements ClusterControl {
         Thread.currentThread().interrupt();
         return;
       }
+    }
+  }
+
+  private void drain(ReplicaManager local) {
+    try {
+      context.around().platform().await(local.drainLeaders(), MAX_DRAIN_MS);
+    } catch (TimeoutException | ExecutionException e) {
+      LOG.debug(
+          "Broker {} hands over partitions that have uncommitted records", context.nodeId(), e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     }
   }
 
