@@ -31,7 +31,7 @@ public record LostRangeTag(long end, int leaderEpoch) {
     if (offset < log.view().start()) {
       return new LostRangeTag(log.view().start(), -1);
     }
-    OffsetRange lost = log.healing() == null ? null : log.healing().rangeAfter(offset);
+    OffsetRange lost = log.healing().rangeAfter(offset);
     if (lost == null) {
       return null;
     }
@@ -41,9 +41,7 @@ public record LostRangeTag(long end, int leaderEpoch) {
 
   /** Says that the last leader epochs of a replica may be a guess; null if they are not. */
   public static LostRangeTag ofOpenEnd(PartitionLog log) {
-    return log.healing() != null && log.healing().hasOpenEnd()
-        ? new LostRangeTag(Long.MAX_VALUE, -1)
-        : null;
+    return log.healing().hasOpenEnd() ? new LostRangeTag(Long.MAX_VALUE, -1) : null;
   }
 
   /** The tag of a response, or null. */

@@ -14,7 +14,7 @@ import java.util.List;
  * @param epochs leader epochs up to the end
  * @param producers producer state at the end
  * @param highWatermark the end offset, except in a replica
- * @param lost the record of lost offsets; null if none is kept
+ * @param lost the record of lost offsets
  */
 public record LogContents(
     List<Segment> segments,
@@ -34,6 +34,6 @@ public record LogContents(
       long recoveryPoint,
       LeaderEpochs epochs,
       LogProducers producers) {
-    this(segments, start, end, recoveryPoint, epochs, producers, end, null);
+    this(segments, start, end, recoveryPoint, epochs, producers, end, LostRanges.inMemory());
   }
 }

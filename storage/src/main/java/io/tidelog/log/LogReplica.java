@@ -21,7 +21,7 @@ import java.util.function.Predicate;
  * given epoch.
  */
 @Internal
-public final class LogReplica {
+public final class LogReplica extends Replication {
   private final PartitionLog log;
   private final LogSurroundings around;
   private final ReplicaHost host;
@@ -43,7 +43,37 @@ public final class LogReplica {
     this.batchEpochs = new BatchEpochs(log);
   }
 
+  @Override
+  LogSettings effective(LogSettings wanted) {
+    return host.forcesFsync() ? wanted.withFsync() : wanted;
+  }
+
+  @Override
+  void allowGaps() throws IOException {
+    host.allowGaps(log);
+  }
+
+  @Override
+  void saveHighWatermark(long atLeast) throws IOException {
+    host.saveHighWatermark(log, atLeast);
+  }
+
+  @Override
+  void lowerSavedHighWatermark() throws IOException {
+    host.lowerSavedHighWatermark(log);
+  }
+
   // ---- Roles
+
+  @Override
+  Kind kind() {
+    return role.kind();
+  }
+
+  @Override
+  boolean leadsIn(int leaderEpoch) {
+    return role.is(Kind.LEADER, leaderEpoch);
+  }
 
   ReplicaRole role() {
     return role;
@@ -130,7 +160,7 @@ public final class LogReplica {
         });
   }
 
-  /** Makes reads correct impossible leader epochs in the segments of a view. */
+  @Override
   void checkEpochsIn(LogView view) {
     view.segmentList().forEach(segment -> segment.batches().checkEpochsWith(batchEpochs));
   }
@@ -156,6 +186,7 @@ public final class LogReplica {
    * A client's batch may have waited in a queue while the epoch rose. A coordinator's is fenced,
    * because each epoch loads its own state.
    */
+  @Override
   void admitAsLeader(Offer offer) {
     if (offer.isFromClient() && role.leadsSince(offer.leaderEpoch())) {
       offer.setLeaderEpoch(role.epoch());
@@ -163,6 +194,7 @@ public final class LogReplica {
     requireRole(Kind.LEADER, offer.leaderEpoch());
   }
 
+  @Override
   void requireRole(Kind kind, int leaderEpoch) {
     if (!role.is(kind, leaderEpoch)) {
       throw new FencedLogException(
@@ -309,7 +341,7 @@ public final class LogReplica {
     asFollower(
         leaderEpoch,
         () -> {
-          host.allowGaps(log);
+          allowGaps();
           log.continueAt(offset);
         });
   }

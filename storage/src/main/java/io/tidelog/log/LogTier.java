@@ -204,15 +204,15 @@ public final class LogTier {
    */
   public void leadAfter(int leaderEpoch, RemoteEnd remote, long end, boolean keepsEpochs)
       throws IOException {
-    LogReplica replica = log.replica();
-    if (replica != null) {
-      replica.becomeLeader(leaderEpoch);
+
+    if (log.isReplica()) {
+      log.replica().becomeLeader(leaderEpoch);
     }
 
     log.exclusively(
         () -> {
-          if (replica != null) {
-            replica.requireRole(Kind.LEADER, leaderEpoch);
+          if (log.isReplica()) {
+            log.replica().requireRole(Kind.LEADER, leaderEpoch);
           }
           List<EpochEntry> later =
               keepsEpochs ? log.epochs().between(remote.offset(), end) : List.of();

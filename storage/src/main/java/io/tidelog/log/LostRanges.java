@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -34,7 +35,9 @@ import java.util.function.UnaryOperator;
  */
 @Internal
 public final class LostRanges {
-  private final Disk disk;
+  /** Empty for {@link #inMemory}. */
+  private final Optional<Disk> disk;
+
   private final boolean isReplica;
   private final AtomicLong reports = new AtomicLong();
 
@@ -58,7 +61,7 @@ public final class LostRanges {
   private record Cached(
       long reports, Object segments, long start, LossState state, OffsetRanges ranges) {}
 
-  private LostRanges(Disk disk, Path directory, boolean isReplica) {
+  private LostRanges(Optional<Disk> disk, Path directory, boolean isReplica) {
     this.disk = disk;
     this.directory = directory;
     this.isReplica = isReplica;
@@ -75,7 +78,7 @@ public final class LostRanges {
   public static LostRanges open(
       Disk disk, Path directory, List<String> names, boolean isReplica, Consumer<String> warnings)
       throws IOException {
-    LostRanges lost = new LostRanges(disk, directory, isReplica);
+    LostRanges lost = new LostRanges(Optional.of(disk), directory, isReplica);
     for (SideFile file : SideFile.values()) {
       if (names.contains(file.fileName())) {
         lost.read(file, warnings);
@@ -84,10 +87,15 @@ public final class LostRanges {
     return lost;
   }
 
+  /** For a log whose side files were not read. It must not replace them, and restores nothing. */
+  static LostRanges inMemory() {
+    return new LostRanges(Optional.empty(), Path.of(""), false);
+  }
+
   private synchronized void read(SideFile file, Consumer<String> warnings) throws IOException {
     try {
       List<OffsetRange> ranges =
-          file.in(disk, directory).read().stream()
+          file.in(disk.orElseThrow(), directory).read().stream()
               .map(range -> new OffsetRange(range.start(), range.end()))
               .toList();
       state = state.decode(file, OffsetRanges.of(ranges));
@@ -136,8 +144,11 @@ public final class LostRanges {
   }
 
   private void write(SideFile file, LossState next, Path to) throws IOException {
+    if (disk.isEmpty()) {
+      return;
+    }
     OffsetRanges ranges = next.encode(file);
-    file.in(disk, to)
+    file.in(disk.get(), to)
         .write(ranges.stream().map(range -> new LostRange(range.start(), range.end())).toList());
     if (to.equals(directory)) {
       stored.put(file, ranges);
@@ -147,7 +158,8 @@ public final class LostRanges {
   /** The log continues in another directory, whose copy of this record may be out of date. */
   synchronized void moveTo(Path other) throws IOException {
     for (SideFile file : SideFile.values()) {
-      if (!state.encode(file).isEmpty() || disk.exists(other.resolve(file.fileName()))) {
+      if (!state.encode(file).isEmpty()
+          || (disk.isPresent() && disk.get().exists(other.resolve(file.fileName())))) {
         write(file, state, other);
       }
     }
@@ -236,7 +248,7 @@ public final class LostRanges {
 
   /** Records that a backup or a remote store may have the log's records. */
   public synchronized void expectCopy() {
-    state = state.withSources(state.replicas(), true);
+    state = state.withSources(state.replicas(), disk.isPresent());
   }
 
   /** The same setting, for segments that report their damage to this record too. */

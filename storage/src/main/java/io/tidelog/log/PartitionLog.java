@@ -90,19 +90,10 @@ public final class PartitionLog implements Appender {
   /** Held to publish a view. Guards the producer state and the end of the active segment. */
   private final ReentrantLock lock = new AppendLock();
 
-  /** Null on a single node. */
-  private final ReplicaHost replicaHost;
-
-  /** Null for a log that could not be opened. */
+  private final Replication replication;
   private final LostRanges lost;
-
-  /** Null if {@link #lost} is, like the next field. */
   private final LogHealing healing;
-
   private final LogLosses losses;
-
-  /** Null on a single node. */
-  private final LogReplica replica;
 
   private volatile LogSettings settings;
   private volatile LogView view;
@@ -148,12 +139,15 @@ public final class PartitionLog implements Appender {
     this.identity = identity;
     this.around = around;
     this.host = around.host();
-    this.replicaHost = host.replicaHost().orElse(null);
+
     this.lost = contents.lost();
-    this.healing = lost == null ? null : new LogHealing(this, lost);
-    this.losses = lost == null ? null : new LogLosses(this, lost);
-    this.replica = replicaHost == null ? null : new LogReplica(this, around, replicaHost);
-    this.settings = effective(settings);
+    this.healing = new LogHealing(this, lost);
+    this.losses = new LogLosses(this, lost);
+    this.replication =
+        host.replicaHost()
+            .<Replication>map(replicaHost -> new LogReplica(this, around, replicaHost))
+            .orElseGet(Replication.SingleCopy::new);
+    this.settings = replication.effective(settings);
     this.inheritedEnd = contents.end();
     this.epochs = contents.epochs();
     this.producers = contents.producers();
@@ -167,12 +161,8 @@ public final class PartitionLog implements Appender {
     this.abortedCheck = new AbortedCheck(this, producers, host::repaired);
     this.aborts = new AbortedTransactions(abortedCheck, view);
     this.reader = new LogReader(identity.topicPartition.toString(), aborts);
-    if (replica != null) {
-      replica.checkEpochsIn(view);
-    }
-    if (healing != null) {
-      healing.awaitEnd();
-    }
+    replication.checkEpochsIn(view);
+    healing.awaitEnd();
     rollRule.drawJitter(settings);
   }
 
@@ -203,17 +193,13 @@ public final class PartitionLog implements Appender {
   /** Applies new settings to the next append, roll, retention run and flush. */
   public void apply(LogSettings next) {
     producers.setTiered(next.isTiered());
-    settings = effective(next);
-    if (lost != null && host.hasCopy(topicPartition(), next)) {
+    settings = replication.effective(next);
+    if (host.hasCopy(topicPartition(), next)) {
       lost.expectCopy();
     }
-    if (replica != null && replica.ledEpoch() >= 0) {
+    if (replication.isReplica() && replication.kind() == Kind.LEADER) {
       syncSoon();
     }
-  }
-
-  private LogSettings effective(LogSettings wanted) {
-    return replicaHost != null && replicaHost.forcesFsync() ? wanted.withFsync() : wanted;
   }
 
   /** The offset below which everything is durable. */
@@ -347,8 +333,8 @@ public final class PartitionLog implements Appender {
     if (next.segmentCount() != view.segmentCount()) {
       segmentBudget.recount(next);
     }
-    if (replica != null && !next.hasSegmentsOf(view)) {
-      replica.checkEpochsIn(next);
+    if (!next.hasSegmentsOf(view)) {
+      replication.checkEpochsIn(next);
     }
     view = next;
   }
@@ -631,9 +617,7 @@ public final class PartitionLog implements Appender {
   /** Checks producer state and free space. Returns false for a duplicate, which it accepts. */
   private boolean admit(Offer offer) throws IOException {
     requireOpen();
-    if (replica != null) {
-      replica.admitAsLeader(offer);
-    }
+    replication.admitAsLeader(offer);
     if (offer.leaderEpoch() < fencedBelowEpoch && offer.leaderEpoch() < epochs.latest()) {
       throw new FencedLogException(
           topicPartition() + " has left leader epoch " + offer.leaderEpoch());
@@ -651,7 +635,7 @@ public final class PartitionLog implements Appender {
     Optional<WrittenBatch> duplicate = offer.checkAgainst(producers);
     if (duplicate.isPresent()) {
       long last = duplicate.get().lastOffset();
-      if (healing != null && healing.awaitsAfter(last) && healing.isLost(last)) {
+      if (healing.awaitsAfter(last) && healing.isLost(last)) {
         throw new FencedLogException(topicPartition() + " has lost the first copy of this batch");
       }
       offer.accept(Appended.again(duplicate.get(), view.start()));
@@ -685,15 +669,12 @@ public final class PartitionLog implements Appender {
   }
 
   private boolean mustWaitForRestore(Offer offer) {
-    return healing != null
-        && healing.holdsProducers()
-        && offer.isFromClient()
-        && offer.batch().hasProducerId();
+    return healing.holdsProducers() && offer.isFromClient() && offer.batch().hasProducerId();
   }
 
   /** Any doubt ends a run, so that shared writes produce the same files as single appends. */
   private boolean canJoin(BatchRun run, Offer offer) throws IOException {
-    return (replica == null || replica.role().is(Kind.LEADER, offer.leaderEpoch()))
+    return replication.leadsIn(offer.leaderEpoch())
         && offer.leaderEpoch() >= fencedBelowEpoch
         && !mustWaitForRestore(offer)
         && rollRule.allowsAfter(run, view.active(), offer.batch(), settings)
@@ -752,13 +733,11 @@ public final class PartitionLog implements Appender {
     LogView before = view;
     BrokenInvariant.check(
         batch.baseOffset() == before.end()
-            || (batch.baseOffset() > before.end()
-                && replica != null
-                && replica.role().kind() == Kind.FOLLOWER),
+            || (batch.baseOffset() > before.end() && replication.kind() == Kind.FOLLOWER),
         "base offset of an appended batch == end offset",
         batch.baseOffset(),
         before.end());
-    if (replica != null && replica.role().kind() == Kind.FOLLOWER) {
+    if (replication.kind() == Kind.FOLLOWER) {
       // The first epoch also records the log start offset.
       epochs.learn(
           batch.leaderEpoch(),
@@ -781,12 +760,12 @@ public final class PartitionLog implements Appender {
       flusher.decided(end);
     }
     long highWatermark =
-        replica == null && !flusher.hasUnsyncedDecision()
+        !replication.isReplica() && !flusher.hasUnsyncedDecision()
             ? commitment().highWatermarkAfter(before.highWatermark(), end)
             : before.highWatermark();
     long stable = lastStableOffset(before.start(), highWatermark);
     publish(before.withEnd(end, before.active().sizeBytes(), highWatermark, stable));
-    if (isDecision && (replica == null || replica.ledEpoch() >= 0)) {
+    if (isDecision && replication.kind() == Kind.LEADER) {
       syncs.flushSoon(); // A follower asks for that after its whole response.
     }
     syncs.appended(batch.sizeBytes());
@@ -862,7 +841,7 @@ public final class PartitionLog implements Appender {
   /** Nothing else would show that a replica's first segment is missing. */
   void saveEpochsForFirstRoll() throws IOException {
     try {
-      if (replica != null && view.segmentCount() == 1) {
+      if (replication.isReplica() && view.segmentCount() == 1) {
         epochs.save();
       }
     } catch (DiskFullException full) {
@@ -887,8 +866,7 @@ public final class PartitionLog implements Appender {
   }
 
   private Segment.Setting segmentSetting(Path directory) {
-    Segment.Setting plain = around.segmentSetting(directory, settings);
-    return lost == null ? plain : lost.watching(plain);
+    return lost.watching(around.segmentSetting(directory, settings));
   }
 
   // ---- Read
@@ -906,9 +884,7 @@ public final class PartitionLog implements Appender {
   }
 
   private LogSlice read(LogView now, LogReader.Request request) throws IOException {
-    return lost == null || !lost.restores()
-        ? reader.read(now, request)
-        : healing.read(reader, now, request);
+    return lost.restores() ? healing.read(reader, now, request) : reader.read(now, request);
   }
 
   /** Like {@link #read}, but empty if the first batch does not fit in {@code maxBytes}. */
@@ -968,7 +944,7 @@ public final class PartitionLog implements Appender {
             now ->
                 TimeSearch.in(
                     now, around.validations(), search -> search.atOrAfter(timestampMs, upTo)));
-    return healing == null ? found : healing.notPastLost(found);
+    return healing.notPastLost(found);
   }
 
   /** The first record that has the largest timestamp. */
@@ -1058,7 +1034,7 @@ public final class PartitionLog implements Appender {
         states -> {
           if (resolver != null
               && states.firstOpenTransaction().isPresent()
-              && (replica == null || replica.ledEpoch() >= 0)) {
+              && replication.kind() == Kind.LEADER) {
             states.noteGap(Long.MAX_VALUE);
             for (ProducerState open : states.inTransaction()) {
               resolver.accept(
@@ -1435,8 +1411,7 @@ public final class PartitionLog implements Appender {
     boolean advances = start > view.start();
     lock.lock();
     try {
-      OffsetRange lostRange =
-          lost == null || !lost.restores() ? null : healing.rangeAfter(view.localStart());
+      OffsetRange lostRange = lost.restores() ? healing.rangeAfter(view.localStart()) : null;
       publish(view.withStart(start));
       epochs.advanceTo(start);
       if (lostRange != null && lostRange.start() < start) {
@@ -1447,7 +1422,7 @@ public final class PartitionLog implements Appender {
     } finally {
       lock.unlock();
     }
-    if (advances && losses != null) {
+    if (advances) {
       losses.deletedBelow(start);
     }
   }
@@ -1485,7 +1460,7 @@ public final class PartitionLog implements Appender {
     if (offset >= before.end()) {
       return;
     }
-    if (replicaHost != null) {
+    if (replication.isReplica()) {
       requireSpaceToFinish();
     }
     TruncationPlan plan = TruncationPlan.of(before, offset);
@@ -1501,12 +1476,10 @@ public final class PartitionLog implements Appender {
       if (plan.fileEnd() < after.end()) {
         roll(); // Offsets below the log start offset must not be assigned again.
       }
-      if (lost != null) {
-        lost.remove(OffsetRange.from(after.end()));
-        healing.changed();
-      }
-      if (replicaHost != null && after.highWatermark() < before.highWatermark()) {
-        replicaHost.lowerSavedHighWatermark(this); // The old one would cover the next appends.
+      lost.remove(OffsetRange.from(after.end()));
+      healing.changed();
+      if (after.highWatermark() < before.highWatermark()) {
+        replication.lowerSavedHighWatermark(); // The old one would cover the next appends.
       }
     } catch (IOException e) {
       fail(e);
@@ -1560,13 +1533,16 @@ public final class PartitionLog implements Appender {
   /** Whether the log belongs to a node of a cluster. */
   @Internal
   public boolean isReplica() {
-    return replicaHost != null;
+    return replication.isReplica();
   }
 
-  /** Its role and the changes that only a replica has; null on a single node. */
+  /** Its role and the changes that only a replica has. Requires {@link #isReplica}. */
   @Internal
   public LogReplica replica() {
-    return replica;
+    if (replication instanceof LogReplica replica) {
+      return replica;
+    }
+    throw new IllegalStateException(topicPartition() + " is not a replica");
   }
 
   /**
@@ -1578,7 +1554,7 @@ public final class PartitionLog implements Appender {
   @Internal
   public CommitStatus commitStatus(int leaderEpoch, long endOffset) {
     long highWatermark = view.highWatermark();
-    if (replica == null) {
+    if (!(replication instanceof LogReplica replica)) {
       return highWatermark >= endOffset ? CommitStatus.COMMITTED : CommitStatus.PENDING;
     }
     CommitStatus status = replica.role().commitStatus(leaderEpoch, endOffset, highWatermark);
@@ -1664,7 +1640,7 @@ public final class PartitionLog implements Appender {
     lock.lock();
     try {
       requireOpen();
-      replica.requireRole(role, leaderEpoch);
+      replication.requireRole(role, leaderEpoch);
       if (rollRule.isDueForFetched(view, head, settings)) {
         roll();
       }
@@ -1681,7 +1657,7 @@ public final class PartitionLog implements Appender {
       } while (end < batches.size()
           && rollRule.allowsFetched(active, batches.get(end), settings, bytes, end - first));
       if (hasGap) {
-        replicaHost.allowGaps(this);
+        replication.allowGaps();
       }
       if (!topicPartition().topic().startsWith("__")) { // Coordinators may use the reserve.
         host.takeRoom(view.directory(), bytes);
@@ -1754,10 +1730,8 @@ public final class PartitionLog implements Appender {
       producers.clear();
       epochs.truncateTo(0);
       epochs.save();
-      if (lost != null) {
-        lost.remove(OffsetRange.from(0));
-        healing.changed();
-      }
+      lost.remove(OffsetRange.from(0));
+      healing.changed();
       around.disk().syncDirectory(before.directory());
       flusher.truncateTo(start, 0);
       host.saveRecoveryPoint(this);
@@ -1783,9 +1757,7 @@ public final class PartitionLog implements Appender {
       around.disk().syncDirectory(before.directory());
       flusher.restarted(view);
       doubtTransactions();
-      if (replicaHost != null) {
-        replicaHost.lowerSavedHighWatermark(this);
-      }
+      replication.lowerSavedHighWatermark();
     } catch (IOException e) {
       fail(e);
       throw e;
@@ -1805,7 +1777,7 @@ public final class PartitionLog implements Appender {
   /** See {@link LogTier#hold}. */
   @Internal
   public boolean isHeld() {
-    return isHeld || (healing != null && healing.awaitsEnd());
+    return isHeld || healing.awaitsEnd();
   }
 
   boolean isHeldByTier() {
@@ -1900,16 +1872,14 @@ public final class PartitionLog implements Appender {
    */
   @Internal
   public List<OffsetRange> lostRanges() {
-    return lost == null ? List.of() : lost.all(view);
+    return lost.all(view);
   }
 
-  /** Null for a log that could not be opened. */
   @Internal
   public LogLosses losses() {
     return losses;
   }
 
-  /** Null for a log that could not be opened. */
   @Internal
   public LogHealing healing() {
     return healing;
@@ -1919,31 +1889,28 @@ public final class PartitionLog implements Appender {
   @Internal
   public boolean hasMissingOffsets() {
     LogView now = view;
-    return healing != null && healing.hasMissingIn(new OffsetRange(now.localStart(), now.end()));
+    return healing.hasMissingIn(new OffsetRange(now.localStart(), now.end()));
   }
 
   /** Whether compaction must wait: a lost marker may make a committed transaction look aborted. */
   @Internal
   public boolean awaitsRestore() {
-    return hasMissingOffsets() || (healing != null && !healing.awaited().isEmpty());
+    return hasMissingOffsets() || !healing.awaited().isEmpty();
   }
 
   /** Whether an offset is missing or known to be corrupt. */
   @Internal
   public boolean isLost(long offset) {
     List<OffsetRange> one = List.of(new OffsetRange(offset, offset + 1));
-    return healing != null
-        && (isMissing(offset)
-            || healing.isLost(offset)
-            || !losses.skipped().intersect(one).isEmpty());
+    return isMissing(offset)
+        || healing.isLost(offset)
+        || !losses.skipped().intersect(one).isEmpty();
   }
 
   /** Whether an offset is in a missing range. */
   @Internal
   public boolean isMissing(long offset) {
-    return healing != null
-        && offset >= view.localStart()
-        && healing.hasMissingIn(new OffsetRange(offset, offset + 1));
+    return offset >= view.localStart() && healing.hasMissingIn(new OffsetRange(offset, offset + 1));
   }
 
   /**
@@ -2012,8 +1979,8 @@ public final class PartitionLog implements Appender {
             }
             sync();
             host.saveRecoveryPoint(this); // Recovery must not truncate at the rest of the range.
-            if (settings.compacts() && replicaHost != null) {
-              replicaHost.allowGaps(this);
+            if (settings.compacts()) {
+              replication.allowGaps();
             }
             host.cutting(this, replaced.start()); // The restored records are not compacted.
             lost.willMiss(replaced.start(), replaced.end());
@@ -2070,7 +2037,7 @@ public final class PartitionLog implements Appender {
 
   /** How often lost offsets were restored or given up. */
   long restores() {
-    return healing == null ? 0 : healing.restores();
+    return healing.restores();
   }
 
   // ---- Compaction
@@ -2091,9 +2058,8 @@ public final class PartitionLog implements Appender {
     try {
       LogView now = openView();
       int rangeEnd = indexOfRange(now, range) + range.size();
-      if (replicaHost != null) { // CompactedCopy#dependsOn needs it after a crash.
-        replicaHost.saveHighWatermark(this, now.segment(rangeEnd).baseOffset());
-      }
+      // CompactedCopy#dependsOn needs it after a crash.
+      replication.saveHighWatermark(now.segment(rangeEnd).baseOffset());
       // A lost marker has counted as an abort, even if it has been restored since.
       if (awaitsRestore() || restores != restores()) {
         throw new LogChangedException(topicPartition() + " has lost offsets");
@@ -2105,10 +2071,8 @@ public final class PartitionLog implements Appender {
         }
         pinned.add(segment);
       }
-      if (lost != null) {
-        long next = view.segment(indexOfRange(view, range) + count).baseOffset();
-        lost.change(SideFile.SEGMENTS, known -> known.minus(swap.baseOffset() + 1, next));
-      }
+      long next = view.segment(indexOfRange(view, range) + count).baseOffset();
+      lost.change(SideFile.SEGMENTS, known -> known.minus(swap.baseOffset() + 1, next));
       commitSwap(swap);
       completeSwap(range, old, draft);
     } finally {
@@ -2237,13 +2201,9 @@ public final class PartitionLog implements Appender {
       epochs.moveTo(new LeaderEpochCheckpoint(around.disk(), directory));
       flusher.moved(after);
       aborts.reopened(after.end());
-      if (lost != null) {
-        lost.moveTo(directory);
-      }
+      lost.moveTo(directory);
       publish(after);
-      if (losses != null) {
-        losses.recheck();
-      }
+      losses.recheck();
     } catch (IOException e) {
       fail(e);
       throw e;
@@ -2297,7 +2257,7 @@ public final class PartitionLog implements Appender {
     try {
       LogView flushed = openView();
       long end = syncs.trackFlush(() -> flusher.flush(flushed));
-      if (healing != null && healing.hasCopy() && healing.mayHaveGaps()) {
+      if (healing.hasCopy() && healing.mayHaveGaps()) {
         lost.hasSegments(flushed);
       }
       flushFailure = Optional.empty();
@@ -2327,7 +2287,7 @@ public final class PartitionLog implements Appender {
 
   /** On a single node, what is durable is committed. */
   private void commitSynced(long offset) {
-    if (replica == null) {
+    if (!replication.isReplica()) {
       // Under the lock, because an append that has seen an unsynced decision may be in progress.
       betweenAppends(true, () -> advanceHighWatermark(Math.max(offset, durableEnd())));
     }
@@ -2390,9 +2350,7 @@ public final class PartitionLog implements Appender {
     closeIfSyncFails(
         () -> {
           flusher.finish(view, this::commitSynced);
-          if (lost != null) {
-            lost.keepCrashEnd(view.stable());
-          }
+          lost.keepCrashEnd(view.stable());
         });
   }
 

@@ -261,8 +261,7 @@ public final class Compactor implements Closeable {
 
   /** May read every producer state of the node. */
   private boolean areOutcomesInDemand() {
-    return logs.values().stream()
-        .anyMatch(log -> log.healing() != null && log.healing().mayAskCoordinator());
+    return logs.values().stream().anyMatch(log -> log.healing().mayAskCoordinator());
   }
 
   private Optional<Candidate> candidate(PartitionLog log) {

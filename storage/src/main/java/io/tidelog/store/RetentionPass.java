@@ -58,7 +58,7 @@ final class RetentionPass {
 
   /** Adds the verdict on the last segment to delete, if there is one. */
   private void choose(PartitionLog log, Map<PartitionLog, Verdict> group) throws IOException {
-    if (log.healing() != null && log.healing().holdsProducers()) {
+    if (log.healing().holdsProducers()) {
       return; // A new leader is restoring ranges, whose records may not have expired.
     }
     rollIfDeletedFrom(log);

@@ -279,7 +279,7 @@ final class TieredLog {
       }
     }
     // While it restores ranges, their records may not have expired.
-    boolean isRestoring = log.healing() != null && log.healing().holdsProducers();
+    boolean isRestoring = log.healing().holdsProducers();
     if (isTiered && role.isStillLeader() && !isRestoring) {
       Optional<Verdict> expired = plan(log.view(), lineage, policy).expired();
       expired.ifPresent(last -> log.planStart(last.endOffset()));
