@@ -67,11 +67,11 @@ final class AbortedCheck {
 
   private void scanUntil(Segment segment, Goal goal) throws IOException {
     BrokenInvariant.check(
-        !log.blocksAppends(), "a transaction index is checked without the log's lock");
+        !log.state().blocksAppends(), "a transaction index is checked without the log's lock");
     running.lock();
     try {
       for (boolean isDone = goal.isReached(); !isDone; ) {
-        LogView view = log.openView();
+        LogView view = log.state().openView();
         try {
           isDone = !isIn(view, segment) || new Replay(view, segment).run();
         } catch (IOException e) {
@@ -113,7 +113,7 @@ final class AbortedCheck {
       while (catchUp(log.view()) > Segment.CATCH_UP_BYTES) {
         // Appends have continued.
       }
-      log.blockingAppends(this::finish);
+      log.state().betweenAppends(this::finish);
       return restores == log.restores();
     }
 
@@ -130,7 +130,7 @@ final class AbortedCheck {
     }
 
     private void finish() throws IOException {
-      LogView view = log.openView();
+      LogView view = log.state().openView();
       if (restores != log.restores() || !isIn(view, segment)) {
         return;
       }

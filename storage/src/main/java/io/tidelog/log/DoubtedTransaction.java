@@ -152,7 +152,7 @@ public final class DoubtedTransaction {
 
   static Evidence read(PartitionLog log, long producerId, long start, boolean needsTime)
       throws IOException {
-    LogView view = log.openView();
+    LogView view = log.state().openView();
     long from = Math.max(start, view.localStart());
     long afterMs = UNKNOWN_TIME;
     if (needsTime && start == from) {

@@ -26,7 +26,7 @@ public final class FinalFlush implements StagedWrite {
   /** Closes the log to its users. */
   public FinalFlush(PartitionLog log) throws IOException {
     this.log = log;
-    log.beforeFinalFlush((flusher, view) -> isNeeded = flusher.hasChanged(view));
+    log.state().beforeFinalFlush((flusher, view) -> isNeeded = flusher.hasChanged(view));
   }
 
   /** False if the log has failed or appears unchanged, and after the last step. */
@@ -41,28 +41,28 @@ public final class FinalFlush implements StagedWrite {
 
   @Override
   public void write() throws IOException {
-    log.beforeFinalFlush(Flusher::writeAhead);
+    log.state().beforeFinalFlush(Flusher::writeAhead);
   }
 
   /** The sync after {@link #write}, for a caller that cannot sync the file system. */
   public void syncFiles() throws IOException {
-    log.beforeFinalFlush(Flusher::syncFilesAhead);
+    log.state().beforeFinalFlush(Flusher::syncFilesAhead);
   }
 
   @Override
   public void rename() throws IOException {
-    log.beforeFinalFlush((flusher, view) -> flusher.renameAhead());
+    log.state().beforeFinalFlush((flusher, view) -> flusher.renameAhead());
   }
 
   @Override
   public void synced() throws IOException {
-    log.beforeFinalFlush(Flusher::syncedAhead);
+    log.state().beforeFinalFlush(Flusher::syncedAhead);
     isNeeded = false;
   }
 
   /** The sync after {@link #rename}, in the place of {@link #synced}. */
   public void syncDirectory() throws IOException {
-    log.beforeFinalFlush(Flusher::syncDirectoryAhead);
+    log.state().beforeFinalFlush(Flusher::syncDirectoryAhead);
     isNeeded = false;
   }
 }

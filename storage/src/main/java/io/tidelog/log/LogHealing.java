@@ -166,7 +166,7 @@ public final class LogHealing {
    */
   public void follow(OffsetRange copy, int leaderEpoch) throws IOException {
     if (awaitsEnd()) {
-      log.exclusively(() -> reach(copy, leaderEpoch));
+      log.state().exclusively(() -> reach(copy, leaderEpoch));
     }
     followStart(copy.start());
   }
@@ -189,7 +189,7 @@ public final class LogHealing {
       long from = log.view().end();
       EpochEntry lowest = new EpochEntry(Math.max(0, log.epochAt(from - 1)), from);
       log.extend(List.of(lowest, new EpochEntry(leaderEpoch, copy.end())), copy.end());
-      log.advanceHighWatermark(copy.end());
+      log.state().advanceHighWatermark(copy.end());
     }
     long end = log.view().end();
     if (copy.end() == end) {
@@ -313,7 +313,7 @@ public final class LogHealing {
    */
   public void beginLeading(int leaderEpoch) throws IOException {
     if (!awaited().isEmpty()) {
-      log.exclusively(() -> log.epochs().note(leaderEpoch, log.view().end()));
+      log.state().exclusively(() -> log.state().epochs().note(leaderEpoch, log.view().end()));
       beginLeading();
     }
   }
@@ -410,7 +410,7 @@ public final class LogHealing {
 
   /** Where the leader epoch of an offset ends, or the limit if that is lower. */
   public long endOfEpochAt(long offset, long limit) {
-    List<EpochEntry> epochs = log.epochs().between(offset, limit);
+    List<EpochEntry> epochs = log.state().epochs().between(offset, limit);
     return epochs.stream()
         .mapToLong(EpochEntry::startOffset)
         .filter(start -> start > offset)
@@ -540,7 +540,7 @@ public final class LogHealing {
 
   /** Whether compaction may have run on this log, or on one that it has copied. */
   public boolean mayHaveGaps() {
-    return log.settings().compacts() || log.surroundings().host().allowsGaps(log);
+    return log.state().mayHaveGaps();
   }
 
   /** A view in which the offsets below the given one are in sealed segments. */
@@ -548,7 +548,7 @@ public final class LogHealing {
     if (log.view().active().baseOffset() < offset) {
       log.rollIfNotEmpty();
     }
-    return log.openView();
+    return log.state().openView();
   }
 
   /**
@@ -556,7 +556,7 @@ public final class LogHealing {
    * checkpoint does not show that: it can be lost, and a follower copies compacted batches.
    */
   long compactedTo() throws IOException {
-    LogView view = log.openView();
+    LogView view = log.state().openView();
     Compacted known = compacted;
     if (known != null && known.view.hasRetiredSegment()) {
       known = null;

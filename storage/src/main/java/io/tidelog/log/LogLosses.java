@@ -20,10 +20,6 @@ public final class LogLosses {
   private final PartitionLog log;
   private final LostRanges lost;
 
-  private interface Change {
-    void run() throws IOException;
-  }
-
   LogLosses(PartitionLog log, LostRanges lost) {
     this.log = log;
     this.lost = lost;
@@ -105,13 +101,14 @@ public final class LogLosses {
   public List<OffsetRange> accept(List<OffsetRange> ranges) throws IOException {
     OffsetRanges accepted = all().intersect(ranges);
     if (!accepted.isEmpty()) {
-      log.exclusively(
-          () -> {
-            lost.accept(skippedNow().intersect(accepted));
-            lost.change(SideFile.REUSED, known -> known.minus(accepted));
-            lost.forgetRestartIn(accepted);
-            lost.change(SideFile.SKIPPED, known -> known.minus(accepted));
-          });
+      log.state()
+          .exclusively(
+              () -> {
+                lost.accept(skippedNow().intersect(accepted));
+                lost.change(SideFile.REUSED, known -> known.minus(accepted));
+                lost.forgetRestartIn(accepted);
+                lost.change(SideFile.SKIPPED, known -> known.minus(accepted));
+              });
     }
     return accepted;
   }
@@ -221,7 +218,7 @@ public final class LogLosses {
   }
 
   /** Reads and deletions go on if the record cannot be written. */
-  private void record(Change change) {
+  private void record(LogState.Change<IOException> change) {
     try {
       if (!log.isClosed()) {
         change.run();

@@ -100,17 +100,17 @@ public final class LogReplica extends Replication {
   public long becomeLeader(int leaderEpoch) {
     hasServed = true;
     long[] start = new long[1];
-    log.betweenAppends(
-        true,
-        () -> {
-          changeRole(Kind.LEADER, leaderEpoch);
-          start[0] = log.view().end();
-          if (!log.isClosed()) {
-            log.epochs().note(leaderEpoch, start[0]);
-            log.healing().beginLeading();
-            log.doubtTransactions();
-          }
-        });
+    log.state()
+        .betweenAppends(
+            () -> {
+              changeRole(Kind.LEADER, leaderEpoch);
+              start[0] = log.view().end();
+              if (!log.isClosed()) {
+                log.state().epochs().note(leaderEpoch, start[0]);
+                log.healing().beginLeading();
+                log.doubtTransactions();
+              }
+            });
     log.syncSoon();
     log.notifyListeners();
     return start[0];
@@ -122,14 +122,14 @@ public final class LogReplica extends Replication {
    * @throws FencedLogException the replica has led in this epoch or has seen a later one
    */
   public void becomeFollower(int leaderEpoch) {
-    log.betweenAppends(
-        true,
-        () -> {
-          changeRole(Kind.FOLLOWER, leaderEpoch);
-          if (!log.isClosed()) { // Drops an epoch in which it wrote nothing.
-            log.epochs().truncateTo(log.view().end(), log.view().start());
-          }
-        });
+    log.state()
+        .betweenAppends(
+            () -> {
+              changeRole(Kind.FOLLOWER, leaderEpoch);
+              if (!log.isClosed()) { // Drops an epoch in which it wrote nothing.
+                log.state().epochs().truncateTo(log.view().end(), log.view().start());
+              }
+            });
     log.notifyListeners();
   }
 
@@ -149,15 +149,15 @@ public final class LogReplica extends Replication {
 
   /** Takes the partition's current leader epoch, which no batch can exceed. */
   public void limitEpochs(int leaderEpoch) {
-    log.betweenAppends(
-        true,
-        () -> {
-          try {
-            batchEpochs.limitTo(leaderEpoch);
-          } catch (IOException e) {
-            around.host().noticed(log.topicPartition() + ": " + e.getMessage());
-          }
-        });
+    log.state()
+        .betweenAppends(
+            () -> {
+              try {
+                batchEpochs.limitTo(leaderEpoch);
+              } catch (IOException e) {
+                around.host().noticed(log.topicPartition() + ": " + e.getMessage());
+              }
+            });
   }
 
   @Override
@@ -172,13 +172,13 @@ public final class LogReplica extends Replication {
 
   /** Ends the role in a leader epoch. Has no effect if the replica is in a later one. */
   public void resign(int leaderEpoch) {
-    log.betweenAppends(
-        true,
-        () -> {
-          if (role.kind() != Kind.NONE && role.epoch() <= leaderEpoch) {
-            role = role.become(Kind.NONE, role.epoch(), log.view().highWatermark());
-          }
-        });
+    log.state()
+        .betweenAppends(
+            () -> {
+              if (role.kind() != Kind.NONE && role.epoch() <= leaderEpoch) {
+                role = role.become(Kind.NONE, role.epoch(), log.view().highWatermark());
+              }
+            });
     log.notifyListeners();
   }
 
@@ -215,7 +215,7 @@ public final class LogReplica extends Replication {
     }
     LogView seen = log.view();
     if (Math.min(offset, seen.end()) > seen.highWatermark()) {
-      log.betweenAppends(true, () -> raise(leaderEpoch, offset));
+      log.state().betweenAppends(() -> raise(leaderEpoch, offset));
       log.notifyListeners();
     }
   }
@@ -229,7 +229,7 @@ public final class LogReplica extends Replication {
       return;
     }
     if (deferredRaise.get() == null
-        && log.betweenAppends(false, () -> raise(leaderEpoch, offset))) {
+        && log.state().tryBetweenAppends(() -> raise(leaderEpoch, offset))) {
       log.notifyListeners();
     } else if (deferredRaise.getAndAccumulate(new Raise(leaderEpoch, offset), Raise::later)
         == null) {
@@ -239,7 +239,7 @@ public final class LogReplica extends Replication {
 
   private void raise(int leaderEpoch, long offset) {
     if (!log.isClosed() && role.kind() != Kind.NONE && role.epoch() == leaderEpoch) {
-      log.advanceHighWatermark(offset);
+      log.state().advanceHighWatermark(offset);
     }
   }
 
@@ -261,12 +261,12 @@ public final class LogReplica extends Replication {
   }
 
   private void raiseDeferred() {
-    log.betweenAppends(
-        true,
-        () -> {
-          Raise raise = deferredRaise.getAndSet(null);
-          raise(raise.leaderEpoch, raise.offset);
-        });
+    log.state()
+        .betweenAppends(
+            () -> {
+              Raise raise = deferredRaise.getAndSet(null);
+              raise(raise.leaderEpoch, raise.offset);
+            });
     log.notifyListeners();
   }
 
@@ -325,7 +325,7 @@ public final class LogReplica extends Replication {
 
   /** Whether a long change holds the log's lock, such as a move or a restore. */
   public boolean isBusy() {
-    return !log.betweenAppends(false, () -> {});
+    return !log.state().tryBetweenAppends(() -> {});
   }
 
   /**
@@ -366,7 +366,7 @@ public final class LogReplica extends Replication {
           } else if (lost == null || lost.start() >= offset) {
             log.truncate(offset);
           } else { // The lost offsets below it may be committed, so they stay on record.
-            List<EpochEntry> history = log.epochs().between(lost.start(), offset);
+            List<EpochEntry> history = log.state().epochs().between(lost.start(), offset);
             log.truncate(lost.start());
             log.extend(history, offset);
           }
@@ -397,21 +397,18 @@ public final class LogReplica extends Replication {
         leaderEpoch, () -> log.extend(List.of(new EpochEntry(epochOfRange, log.view().end())), to));
   }
 
-  private void asFollower(int leaderEpoch, PartitionLog.Change change) throws IOException {
-    try {
-      log.exclusively(
-          () -> {
-            requireRole(Kind.FOLLOWER, leaderEpoch);
-            isTruncating = true;
-            try {
-              change.run();
-            } finally {
-              isTruncating = false;
-            }
-          });
-    } finally {
-      log.notifyListeners();
-    }
+  private void asFollower(int leaderEpoch, LogState.Change<IOException> change) throws IOException {
+    log.state()
+        .exclusivelyAndNotify(
+            () -> {
+              requireRole(Kind.FOLLOWER, leaderEpoch);
+              isTruncating = true;
+              try {
+                change.run();
+              } finally {
+                isTruncating = false;
+              }
+            });
   }
 
   /**
@@ -433,24 +430,28 @@ public final class LogReplica extends Replication {
       }
       batches.add(batch);
     }
-    log.exclusively(
-        () -> {
-          requireElected(leaderEpoch, from);
-          log.epochs().truncateTo(from, log.view().start()); // An epoch in which it wrote nothing.
-          for (int next = 0; next < batches.size(); ) {
-            next = log.appendFetched(Kind.NONE, role.epoch(), batches, next);
-          }
-        });
+    log.state()
+        .exclusively(
+            () -> {
+              requireElected(leaderEpoch, from);
+              log.state()
+                  .epochs()
+                  .truncateTo(from, log.view().start()); // An epoch in which it wrote nothing.
+              for (int next = 0; next < batches.size(); ) {
+                next = log.appendFetched(Kind.NONE, role.epoch(), batches, next);
+              }
+            });
   }
 
   /** Truncates an elected replica that has no role yet, and whose log ends at {@code from}. */
   public void truncateAsElected(int leaderEpoch, long from, long to) throws IOException {
-    log.exclusively(
-        () -> {
-          requireElected(leaderEpoch, from);
-          log.losses().willReplaceFrom(to);
-          log.truncate(to);
-        });
+    log.state()
+        .exclusively(
+            () -> {
+              requireElected(leaderEpoch, from);
+              log.losses().willReplaceFrom(to);
+              log.truncate(to);
+            });
   }
 
   private void requireElected(int leaderEpoch, long end) throws LogChangedException {
@@ -469,19 +470,20 @@ public final class LogReplica extends Replication {
    * @throws LogChangedException the replica has had a role since
    */
   public void settleEnd(LogView seen, List<EpochEntry> history, long end) throws IOException {
-    log.exclusively(
-        () -> {
-          if (log.view().end() != seen.end()
-              || log.view().active() != seen.active()
-              || (role.kind() != Kind.NONE && !history.isEmpty())) {
-            throw new LogChangedException(
-                log.topicPartition() + " changed while its end was settled");
-          }
-          log.extend(history, end);
-          if (!history.isEmpty() && !log.healing().isEndUnknown()) {
-            log.inheritTail();
-          }
-          log.healing().closeEnd();
-        });
+    log.state()
+        .exclusively(
+            () -> {
+              if (log.view().end() != seen.end()
+                  || log.view().active() != seen.active()
+                  || (role.kind() != Kind.NONE && !history.isEmpty())) {
+                throw new LogChangedException(
+                    log.topicPartition() + " changed while its end was settled");
+              }
+              log.extend(history, end);
+              if (!history.isEmpty() && !log.healing().isEndUnknown()) {
+                log.inheritTail();
+              }
+              log.healing().closeEnd();
+            });
   }
 }

@@ -65,7 +65,7 @@ public final class LogRewrite {
    * @throws LogClosedException the log is closed or has failed
    */
   public void requireOpen() {
-    log.openView();
+    log.state().openView();
   }
 
   /** The log's settings for a new segment. */

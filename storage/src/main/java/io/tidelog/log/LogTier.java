@@ -82,7 +82,7 @@ public final class LogTier {
 
   /** The offset from which the leader epochs are known. */
   public long epochsBegin() {
-    return log.epochs().begin();
+    return log.state().epochs().begin();
   }
 
   /** The aborted transactions in the local segments that overlap a range of offsets. */
@@ -130,7 +130,7 @@ public final class LogTier {
         end,
         SegmentFiles.path(segment.directory(), end, SegmentFiles.SNAPSHOT),
         !segment.aborted().isEmpty(),
-        log.epochs().between(view.start(), end),
+        log.state().epochs().between(view.start(), end),
         () -> !segment.isRetired());
   }
 
@@ -174,25 +174,27 @@ public final class LogTier {
 
   /** Takes the leader epochs that this log has lost from a remote segment. */
   public void restoreEpochs(RemoteEnd remote) throws IOException {
-    log.exclusively(
-        () -> {
-          log.epochs().prepend(remote.epochs());
-          log.epochs().advanceTo(log.view().start());
-          log.epochs().save();
-        });
+    log.state()
+        .exclusively(
+            () -> {
+              log.state().epochs().prepend(remote.epochs());
+              log.state().epochs().advanceTo(log.view().start());
+              log.state().epochs().save();
+            });
   }
 
   /** Makes a replica restore the offsets between the remote log and its first segment. */
   public void restoreFrom(RemoteEnd remote, LogView seen) throws IOException {
-    log.exclusively(
-        () -> {
-          LogView now = log.view();
-          if (now.segment(0) == seen.segment(0)
-              && now.start() <= remote.offset()
-              && remote.offset() < now.localStart()) {
-            log.reachBackTo(remote);
-          }
-        });
+    log.state()
+        .exclusively(
+            () -> {
+              LogView now = log.view();
+              if (now.segment(0) == seen.segment(0)
+                  && now.start() <= remote.offset()
+                  && remote.offset() < now.localStart()) {
+                log.reachBackTo(remote);
+              }
+            });
   }
 
   /**
@@ -209,24 +211,25 @@ public final class LogTier {
       log.replica().becomeLeader(leaderEpoch);
     }
 
-    log.exclusively(
-        () -> {
-          if (log.isReplica()) {
-            log.replica().requireRole(Kind.LEADER, leaderEpoch);
-          }
-          List<EpochEntry> later =
-              keepsEpochs ? log.epochs().between(remote.offset(), end) : List.of();
-          long start = Math.min(log.view().start(), remote.offset());
-          log.restart(start, remote);
-          if (end > remote.offset()) {
-            log.extend(later, end);
-          }
-          log.epochs().note(leaderEpoch, end);
-          if (log.healing().isSole()) {
-            log.advanceHighWatermark(log.view().end());
-            log.healing().beginLeading();
-          }
-        });
+    log.state()
+        .exclusively(
+            () -> {
+              if (log.isReplica()) {
+                log.replica().requireRole(Kind.LEADER, leaderEpoch);
+              }
+              List<EpochEntry> later =
+                  keepsEpochs ? log.state().epochs().between(remote.offset(), end) : List.of();
+              long start = Math.min(log.view().start(), remote.offset());
+              log.restart(start, remote);
+              if (end > remote.offset()) {
+                log.extend(later, end);
+              }
+              log.state().epochs().note(leaderEpoch, end);
+              if (log.healing().isSole()) {
+                log.state().advanceHighWatermark(log.view().end());
+                log.healing().beginLeading();
+              }
+            });
     log.flush();
   }
 }

@@ -25,7 +25,7 @@ public final class OutOfService {
    */
   public PartitionLog because(IOException why, LogContents contents) throws IOException {
     PartitionLog log = new PartitionLog(identity, around, settings, contents);
-    log.abandon(new LogClosedException(why.getMessage(), why));
+    log.state().abandon(new LogClosedException(why.getMessage(), why));
     return log;
   }
 }

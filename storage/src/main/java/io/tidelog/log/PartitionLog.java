@@ -6,7 +6,6 @@ import io.tidelog.checkpoint.SideFile;
 import io.tidelog.checkpoint.TieredMarker;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
-import io.tidelog.disk.AppendLock;
 import io.tidelog.disk.DiskFullException;
 import io.tidelog.disk.Internal;
 import io.tidelog.disk.NonBlocking;
@@ -37,12 +36,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -64,40 +61,27 @@ public final class PartitionLog implements Appender {
   private static final long NO_PENDING_START = -1;
   private static final long TRUNCATION_SPACE_BYTES = 64 << 10;
 
-  /** Longer than another event loop holds the lock for an ordinary append. */
-  private static final long MAX_LOCK_WAIT_MICROS = 250;
-
   private final Identity identity;
   private final LogSurroundings around;
   private final LogHost host;
+  private final LogCallbacks callbacks;
+  private final LogState state;
+  private final ReentrantLock lock;
   private final LeaderEpochs epochs;
   private final LogProducers producers;
   private final Flusher flusher;
-  private final SegmentBudget segmentBudget = new SegmentBudget();
   private final RollRule rollRule;
   private final LogSyncs syncs;
-  private final SegmentDisposal disposal;
   private final AbortedCheck abortedCheck;
   private final AbortedTransactions aborts;
   private final LogReader reader;
   private final CachedData cached;
   private final TimeSearch.Memory scannedTimes = new TimeSearch.Memory();
-  private final ListenerSet<LogListener> listeners = new ListenerSet<>();
-
-  /** Held to flush, and to remove, replace or close segment files. Guards the flusher. */
-  private final ReentrantLock flushLock = new ReentrantLock();
-
-  /** Held to publish a view. Guards the producer state and the end of the active segment. */
-  private final ReentrantLock lock = new AppendLock();
 
   private final Replication replication;
   private final LostRanges lost;
   private final LogHealing healing;
   private final LogLosses losses;
-
-  private volatile LogSettings settings;
-  private volatile LogView view;
-  private volatile LogClosedException closed;
 
   /** A new log start offset that is being checkpointed and is not published yet. */
   private volatile long pendingStart = NO_PENDING_START;
@@ -121,9 +105,6 @@ public final class PartitionLog implements Appender {
 
   private volatile boolean hasInheritedTail;
   private volatile boolean preventsGaps;
-  private volatile Optional<IOException> flushFailure = Optional.empty();
-
-  private final AtomicBoolean isReleased = new AtomicBoolean();
 
   /**
    * Identifies a log.
@@ -147,21 +128,23 @@ public final class PartitionLog implements Appender {
         host.replicaHost()
             .<Replication>map(replicaHost -> new LogReplica(this, around, replicaHost))
             .orElseGet(Replication.SingleCopy::new);
-    this.settings = replication.effective(settings);
+    this.syncs = new LogSyncs(this, host);
+    this.callbacks = new LogCallbacks(this, host, new ListenerSet<>());
+    this.state =
+        new LogState(
+            identity.topicPartition, around, callbacks, syncs, replication, settings, contents);
+    this.lock = state.appendLock();
     this.inheritedEnd = contents.end();
     this.epochs = contents.epochs();
     this.producers = contents.producers();
-    this.flusher = new Flusher(around, contents);
-    this.rollRule = new RollRule(around.clock(), around.random(), segmentBudget);
-    this.syncs = new LogSyncs(this, host);
-    this.disposal = new SegmentDisposal(around.disk(), host::later, host::noticed);
+    this.flusher = state.flusher();
+    this.rollRule = new RollRule(around.clock(), around.random(), state.segmentBudget());
+
     this.cached = new CachedData(around.clock());
-    Segment[] segments = contents.segments().toArray(Segment[]::new);
-    this.view = viewOf(segments, contents.start(), contents.highWatermark(), contents.end());
     this.abortedCheck = new AbortedCheck(this, producers, host::repaired);
-    this.aborts = new AbortedTransactions(abortedCheck, view);
+    this.aborts = new AbortedTransactions(abortedCheck, view());
     this.reader = new LogReader(identity.topicPartition.toString(), aborts);
-    replication.checkEpochsIn(view);
+    replication.checkEpochsIn(view());
     healing.awaitEnd();
     rollRule.drawJitter(settings);
   }
@@ -178,22 +161,21 @@ public final class PartitionLog implements Appender {
 
   /** The partition's current directory. */
   public Path directory() {
-    return view.directory();
+    return view().directory();
   }
 
   /** The current offsets. */
   public LogView view() {
-    return view;
+    return state.view();
   }
 
   public LogSettings settings() {
-    return settings;
+    return state.settings();
   }
 
   /** Applies new settings to the next append, roll, retention run and flush. */
   public void apply(LogSettings next) {
-    producers.setTiered(next.isTiered());
-    settings = replication.effective(next);
+    state.apply(next);
     if (host.hasCopy(topicPartition(), next)) {
       lost.expectCopy();
     }
@@ -216,14 +198,14 @@ public final class PartitionLog implements Appender {
   /** The log start offset that a checkpoint must hold: the current one, or a pending newer one. */
   public long startToSave() {
     long pending = pendingStart; // Read first: it is cleared only after the view is published.
-    long start = pending == NO_PENDING_START ? view.start() : pending;
+    long start = pending == NO_PENDING_START ? view().start() : pending;
     // After a clean shutdown, the checkpoint must agree with the leader epochs.
     return isClosed() ? start : Math.max(start, plannedStart);
   }
 
   /** Read-only descriptions of the segments, by ascending base offset. The last one is active. */
   public List<SegmentInfo> segmentInfos() {
-    return view.segmentInfos();
+    return view().segmentInfos();
   }
 
   /**
@@ -234,31 +216,31 @@ public final class PartitionLog implements Appender {
    */
   @Deprecated
   public List<Segment> segments() {
-    return List.of(view.segments());
+    return List.of(view().segments());
   }
 
   /** The total size of the segments' {@code .log} files. */
   public long sizeBytes() {
-    return view.sizeBytes();
+    return view().sizeBytes();
   }
 
   public boolean isClosed() {
-    return closed != null;
+    return state.isClosed();
   }
 
   /** Notifies the listener of every later change of the offsets. Adding it again has no effect. */
   public void addListener(LogListener listener) {
-    listeners.add(listener);
+    callbacks.listeners().add(listener);
   }
 
   /** Removes the listener, if present. A change in progress may still notify it. */
   public void removeListener(LogListener listener) {
-    listeners.remove(listener);
+    callbacks.listeners().remove(listener);
   }
 
   /** Where a leader epoch ends in this log. */
   public EpochEnd endOfEpoch(int leaderEpoch) {
-    return epochs.endOf(leaderEpoch, view.end());
+    return epochs.endOf(leaderEpoch, view().end());
   }
 
   /**
@@ -281,119 +263,17 @@ public final class PartitionLog implements Appender {
   }
 
   /**
-   * The current view.
-   *
-   * @throws LogClosedException the log is closed or has failed
-   */
-  LogView openView() {
-    requireOpen();
-    return view;
-  }
-
-  /**
    * @throws LogClosedException the log is closed or has failed
    */
   @Internal
   public void requireOpen() {
-    if (closed != null) {
-      throw closed;
-    }
-  }
-
-  /** Publishes a view whose offsets have not decreased. Only truncation may lower them. */
-  private void publish(LogView next) {
-    LogView before = view;
-    BrokenInvariant.check(
-        before.highWatermark() <= next.highWatermark(),
-        "old high watermark <= new high watermark",
-        before.highWatermark(),
-        next.highWatermark());
-    BrokenInvariant.check(
-        before.end() <= next.end(), "old end offset <= new end offset", before.end(), next.end());
-    publishTruncated(next);
-  }
-
-  private void publishTruncated(LogView next) {
-    BrokenInvariant.check(
-        view.start() <= next.start(),
-        "old start offset <= new start offset",
-        view.start(),
-        next.start());
-    publishRestarted(next);
-  }
-
-  /** Every view passes here. Only a log that starts over may lower its start offset. */
-  private void publishRestarted(LogView next) {
-    BrokenInvariant.check(lock.isHeldByCurrentThread(), "a view is published under the log's lock");
-    BrokenInvariant.check(
-        plannedStart <= next.highWatermark(),
-        "planned start offset <= high watermark",
-        plannedStart,
-        next.highWatermark());
-    if (next.segmentCount() != view.segmentCount()) {
-      segmentBudget.recount(next);
-    }
-    if (!next.hasSegmentsOf(view)) {
-      replication.checkEpochsIn(next);
-    }
-    view = next;
-  }
-
-  private LogView viewOf(Segment[] segments, long start, long highWatermark, long end) {
-    return new LogView(
-        segments,
-        new LogView.Offsets(start, lastStableOffset(start, highWatermark), highWatermark, end),
-        segments[segments.length - 1].sizeBytes());
-  }
-
-  private long lastStableOffset(long start, long highWatermark) {
-    return Math.max(start, producers.states().stableBelow(highWatermark));
-  }
-
-  /** Work on files that runs under a lock. */
-  @FunctionalInterface
-  interface Change {
-    void run() throws IOException;
-  }
-
-  private static void holding(ReentrantLock held, Change change) throws IOException {
-    held.lock();
-    try {
-      change.run();
-    } finally {
-      held.unlock();
-    }
-  }
-
-  /** Runs a change while no other thread appends to, flushes or closes the log. */
-  void exclusively(Change change) throws IOException {
-    flushLock.lock();
-    lock.lock();
-    try {
-      requireOpen();
-      change.run();
-    } finally {
-      lock.unlock();
-      flushLock.unlock();
-    }
-  }
-
-  /** Runs a change while no other thread appends. */
-  void blockingAppends(Change change) throws IOException {
-    holding(lock, change);
-  }
-
-  /** Whether this thread holds the lock. */
-  boolean blocksAppends() {
-    return lock.isHeldByCurrentThread();
+    state.requireOpen();
   }
 
   /** Calls the listeners, for a change outside the log. */
   @Internal
   public void notifyListeners() {
-    for (LogListener listener : listeners.snapshot()) {
-      listener.moved(this);
-    }
+    state.notifyListeners();
   }
 
   // ---- Append
@@ -441,7 +321,7 @@ public final class PartitionLog implements Appender {
       notifyListeners(); // A failed roll may have closed it.
     }
     Appended appended = offer.outcome();
-    if (appended.lastOffset() < view.highWatermark()) {
+    if (appended.lastOffset() < view().highWatermark()) {
       notifyListeners();
     }
     return appended;
@@ -490,11 +370,11 @@ public final class PartitionLog implements Appender {
     }
     NonBlocking scope = NonBlocking.begin();
     try {
-      return closed == null
-          && settings.flushMessages() == Long.MAX_VALUE
-          && settings.flushMs() == Long.MAX_VALUE
-          && settings.coordinatorRules().packing().isEmpty()
-          && rollRule.isFarFromRoll(view, maxBytes, settings);
+      return !isClosed()
+          && settings().flushMessages() == Long.MAX_VALUE
+          && settings().flushMs() == Long.MAX_VALUE
+          && settings().coordinatorRules().packing().isEmpty()
+          && rollRule.isFarFromRoll(view(), maxBytes, settings());
     } catch (IOException | WouldBlockException leftToTheAppend) {
       return false;
     } finally {
@@ -509,7 +389,7 @@ public final class PartitionLog implements Appender {
       long nowMs = around.clock().millis();
       int from = 0;
       for (int i = 0; i < offers.length; i++) {
-        offers[i].validate(validation, settings, nowMs);
+        offers[i].validate(validation, settings(), nowMs);
         // The next validation would overwrite a batch that is in the validator's buffer.
         if (i == offers.length - 1 || offers[i].isInValidatorBuffer() || offers[i].isDeferred()) {
           write(offers, from, i + 1, mayBlock, nowMs);
@@ -531,9 +411,7 @@ public final class PartitionLog implements Appender {
     if (next == to) {
       return;
     }
-    if (mayBlock) {
-      lock.lock();
-    } else if (!tryLock()) {
+    if (!state.lockAppends(mayBlock)) {
       offers[next].reject(new WouldBlockException());
       return;
     }
@@ -543,7 +421,7 @@ public final class PartitionLog implements Appender {
         offers[next].reject(new WouldBlockException());
         return;
       }
-      cached.appending(view.end(), nowMs);
+      cached.appending(view().end(), nowMs);
       while (next < to) {
         int first = next;
         next = offers[first].isPending() ? writeRun(offers, first, to) : first + 1;
@@ -559,21 +437,12 @@ public final class PartitionLog implements Appender {
     }
   }
 
-  private boolean tryLock() {
-    try {
-      return lock.tryLock() || lock.tryLock(MAX_LOCK_WAIT_MICROS, TimeUnit.MICROSECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return false;
-    }
-  }
-
   private boolean wouldNeedFlush(Offer[] offers, int from, int to) {
-    long end = view.end();
+    long end = view().end();
     for (int i = from; i < to; i++) {
       end += offers[i].isPending() ? offers[i].batch().lastOffsetDelta() + 1L : 0;
     }
-    return flusher.isDueAt(end, settings);
+    return flusher.isDueAt(end, settings());
   }
 
   /**
@@ -588,10 +457,10 @@ public final class PartitionLog implements Appender {
       if (!admitOrRecall(head)) {
         return end;
       }
-      if (rollRule.isDue(view, head.batch(), settings)) {
+      if (rollRule.isDue(view(), head.batch(), settings())) {
         roll();
       }
-      head.assignOffsets(view.end());
+      head.assignOffsets(view().end());
       BatchRun run = end < limit ? new BatchRun(head.batch()) : null;
       for (; end < limit; end++) {
         Offer next = offers[end];
@@ -638,11 +507,11 @@ public final class PartitionLog implements Appender {
       if (healing.awaitsAfter(last) && healing.isLost(last)) {
         throw new FencedLogException(topicPartition() + " has lost the first copy of this batch");
       }
-      offer.accept(Appended.again(duplicate.get(), view.start()));
+      offer.accept(Appended.again(duplicate.get(), view().start()));
       return false;
     }
     if (offer.isFromClient()) {
-      host.takeRoom(view.directory(), offer.batch().sizeBytes());
+      host.takeRoom(view().directory(), offer.batch().sizeBytes());
     }
     return true;
   }
@@ -658,7 +527,7 @@ public final class PartitionLog implements Appender {
       } catch (ProducerStateException rejected) {
         boolean isRetry = offer.isFromClient() && producers.hasPassed(offer.batch());
         if (isRetry && producers.needsRecall(offer.batch())) {
-          producers.recallByScanning(offer.batch().producerId(), view, lock);
+          producers.recallByScanning(offer.batch().producerId(), view(), lock);
         } else if (isRetry && awaitsRestore()) {
           throw new FencedLogException(topicPartition() + " may have lost a copy of this batch");
         } else {
@@ -677,9 +546,9 @@ public final class PartitionLog implements Appender {
     return replication.leadsIn(offer.leaderEpoch())
         && offer.leaderEpoch() >= fencedBelowEpoch
         && !mustWaitForRestore(offer)
-        && rollRule.allowsAfter(run, view.active(), offer.batch(), settings)
+        && rollRule.allowsAfter(run, view().active(), offer.batch(), settings())
         && isNextInSequence(run, offer)
-        && host.takeKnownRoom(view.directory(), offer.batch().sizeBytes());
+        && host.takeKnownRoom(view().directory(), offer.batch().sizeBytes());
   }
 
   private boolean isNextInSequence(BatchRun run, Offer offer) {
@@ -698,7 +567,7 @@ public final class PartitionLog implements Appender {
    * @param run null for a last or only offer, which needs no gathering write
    */
   private void writeAndPublish(Offer[] offers, int from, int to, BatchRun run) throws IOException {
-    Segment active = view.active();
+    Segment active = view().active();
     try {
       if (run != null) {
         active.writeAhead(run.batches());
@@ -730,7 +599,7 @@ public final class PartitionLog implements Appender {
 
   /** Applies the last batch of the active segment to epochs and producers, and publishes it. */
   private Appended publishBatch(RecordBatch batch, String client) throws IOException {
-    LogView before = view;
+    LogView before = view();
     BrokenInvariant.check(
         batch.baseOffset() == before.end()
             || (batch.baseOffset() > before.end() && replication.kind() == Kind.FOLLOWER),
@@ -750,7 +619,7 @@ public final class PartitionLog implements Appender {
       try {
         before.active().aborted().append(aborted.get());
       } catch (IOException e) {
-        fail(e); // Without the entry, read_committed consumers would get the aborted records.
+        state.fail(e); // Without the entry, read_committed consumers would get the aborted records.
         throw e;
       }
     }
@@ -763,8 +632,8 @@ public final class PartitionLog implements Appender {
         !replication.isReplica() && !flusher.hasUnsyncedDecision()
             ? commitment().highWatermarkAfter(before.highWatermark(), end)
             : before.highWatermark();
-    long stable = lastStableOffset(before.start(), highWatermark);
-    publish(before.withEnd(end, before.active().sizeBytes(), highWatermark, stable));
+    long stable = state.lastStableOffset(before.start(), highWatermark);
+    state.publish(before.withEnd(end, before.active().sizeBytes(), highWatermark, stable));
     if (isDecision && replication.kind() == Kind.LEADER) {
       syncs.flushSoon(); // A follower asks for that after its whole response.
     }
@@ -782,7 +651,7 @@ public final class PartitionLog implements Appender {
       return;
     }
     try {
-      commitment().written(this, written);
+      callbacks.written(commitment(), written);
       if (mayBlock) { // Otherwise write() has found that these offers need no flush.
         flushIfDue();
       }
@@ -797,21 +666,21 @@ public final class PartitionLog implements Appender {
   }
 
   private Commitment commitment() {
-    return host.commitment(settings.durability());
+    return host.commitment(settings().durability());
   }
 
   /** Seals the active segment and starts a new one at the end offset. Requires the lock. */
   private void roll() throws IOException {
     NonBlocking.check();
-    LogView before = view;
+    LogView before = view();
     Segment sealed = before.active();
     saveEpochsForFirstRoll();
-    if (preventsGaps && (settings.compacts() || host.allowsGaps(this))) {
+    if (preventsGaps && state.mayHaveGaps()) {
       try {
         Flusher.orFail(sealed::syncLog);
         Flusher.orFail(() -> around.disk().syncDirectory(before.directory()));
       } catch (SyncFailedException e) {
-        fail(e);
+        state.fail(e);
         throw e;
       }
     }
@@ -824,8 +693,8 @@ public final class PartitionLog implements Appender {
       }
       // It would be empty, and only a roll lets a deletion free the last segment.
     }
-    publish(before.withActive(Segment.create(segmentSetting(directory()), before.end())));
-    rollRule.drawJitter(settings);
+    state.publish(before.withActive(state.createSegment(before.end())));
+    rollRule.drawJitter(settings());
     syncs.rolled(sealed.sizeBytes());
   }
 
@@ -841,7 +710,7 @@ public final class PartitionLog implements Appender {
   /** Nothing else would show that a replica's first segment is missing. */
   void saveEpochsForFirstRoll() throws IOException {
     try {
-      if (replication.isReplica() && view.segmentCount() == 1) {
+      if (replication.isReplica() && view().segmentCount() == 1) {
         epochs.save();
       }
     } catch (DiskFullException full) {
@@ -853,9 +722,9 @@ public final class PartitionLog implements Appender {
   @Internal
   public void rollIfNotEmpty() throws IOException {
     try {
-      exclusively(
+      state.exclusively(
           () -> {
-            if (view.active().sizeBytes() > 0) {
+            if (view().active().sizeBytes() > 0) {
               roll();
             }
           });
@@ -863,10 +732,6 @@ public final class PartitionLog implements Appender {
       notifyListeners();
       throw closedIt;
     }
-  }
-
-  private Segment.Setting segmentSetting(Path directory) {
-    return lost.watching(around.segmentSetting(directory, settings));
   }
 
   // ---- Read
@@ -920,20 +785,20 @@ public final class PartitionLog implements Appender {
    */
   @Internal
   public int load(LogSlice slice, long offset, int maxAheadBytes) {
-    return slice.sizeBytes() == 0 ? 0 : cached.load(view, slice, offset, maxAheadBytes);
+    return slice.sizeBytes() == 0 ? 0 : cached.load(view(), slice, offset, maxAheadBytes);
   }
 
   /** Whether a sequential reader with this slice will soon reach cold data. It never waits. */
   @Internal
   public boolean needsReadAhead(LogSlice slice, long offset, int maxAheadBytes) {
-    return slice.segment() != null && cached.needsReadAhead(view, slice, offset, maxAheadBytes);
+    return slice.segment() != null && cached.needsReadAhead(view(), slice, offset, maxAheadBytes);
   }
 
   /** Loads the data after a slice for a sequential reader, which does not wait for it. */
   @Internal
   public void readAhead(LogSlice slice, long offset, int maxAheadBytes, BooleanSupplier mustStop) {
     if (slice.segment() != null) {
-      cached.readAhead(view, slice, offset, maxAheadBytes, mustStop);
+      cached.readAhead(view(), slice, offset, maxAheadBytes, mustStop);
     }
   }
 
@@ -961,7 +826,7 @@ public final class PartitionLog implements Appender {
 
   private <T> T query(Query<T> query) throws IOException {
     while (true) {
-      T result = query.on(openView());
+      T result = query.on(state.openView());
       if (result != null) {
         return result;
       }
@@ -980,7 +845,7 @@ public final class PartitionLog implements Appender {
    * @throws ProducerStateException the producer epoch is stale
    */
   public Optional<TransactionGuard> guardTransaction(FirstBatch batch) {
-    return withProducers(states -> states.guard(batch, around.clock().millis()));
+    return state.withProducers(states -> states.guard(batch, around.clock().millis()));
   }
 
   /**
@@ -991,9 +856,7 @@ public final class PartitionLog implements Appender {
   @Internal
   public Optional<TransactionGuard> guardTransactionOf(
       String client, FirstBatch batch, boolean mayWait) {
-    if (mayWait) {
-      lock.lock();
-    } else if (!tryLock()) {
+    if (!state.lockAppends(mayWait)) {
       throw new WouldBlockException();
     }
     try {
@@ -1006,21 +869,17 @@ public final class PartitionLog implements Appender {
   /** See {@link ProducerStates#claim}. */
   @Internal
   public void claimProducer(long producerId, String client) {
-    withProducers(
-        states -> {
-          states.claim(producerId, client, around.clock().millis());
-          return null;
-        });
+    state.betweenAppends(() -> producers.states().claim(producerId, client, state.nowMs()));
   }
 
   /** A consistent snapshot of the state of all producers. */
   public List<ActiveProducer> activeProducers() {
-    return withProducers(ProducerStates::active);
+    return state.withProducers(ProducerStates::active);
   }
 
   /** The state of one producer. */
   public Optional<ActiveProducer> activeProducer(long producerId) {
-    return withProducers(states -> states.active(producerId));
+    return state.withProducers(states -> states.active(producerId));
   }
 
   /**
@@ -1030,8 +889,9 @@ public final class PartitionLog implements Appender {
   @Internal
   public void doubtTransactions() {
     Consumer<DoubtedTransaction> resolver = host.resolver().orElse(null);
-    withProducers(
-        states -> {
+    state.betweenAppends(
+        () -> {
+          ProducerStates states = producers.states();
           if (resolver != null
               && states.firstOpenTransaction().isPresent()
               && replication.kind() == Kind.LEADER) {
@@ -1042,7 +902,6 @@ public final class PartitionLog implements Appender {
                       this, lost, states.active(open.producerId()).orElseThrow()));
             }
           }
-          return null;
         });
   }
 
@@ -1052,12 +911,11 @@ public final class PartitionLog implements Appender {
    */
   @Internal
   public void syncDecisions(Decisions declared) {
-    betweenAppends(
-        true,
+    state.betweenAppends(
         () -> {
           decisions = Optional.of(declared);
           if (hasOwnDecisions() || hasMarkers()) {
-            flusher.decided(view.end()); // The last run may have been killed before its sync.
+            flusher.decided(view().end()); // The last run may have been killed before its sync.
           }
         });
   }
@@ -1069,7 +927,7 @@ public final class PartitionLog implements Appender {
 
   /** This elected replica now ends where another one did after a crash. */
   void inheritTail() {
-    inheritedEnd = view.end();
+    inheritedEnd = view().end();
     hasInheritedTail = true;
   }
 
@@ -1081,48 +939,36 @@ public final class PartitionLog implements Appender {
   /** Whether a transaction from before this startup is still open. */
   @Internal
   public boolean hasInheritedTransaction() {
-    return withProducers(ProducerStates::firstOpenTransaction).orElse(inheritedEnd) < inheritedEnd;
+    return state.withProducers(ProducerStates::firstOpenTransaction).orElse(inheritedEnd)
+        < inheritedEnd;
   }
 
   /** Whether a known producer has ended a transaction here. */
   boolean hasMarkers() {
-    return withProducers(
-        states -> states.all().stream().anyMatch(state -> state.coordinatorEpoch() >= 0));
+    return state.withProducers(
+        states -> states.all().stream().anyMatch(one -> one.coordinatorEpoch() >= 0));
   }
 
   /** See {@link ProducerStates#confirmOpen}. */
   void confirmOpen(long producerId, long start) {
-    betweenAppends(true, () -> producers.states().confirmOpen(producerId, start));
+    state.betweenAppends(() -> producers.states().confirmOpen(producerId, start));
   }
 
   /** Counts this log's producers against a shared limit until the log is closed; null ends that. */
   @Internal
   public void limitProducers(Limit limit) {
-    withProducers(
-        states -> {
-          states.limitTo(closed == null ? limit : null);
-          return null;
-        });
+    state.limitProducers(limit);
   }
 
   /** Like {@link #limitProducers}, for segments. */
   @Internal
   public void limitSegments(Limit limit) {
-    lock.lock();
-    try {
-      segmentBudget.limitTo(closed == null ? limit : null, view);
-    } finally {
-      lock.unlock();
-    }
+    state.limitSegments(limit);
   }
 
   /** Removes producers that have been idle for longer than producer.id.expiration.ms. */
   public void expireProducers() {
-    withProducers(
-        states -> {
-          states.removeExpired(producerCutoffMs());
-          return null;
-        });
+    state.betweenAppends(() -> producers.states().removeExpired(state.producerCutoffMs()));
   }
 
   /**
@@ -1135,7 +981,7 @@ public final class PartitionLog implements Appender {
   public Optional<EndTransactionMarker.Outcome> transactionOutcome(long producerId, long offset)
       throws IOException {
     boolean isOpen =
-        offset >= view.stable()
+        offset >= view().stable()
             && activeProducer(producerId)
                 .filter(producer -> producer.transactionStart().orElse(Long.MAX_VALUE) <= offset)
                 .isPresent();
@@ -1161,26 +1007,13 @@ public final class PartitionLog implements Appender {
 
   /** The last batch of each known producer, by producer id. */
   Map<Long, LastBatch> lastBatches() {
-    return withProducers(
+    return state.withProducers(
         states ->
             states.all().stream()
                 .collect(
                     Collectors.toMap(
                         ProducerState::producerId,
-                        state -> new LastBatch(state.lastOffset(), state.epoch()))));
-  }
-
-  private <T> T withProducers(Function<ProducerStates, T> function) {
-    lock.lock();
-    try {
-      return function.apply(producers.states());
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  private long producerCutoffMs() {
-    return settings.producerCutoffMs(around.clock().millis());
+                        one -> new LastBatch(one.lastOffset(), one.epoch()))));
   }
 
   // ---- Log start offset
@@ -1200,11 +1033,10 @@ public final class PartitionLog implements Appender {
    */
   @Internal
   public void planStart(long offset) {
-    if (offset > view.start()) {
-      betweenAppends(
-          true,
+    if (offset > view().start()) {
+      state.betweenAppends(
           () -> {
-            if (offset <= view.highWatermark()) {
+            if (offset <= view().highWatermark()) {
               plannedStart = Math.max(plannedStart, offset);
             }
           });
@@ -1214,7 +1046,7 @@ public final class PartitionLog implements Appender {
   /** Whether the log has yet to advance to an offset of {@link #planStart}. */
   @Internal
   public boolean hasPlannedStart() {
-    return plannedStart > view.start() && !isClosed();
+    return plannedStart > view().start() && !isClosed();
   }
 
   /**
@@ -1225,7 +1057,7 @@ public final class PartitionLog implements Appender {
   public void savePlannedStart() throws IOException {
     try {
       if (hasPlannedStart()) {
-        host.saveStart(this);
+        callbacks.saveStart();
       }
     } catch (DiskFullException full) {
       dropSegmentsBelow(plannedStart); // That frees the space for a retry.
@@ -1253,7 +1085,7 @@ public final class PartitionLog implements Appender {
   public void applyPlannedStart() throws IOException {
     savePlannedStart(); // Outside the lock, for which a flush may wait.
     if (hasPlannedStart()) {
-      holding(flushLock, () -> saveAndPublishStart(plannedStart));
+      state.betweenFlushes(() -> saveAndPublishStart(plannedStart));
       notifyListeners();
     }
   }
@@ -1280,7 +1112,7 @@ public final class PartitionLog implements Appender {
     applyPlannedStartSoon();
   }
 
-  private void orRetryStart(Change step) {
+  private void orRetryStart(LogState.Change<IOException> step) {
     try {
       step.run();
     } catch (LogClosedException closedMeanwhile) {
@@ -1294,12 +1126,21 @@ public final class PartitionLog implements Appender {
     }
   }
 
+  /** Call it before the high watermark is lowered. */
+  private void checkPlanIsBelow(long highWatermark) {
+    BrokenInvariant.check(
+        plannedStart <= highWatermark,
+        "planned start offset <= high watermark",
+        plannedStart,
+        highWatermark);
+  }
+
   private void withdrawPlannedStart() throws IOException {
     long planned = plannedStart;
     plannedStart = 0;
     try {
-      if (planned > view.start()) {
-        host.saveStart(this);
+      if (planned > view().start()) {
+        callbacks.saveStart();
       }
     } catch (IOException e) {
       plannedStart = planned;
@@ -1315,15 +1156,15 @@ public final class PartitionLog implements Appender {
    * @throws OffsetOutOfRangeException negative, or above the high watermark
    */
   public void advanceStart(long offset) throws IOException {
-    long before = view.start();
-    holding(flushLock, () -> saveAndPublishStart(offset));
-    if (view.start() != before) {
+    long before = view().start();
+    state.betweenFlushes(() -> saveAndPublishStart(offset));
+    if (view().start() != before) {
       notifyListeners();
     }
   }
 
   private void saveAndPublishStart(long offset) throws IOException {
-    LogView now = openView();
+    LogView now = state.openView();
     if (offset > now.highWatermark() || offset < 0) {
       throw outOfRange(offset, now.highWatermark());
     }
@@ -1344,39 +1185,41 @@ public final class PartitionLog implements Appender {
    * @return the number of deleted segments
    */
   public int dropSegmentsBelow(long offset) throws IOException {
+    int[] count = {0};
+    state.betweenFlushes(() -> count[0] = dropBelow(offset));
+    if (count[0] > 0) {
+      notifyListeners();
+    }
+    return count[0];
+  }
+
+  private int dropBelow(long offset) throws IOException {
+    requireOpen();
+    state.betweenAppends(() -> rollIfAllBelow(offset));
+    LogView now = view();
     int count = 0;
-    flushLock.lock();
+    while (count < now.segmentCount() - 1
+        && now.endOf(count) <= Math.min(offset, now.highWatermark())) {
+      count++;
+    }
     try {
-      requireOpen();
-      rollIfAllBelow(offset);
-      LogView now = view;
-      while (count < now.segmentCount() - 1
-          && now.endOf(count) <= Math.min(offset, now.highWatermark())) {
-        count++;
+      if (count > 0) {
+        dropOldest(now, count);
       }
-      if (count == 0) {
-        return 0;
-      }
-      dropOldest(now, count);
+      return count;
     } finally {
       pendingStart = NO_PENDING_START;
-      flushLock.unlock();
     }
-    notifyListeners();
-    return count;
   }
 
   private void rollIfAllBelow(long offset) throws IOException {
-    lock.lock();
     try {
-      LogView now = view;
+      LogView now = view();
       if (offset >= now.end() && now.active().sizeBytes() > 0 && now.highWatermark() == now.end()) {
         roll();
       }
     } catch (DiskFullException full) {
       // The sealed segments can still be deleted, which frees space.
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -1391,44 +1234,44 @@ public final class PartitionLog implements Appender {
       order = SegmentDisposal.Order.OLDEST_FIRST;
     }
     publishStart(start);
-    holding(
-        lock,
+    state.betweenAppends(
         () -> {
           producers.dropSnapshotsBelow(firstKept);
-          publish(view.withoutOldest(count));
+          state.publish(view().withoutOldest(count));
         });
-    disposal.setAside(now.segmentList().subList(0, count), order, settings.fileDeleteDelayMs());
+    state
+        .disposal()
+        .setAside(now.segmentList().subList(0, count), order, settings().fileDeleteDelayMs());
   }
 
   /** Comes before publishing, so that a start offset that anyone has seen survives a crash. */
   private void saveStart(long start) throws IOException {
     pendingStart = start;
-    host.saveStart(this);
+    callbacks.saveStart();
     epochs.saveFrom(start);
   }
 
   private void publishStart(long start) {
-    boolean advances = start > view.start();
-    lock.lock();
-    try {
-      OffsetRange lostRange = lost.restores() ? healing.rangeAfter(view.localStart()) : null;
-      publish(view.withStart(start));
-      epochs.advanceTo(start);
-      if (lostRange != null && lostRange.start() < start) {
-        // Their markers may be in the range, and will never be restored now.
-        producers.endTransactionsBelow(start);
-        advanceHighWatermark(view.highWatermark());
-      }
-    } finally {
-      lock.unlock();
-    }
+    boolean advances = start > view().start();
+    state.betweenAppends(
+        () -> {
+          OffsetRange lostRange = lost.restores() ? healing.rangeAfter(view().localStart()) : null;
+          state.publish(view().withStart(start));
+          epochs.advanceTo(start);
+          if (lostRange != null && lostRange.start() < start) {
+            // Their markers may be in the range, and will never be restored now.
+            producers.endTransactionsBelow(start);
+            state.advanceHighWatermark(view().highWatermark());
+          }
+        });
     if (advances) {
       losses.deletedBelow(start);
     }
   }
 
   private OffsetOutOfRangeException outOfRange(long offset, long bound) {
-    return new OffsetOutOfRangeException(topicPartition().toString(), offset, view.start(), bound);
+    return new OffsetOutOfRangeException(
+        topicPartition().toString(), offset, view().start(), bound);
   }
 
   // ---- Truncation
@@ -1441,19 +1284,15 @@ public final class PartitionLog implements Appender {
    * @throws OffsetOutOfRangeException below the start offset
    */
   public void truncateTo(long offset) throws IOException {
-    try {
-      exclusively(
-          () -> {
-            truncate(offset);
-            doubtTransactions();
-          });
-    } finally {
-      notifyListeners();
-    }
+    state.exclusivelyAndNotify(
+        () -> {
+          truncate(offset);
+          doubtTransactions();
+        });
   }
 
   void truncate(long offset) throws IOException {
-    LogView before = view;
+    LogView before = view();
     if (offset < before.localStart()) {
       throw outOfRange(offset, before.end());
     }
@@ -1467,12 +1306,14 @@ public final class PartitionLog implements Appender {
     LogView after = plan.view();
     withdrawPlannedStart();
     flusher.truncateTo(after.end(), after.active().baseOffset());
-    host.saveRecoveryPoint(this, 0);
-    host.cutting(this, after.end());
-    publishTruncated(after);
+    callbacks.lowerSavedRecoveryPoint();
+    callbacks.beforeTruncation(after.end());
+    checkPlanIsBelow(after.highWatermark());
+    state.publishTruncated(after);
     try {
-      publish(
-          viewOf(truncateFiles(before, after), after.start(), after.highWatermark(), after.end()));
+      state.publish(
+          state.viewOf(
+              truncateFiles(before, after), after.start(), after.highWatermark(), after.end()));
       if (plan.fileEnd() < after.end()) {
         roll(); // Offsets below the log start offset must not be assigned again.
       }
@@ -1482,7 +1323,7 @@ public final class PartitionLog implements Appender {
         replication.lowerSavedHighWatermark(); // The old one would cover the next appends.
       }
     } catch (IOException e) {
-      fail(e);
+      state.fail(e);
       throw e;
     }
   }
@@ -1494,15 +1335,19 @@ public final class PartitionLog implements Appender {
    * @return the remaining segments; the last one is reopened as the active segment
    */
   private Segment[] truncateFiles(LogView before, LogView after) throws IOException {
-    disposal.setAside(
-        List.of(Arrays.copyOfRange(before.segments(), after.segmentCount(), before.segmentCount())),
-        SegmentDisposal.Order.NEWEST_FIRST,
-        settings.fileDeleteDelayMs());
+    state
+        .disposal()
+        .setAside(
+            List.of(
+                Arrays.copyOfRange(before.segments(), after.segmentCount(), before.segmentCount())),
+            SegmentDisposal.Order.NEWEST_FIRST,
+            settings().fileDeleteDelayMs());
     Segment old = after.active();
     old.seal(); // Writes the index entries that are only in memory.
     old.retire();
     aborts.reopened(after.end());
-    Segment reopened = Segment.openActive(segmentSetting(before.directory()), old.baseOffset());
+    Segment reopened =
+        Segment.openActive(state.segmentSetting(before.directory()), old.baseOffset());
     try {
       reopened.truncateTo(after.publishedBytes(after.segmentCount() - 1));
       reopened.aborted().truncateTo(after.end());
@@ -1517,7 +1362,7 @@ public final class PartitionLog implements Appender {
       producers.restoreFromHeaders(
           List.of(remaining),
           new OffsetRange(after.localStart(), after.end()),
-          producerCutoffMs(),
+          state.producerCutoffMs(),
           host::repaired);
       around.disk().syncDirectory(before.directory());
       old.unpin();
@@ -1553,7 +1398,7 @@ public final class PartitionLog implements Appender {
    */
   @Internal
   public CommitStatus commitStatus(int leaderEpoch, long endOffset) {
-    long highWatermark = view.highWatermark();
+    long highWatermark = view().highWatermark();
     if (!(replication instanceof LogReplica replica)) {
       return highWatermark >= endOffset ? CommitStatus.COMMITTED : CommitStatus.PENDING;
     }
@@ -1564,61 +1409,35 @@ public final class PartitionLog implements Appender {
   /** How far this log counts as a copy: its end offset, or what it has synced if it must sync. */
   @Internal
   public long durableEnd() {
-    long end = view.end(); // Read first: a decision is noted before it is published.
-    return settings.durability() == Durability.FSYNC || flusher.hasUnsyncedDecision()
-        ? flusher.syncedEnd()
-        : end;
+    return state.durableEnd();
   }
 
   /** Whether the log has records that count only after a sync. */
   @Internal
   public boolean awaitsSync() {
-    long end = view.end(); // Read first, or a later append would count as unsynced.
+    long end = view().end(); // Read first, or a later append would count as unsynced.
     return durableEnd() < end;
   }
 
   void syncSoon() {
-    if (closed == null && awaitsSync()) {
+    if (!isClosed() && awaitsSync()) {
       syncs.flushSoon();
     }
   }
 
-  /**
-   * Runs a step while no other thread appends or publishes.
-   *
-   * @return false if it did not run, because it may not wait and the lock is held for long
-   */
-  boolean betweenAppends(boolean mayWait, Runnable step) {
-    if (mayWait) {
-      lock.lock();
-    } else if (!tryLock()) {
-      return false;
-    }
-    try {
-      step.run();
-      return true;
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  LeaderEpochs epochs() {
-    return epochs;
-  }
-
   /** Whether fetched batches need no roll and leave no gap, and the lock is free. */
   boolean canAppendAtOnce(List<RecordBatch> batches) throws IOException {
-    if (!tryLock()) {
+    if (!state.lockAppends(false)) {
       return false;
     }
     try {
       requireOpen();
-      long next = view.end();
+      long next = view().end();
       int bytes = 0;
       for (int i = 0; i < batches.size(); i++) {
         RecordBatch batch = batches.get(i);
         if (batch.baseOffset() != next
-            || !rollRule.allowsFetched(view.active(), batch, settings, bytes, i)) {
+            || !rollRule.allowsFetched(view().active(), batch, settings(), bytes, i)) {
           return false;
         }
         next = batch.nextOffset();
@@ -1634,33 +1453,33 @@ public final class PartitionLog implements Appender {
   int appendFetched(Kind role, int leaderEpoch, List<RecordBatch> batches, int first)
       throws IOException {
     RecordBatch head = batches.get(first);
-    if (view.segmentCount() == 1 && isRollDueFor(head)) {
+    if (view().segmentCount() == 1 && isRollDueFor(head)) {
       saveEpochsForFirstRoll(); // Outside the lock, which a change of role needs.
     }
     lock.lock();
     try {
       requireOpen();
       replication.requireRole(role, leaderEpoch);
-      if (rollRule.isDueForFetched(view, head, settings)) {
+      if (rollRule.isDueForFetched(view(), head, settings())) {
         roll();
       }
-      Segment active = view.active();
+      Segment active = view().active();
       int end = first;
       int bytes = 0;
       boolean hasGap = false;
-      long next = view.end();
+      long next = view().end();
       do {
         RecordBatch batch = batches.get(end++);
         hasGap |= batch.baseOffset() > next;
         next = batch.nextOffset();
         bytes += batch.sizeBytes();
       } while (end < batches.size()
-          && rollRule.allowsFetched(active, batches.get(end), settings, bytes, end - first));
+          && rollRule.allowsFetched(active, batches.get(end), settings(), bytes, end - first));
       if (hasGap) {
         replication.allowGaps();
       }
       if (!topicPartition().topic().startsWith("__")) { // Coordinators may use the reserve.
-        host.takeRoom(view.directory(), bytes);
+        host.takeRoom(view().directory(), bytes);
       }
       writeFetched(active, batches.subList(first, end));
       return end;
@@ -1673,14 +1492,14 @@ public final class PartitionLog implements Appender {
     lock.lock();
     try {
       requireOpen();
-      return !rollRule.allowsFetched(view.active(), fetched, settings, 0, 0);
+      return !rollRule.allowsFetched(view().active(), fetched, settings(), 0, 0);
     } finally {
       lock.unlock();
     }
   }
 
   private void writeFetched(Segment active, List<RecordBatch> run) throws IOException {
-    cached.appending(view.end(), around.clock().millis());
+    cached.appending(view().end(), around.clock().millis());
     try {
       active.writeAhead(FetchedBatches.bytes(run.get(0), run.get(run.size() - 1)));
       for (RecordBatch batch : run) {
@@ -1695,12 +1514,12 @@ public final class PartitionLog implements Appender {
 
   /** Starts a segment after a gap. Call it {@link #exclusively}. */
   void continueAt(long offset) throws IOException {
-    view.active().seal();
+    view().active().seal();
     producers.takeSnapshot(offset);
-    LogView next = view.withActive(Segment.create(segmentSetting(directory()), offset));
-    publish(next.withEnd(offset, 0, next.highWatermark(), next.stable()));
-    sync();
-    host.saveRecoveryPoint(this); // Otherwise recovery takes the gap for a lost write.
+    LogView next = view().withActive(state.createSegment(offset));
+    state.publish(next.withEnd(offset, 0, next.highWatermark(), next.stable()));
+    state.sync();
+    callbacks.saveRecoveryPoint(); // Otherwise recovery takes the gap for a lost write.
   }
 
   /** A truncation that fails halfway closes the log, so on a full disk it does not begin. */
@@ -1717,16 +1536,20 @@ public final class PartitionLog implements Appender {
 
   /** Like {@link #restart(long)}, with the offsets from {@code start} on in a remote store. */
   void restart(long start, LogTier.RemoteEnd remote) throws IOException {
-    LogView before = view;
+    LogView before = view();
     long offset = remote.offset();
     requireSpaceToFinish();
     withdrawPlannedStart();
     flusher.truncateTo(before.start(), 0);
-    host.saveRecoveryPoint(this);
-    host.cutting(this, Math.min(start, before.start()));
+    callbacks.saveRecoveryPoint();
+    callbacks.beforeTruncation(Math.min(start, before.start()));
     try {
-      disposal.setAside(
-          before.segmentList(), SegmentDisposal.Order.NEWEST_FIRST, settings.fileDeleteDelayMs());
+      state
+          .disposal()
+          .setAside(
+              before.segmentList(),
+              SegmentDisposal.Order.NEWEST_FIRST,
+              settings().fileDeleteDelayMs());
       producers.clear();
       epochs.truncateTo(0);
       epochs.save();
@@ -1734,9 +1557,9 @@ public final class PartitionLog implements Appender {
       healing.changed();
       around.disk().syncDirectory(before.directory());
       flusher.truncateTo(start, 0);
-      host.saveRecoveryPoint(this);
+      callbacks.saveRecoveryPoint();
       pendingStart = start;
-      host.saveStart(this);
+      callbacks.saveStart();
       if (remote.producers() != null) { // Durable before the segment that depends on them.
         producers.putSnapshot(offset, remote.producers());
         epochs.prepend(remote.epochs());
@@ -1746,20 +1569,24 @@ public final class PartitionLog implements Appender {
       if (start < offset) {
         tieredMarker().create();
       }
-      Segment empty = Segment.create(segmentSetting(before.directory()), offset);
+      Segment empty = state.createSegment(offset);
       if (remote.producers() != null) {
         producers.restore(
-            List.of(empty), new OffsetRange(offset, offset), producerCutoffMs(), host::repaired);
+            List.of(empty),
+            new OffsetRange(offset, offset),
+            state.producerCutoffMs(),
+            host::repaired);
       }
       aborts.reopened(offset);
-      publishRestarted(viewOf(new Segment[] {empty}, start, offset, offset));
+      checkPlanIsBelow(offset);
+      state.publishRestarted(state.viewOf(new Segment[] {empty}, start, offset, offset));
       empty.syncLog();
       around.disk().syncDirectory(before.directory());
-      flusher.restarted(view);
+      flusher.restarted(view());
       doubtTransactions();
       replication.lowerSavedHighWatermark();
     } catch (IOException e) {
-      fail(e);
+      state.fail(e);
       throw e;
     } finally {
       pendingStart = NO_PENDING_START;
@@ -1794,33 +1621,40 @@ public final class PartitionLog implements Appender {
 
   /** Deletes the sealed segments that end at or below an offset, and keeps the log start offset. */
   int offloadBelow(long offset, LogView seen) throws IOException {
-    int count = 0;
-    flushLock.lock();
-    try {
-      LogView now = openView();
-      while (count < Math.min(now.segmentCount(), seen.segmentCount()) - 1
-          && now.segment(count) == seen.segment(count)
-          && now.endOf(count) <= Math.min(offset, now.stable())) {
-        count++;
-      }
-      if (count == 0) {
-        return 0;
-      }
-      long firstKept = now.segment(count).baseOffset();
-      if (recoveryPoint() < firstKept) {
-        sync(); // Recovery could not rebuild the epochs and the snapshot without these segments.
-      }
-      completeSnapshot(now, count - 1);
-      tieredMarker().create();
-      int dropped = count;
-      holding(lock, () -> publish(view.withoutOldest(dropped)));
-      // No checkpoint has the local start offset, so a crash must leave no gap.
-      disposal.setAside(now.segmentList().subList(0, count), SegmentDisposal.Order.OLDEST_FIRST, 0);
-      holding(lock, () -> producers.dropSnapshotsBelow(firstKept));
-    } finally {
-      flushLock.unlock();
+    int[] count = {0};
+    state.betweenFlushes(() -> count[0] = deleteUnchangedBelow(offset, seen));
+    if (count[0] > 0) {
+      notifyListeners();
     }
-    notifyListeners();
+    return count[0];
+  }
+
+  private int deleteUnchangedBelow(long offset, LogView seen) throws IOException {
+    int count = 0;
+    LogView now = state.openView();
+    while (count < Math.min(now.segmentCount(), seen.segmentCount()) - 1
+        && now.segment(count) == seen.segment(count)
+        && now.endOf(count) <= Math.min(offset, now.stable())) {
+      count++;
+    }
+    if (count == 0) {
+      return 0;
+    }
+    long firstKept = now.segment(count).baseOffset();
+    if (recoveryPoint() < firstKept) {
+      state
+          .sync(); // Recovery could not rebuild the epochs and the snapshot without these segments.
+    }
+    completeSnapshot(now, count - 1);
+    tieredMarker().create();
+    int dropped = count;
+    state.betweenAppends(() -> state.publish(view().withoutOldest(dropped)));
+    // No checkpoint has the local start offset, so a crash must leave no gap.
+    state
+        .disposal()
+        .setAside(now.segmentList().subList(0, count), SegmentDisposal.Order.OLDEST_FIRST, 0);
+    state.betweenAppends(() -> producers.dropSnapshotsBelow(firstKept));
+
     return count;
   }
 
@@ -1835,7 +1669,7 @@ public final class PartitionLog implements Appender {
     long end = at.endOf(index);
     if (!producers.hasValidSnapshot(end)) {
       LogProducers then = producersBefore(at, index + 1);
-      exclusively(
+      state.exclusively(
           () -> {
             if (at.hasRetiredSegment()) {
               throw SegmentPatch.changed(this);
@@ -1851,16 +1685,16 @@ public final class PartitionLog implements Appender {
    * #exclusively}.
    */
   void reachBackTo(LogTier.RemoteEnd remote) throws IOException {
-    LogView before = view;
+    LogView before = view();
     lost.addMissing(remote.offset(), before.localStart());
     if (remote.producers() != null) {
       producers.putSnapshot(remote.offset(), remote.producers());
     }
-    Segment empty = Segment.create(segmentSetting(directory()), remote.offset());
+    Segment empty = state.createSegment(remote.offset());
     empty.seal();
     List<Segment> segments = new ArrayList<>(before.segmentList());
     segments.add(0, empty);
-    publish(before.withSegments(segments.toArray(Segment[]::new)));
+    state.publish(before.withSegments(segments.toArray(Segment[]::new)));
     healing.changed();
   }
 
@@ -1872,7 +1706,7 @@ public final class PartitionLog implements Appender {
    */
   @Internal
   public List<OffsetRange> lostRanges() {
-    return lost.all(view);
+    return lost.all(view());
   }
 
   @Internal
@@ -1888,7 +1722,7 @@ public final class PartitionLog implements Appender {
   /** Whether some of the lost ranges are missing, as opposed to corrupt. */
   @Internal
   public boolean hasMissingOffsets() {
-    LogView now = view;
+    LogView now = view();
     return healing.hasMissingIn(new OffsetRange(now.localStart(), now.end()));
   }
 
@@ -1910,15 +1744,16 @@ public final class PartitionLog implements Appender {
   /** Whether an offset is in a missing range. */
   @Internal
   public boolean isMissing(long offset) {
-    return offset >= view.localStart() && healing.hasMissingIn(new OffsetRange(offset, offset + 1));
+    return offset >= view().localStart()
+        && healing.hasMissingIn(new OffsetRange(offset, offset + 1));
   }
 
   /**
    * Sets the leader epochs from the first entry on, and records the offsets up to one as missing.
    */
   void extend(List<EpochEntry> history, long to) throws IOException {
-    if (to > view.end()) {
-      lost.willMiss(view.end(), to);
+    if (to > view().end()) {
+      lost.willMiss(view().end(), to);
     }
     if (!history.isEmpty()) {
       epochs.truncateTo(history.get(0).startOffset());
@@ -1927,16 +1762,16 @@ public final class PartitionLog implements Appender {
     if (!history.isEmpty() || isMissing(to - 1)) {
       epochs.save(); // No batch shows the epochs of missing offsets.
     }
-    if (to > view.end()) {
-      Segment last = view.active();
+    if (to > view().end()) {
+      Segment last = view().active();
       boolean splitsRange = last.sizeBytes() == 0 && isMissing(last.baseOffset() - 1);
       continueAt(to);
       if (splitsRange) { // A batch of another replica may span its base offset.
-        List<Segment> segments = new ArrayList<>(view.segmentList());
+        List<Segment> segments = new ArrayList<>(view().segmentList());
         segments.remove(last);
-        publish(view.withSegments(segments.toArray(Segment[]::new)));
+        state.publish(view().withSegments(segments.toArray(Segment[]::new)));
         producers.dropSnapshotsAt(List.of(last.baseOffset()));
-        disposal.setAside(List.of(last), SegmentDisposal.Order.OLDEST_FIRST, 0);
+        state.disposal().setAside(List.of(last), SegmentDisposal.Order.OLDEST_FIRST, 0);
       }
     }
   }
@@ -1956,13 +1791,13 @@ public final class PartitionLog implements Appender {
 
   /** See {@link LogProducers#hasMissed}. */
   boolean hasMissed(ProducerState producer, OffsetRange range) throws IOException {
-    lock.lock();
-    try {
-      return producers.hasMissed(
-          producer, view.endOf(view.floor(range.end() - 1)), healing.hasMissingIn(range));
-    } finally {
-      lock.unlock();
-    }
+    boolean[] hasMissed = {false};
+    state.betweenAppends(
+        () -> {
+          long end = view().endOf(view().floor(range.end() - 1));
+          hasMissed[0] = producers.hasMissed(producer, end, healing.hasMissingIn(range));
+        });
+    return hasMissed[0];
   }
 
   /**
@@ -1971,43 +1806,40 @@ public final class PartitionLog implements Appender {
    */
   void completeRestore(RangeRestore.Outcome outcome) throws IOException {
     OffsetRange replaced = outcome.replaced();
-    try {
-      exclusively(
-          () -> {
-            if (!outcome.patches().stream().allMatch(patch -> patch.isCurrent(view))) {
-              throw SegmentPatch.changed(this);
-            }
-            sync();
-            host.saveRecoveryPoint(this); // Recovery must not truncate at the rest of the range.
-            if (settings.compacts()) {
-              replication.allowGaps();
-            }
-            host.cutting(this, replaced.start()); // The restored records are not compacted.
-            lost.willMiss(replaced.start(), replaced.end());
-            try {
-              install(outcome);
-            } catch (IOException e) {
-              fail(e);
-              throw e;
-            }
-          });
-    } finally {
-      notifyListeners();
-    }
+    state.exclusivelyAndNotify(
+        () -> {
+          if (!outcome.patches().stream().allMatch(patch -> patch.isCurrent(view()))) {
+            throw SegmentPatch.changed(this);
+          }
+          state.sync();
+          callbacks.saveRecoveryPoint(); // Recovery must not truncate at the rest of the range.
+          if (settings().compacts()) {
+            replication.allowGaps();
+          }
+          callbacks.beforeTruncation(replaced.start()); // The restored records are not compacted.
+          lost.willMiss(replaced.start(), replaced.end());
+          try {
+            install(outcome);
+          } catch (IOException e) {
+            state.fail(e);
+            throw e;
+          }
+        });
   }
 
   private void install(RangeRestore.Outcome outcome) throws IOException {
     for (SegmentPatch patch : outcome.patches()) {
       if (patch.hasFile()) {
         Segment old = patch.segment();
-        List<Segment> segments = new ArrayList<>(view.segmentList());
-        int index = view.floor(old.baseOffset());
-        segments.add(index + 1, patch.install(segmentSetting(directory()), outcome.keepsAborts()));
+        List<Segment> segments = new ArrayList<>(view().segmentList());
+        int index = view().floor(old.baseOffset());
+        segments.add(
+            index + 1, patch.install(state.segmentSetting(directory()), outcome.keepsAborts()));
         if (old.isRetired()) {
           segments.remove(index);
         }
-        aborts.reopened(view.end());
-        publish(view.withSegments(segments.toArray(Segment[]::new)));
+        aborts.reopened(view().end());
+        state.publish(view().withSegments(segments.toArray(Segment[]::new)));
         if (old.isRetired()) {
           old.unpin();
         }
@@ -2016,7 +1848,7 @@ public final class PartitionLog implements Appender {
     OffsetRange replaced = outcome.replaced();
     if (!outcome.epochs().isEmpty()) {
       epochs.replace(outcome.epochs(), replaced.end());
-      epochs.advanceTo(view.start()); // It may have moved during the restore.
+      epochs.advanceTo(view().start()); // It may have moved during the restore.
       epochs.save();
     }
     List<OffsetRange> left = lostRanges();
@@ -2025,8 +1857,13 @@ public final class PartitionLog implements Appender {
     }
     long restoredTo = outcome.restored().get(outcome.restored().size() - 1).end();
     producers.rebuildFrom(
-        view, view.floor(replaced.start()), restoredTo, left, producerCutoffMs(), host::repaired);
-    advanceHighWatermark(view.highWatermark()); // The last stable offset may have changed.
+        view(),
+        view().floor(replaced.start()),
+        restoredTo,
+        left,
+        state.producerCutoffMs(),
+        host::repaired);
+    state.advanceHighWatermark(view().highWatermark()); // The last stable offset may have changed.
     healing.restored();
     doubtTransactions();
     for (OffsetRange range : outcome.restored()) {
@@ -2051,12 +1888,22 @@ public final class PartitionLog implements Appender {
    */
   void replaceSegments(List<Segment> range, int count, SegmentDraft draft, long restores)
       throws IOException {
+    try {
+      state.betweenFlushes(() -> swapIn(range, count, draft, restores));
+    } finally {
+      if (isClosed()) {
+        notifyListeners();
+      }
+    }
+  }
+
+  private void swapIn(List<Segment> range, int count, SegmentDraft draft, long restores)
+      throws IOException {
     SegmentSwap swap = draft.swap();
     List<Segment> old = List.copyOf(range.subList(0, count));
     List<Segment> pinned = new ArrayList<>();
-    flushLock.lock();
     try {
-      LogView now = openView();
+      LogView now = state.openView();
       int rangeEnd = indexOfRange(now, range) + range.size();
       // CompactedCopy#dependsOn needs it after a crash.
       replication.saveHighWatermark(now.segment(rangeEnd).baseOffset());
@@ -2071,19 +1918,12 @@ public final class PartitionLog implements Appender {
         }
         pinned.add(segment);
       }
-      long next = view.segment(indexOfRange(view, range) + count).baseOffset();
+      long next = view().segment(indexOfRange(view(), range) + count).baseOffset();
       lost.change(SideFile.SEGMENTS, known -> known.minus(swap.baseOffset() + 1, next));
       commitSwap(swap);
       completeSwap(range, old, draft);
     } finally {
-      try {
-        unpin(pinned);
-      } finally {
-        flushLock.unlock();
-      }
-      if (isClosed()) {
-        notifyListeners();
-      }
+      unpin(pinned);
     }
   }
 
@@ -2107,7 +1947,7 @@ public final class PartitionLog implements Appender {
         swap.undo();
       } catch (IOException alsoFailed) {
         e.addSuppressed(alsoFailed);
-        fail(e);
+        state.fail(e);
       }
       throw e;
     }
@@ -2119,19 +1959,21 @@ public final class PartitionLog implements Appender {
     try {
       swap.sync();
       old.forEach(Segment::retire);
-      disposal.setAside(old, SegmentDisposal.Order.OLDEST_FIRST, settings.fileDeleteDelayMs());
+      state
+          .disposal()
+          .setAside(old, SegmentDisposal.Order.OLDEST_FIRST, settings().fileDeleteDelayMs());
       swap.finish();
-      Segment replacement = draft.open(segmentSetting(directory()));
+      Segment replacement = draft.open(state.segmentSetting(directory()));
       try {
-        exclusively(
+        state.exclusively(
             () -> {
-              int first = indexOfRange(view, range);
-              List<Segment> segments = new ArrayList<>(List.of(view.segments()));
+              int first = indexOfRange(view(), range);
+              List<Segment> segments = new ArrayList<>(List.of(view().segments()));
               segments.subList(first, first + old.size()).clear();
               segments.add(first, replacement);
-              LogView next = view.withSegments(segments.toArray(Segment[]::new));
+              LogView next = view().withSegments(segments.toArray(Segment[]::new));
               aborts.compacted(next);
-              publish(next);
+              state.publish(next);
               producers.dropSnapshotsAt(old.stream().skip(1).map(Segment::baseOffset).toList());
             });
       } catch (IOException | LogClosedException e) {
@@ -2139,7 +1981,7 @@ public final class PartitionLog implements Appender {
         throw e;
       }
     } catch (IOException e) {
-      fail(e);
+      state.fail(e);
       throw e;
     }
   }
@@ -2163,34 +2005,30 @@ public final class PartitionLog implements Appender {
 
   /** Completes the copy in a directory and continues the log there. */
   void moveTo(Path copy, Destination destination) throws IOException {
-    try {
-      exclusively(
-          () -> {
-            if (hasMissingOffsets()) {
-              throw new IOException(topicPartition() + " has missing offsets to restore first");
-            }
-            commitSynced(sync());
-            rollIfNotEmpty();
-            epochs.save();
-            epochs.copyTo(new LeaderEpochCheckpoint(around.disk(), copy));
-            if (view.start() < view.localStart()) {
-              new TieredMarker(around.disk(), copy).create();
-            }
-            destination.prepare(view);
-            switchTo(destination);
-          });
-    } finally {
-      notifyListeners();
-    }
+    state.exclusivelyAndNotify(
+        () -> {
+          if (hasMissingOffsets()) {
+            throw new IOException(topicPartition() + " has missing offsets to restore first");
+          }
+          state.syncAndCommit();
+          rollIfNotEmpty();
+          epochs.save();
+          epochs.copyTo(new LeaderEpochCheckpoint(around.disk(), copy));
+          if (view().start() < view().localStart()) {
+            new TieredMarker(around.disk(), copy).create();
+          }
+          destination.prepare(view());
+          switchTo(destination);
+        });
   }
 
   private void switchTo(Destination destination) throws IOException {
-    LogView before = view;
+    LogView before = view();
     List<Segment> old = List.of(before.segments());
     old.forEach(Segment::retire);
     try {
       Path directory = destination.activate();
-      Segment.Setting setting = segmentSetting(directory);
+      Segment.Setting setting = state.segmentSetting(directory);
       Segment[] segments = new Segment[old.size()];
       for (int i = 0; i < segments.length - 1; i++) {
         segments[i] = Segment.open(setting, old.get(i).baseOffset());
@@ -2202,13 +2040,13 @@ public final class PartitionLog implements Appender {
       flusher.moved(after);
       aborts.reopened(after.end());
       lost.moveTo(directory);
-      publish(after);
+      state.publish(after);
       losses.recheck();
     } catch (IOException e) {
-      fail(e);
+      state.fail(e);
       throw e;
     } catch (RuntimeException e) {
-      fail(new IOException(e));
+      state.fail(new IOException(e));
       throw e;
     }
     unpin(old);
@@ -2224,84 +2062,35 @@ public final class PartitionLog implements Appender {
 
   /** Whether most appends are synced, so that a flush has little to write. */
   boolean syncsFrequently() {
-    return settings.durability() == Durability.FSYNC || hasOwnDecisions();
+    return settings().durability() == Durability.FSYNC || hasOwnDecisions();
   }
 
   /** Whether flush.messages or flush.ms require a flush. */
   @Internal
   public boolean isFlushDue() {
-    return flusher.isDue(view, settings);
+    return flusher.isDue(view(), settings());
   }
 
   /** Makes all appends so far durable and advances the recovery point. Does not block appends. */
   public void flush() throws IOException {
-    try {
-      sync();
-    } finally {
-      if (isClosed()) {
-        notifyListeners();
-      }
-    }
+    state.flush();
   }
 
   /** Flushes if flush.messages or flush.ms require it. */
   public void flushIfDue() throws IOException {
-    if (isFlushDue()) {
-      flush();
-    }
-  }
-
-  /** Flushes and returns the offset below which records are durable. A failed fsync is fatal. */
-  private long sync() throws IOException {
-    flushLock.lock();
-    try {
-      LogView flushed = openView();
-      long end = syncs.trackFlush(() -> flusher.flush(flushed));
-      if (healing.hasCopy() && healing.mayHaveGaps()) {
-        lost.hasSegments(flushed);
-      }
-      flushFailure = Optional.empty();
-      return end;
-    } catch (SyncFailedException e) {
-      fail(e);
-      throw e;
-    } catch (IOException e) {
-      flushFailure = Optional.of(e);
-      throw e;
-    } finally {
-      flushLock.unlock();
-    }
+    state.flushIfDue();
   }
 
   /** Why the last flush failed, if acknowledgements wait for its retry. */
   @Internal
   public Optional<IOException> blockingFlushFailure() {
-    return awaitsSync() ? flushFailure : Optional.empty();
+    return awaitsSync() ? state.flushFailure() : Optional.empty();
   }
 
   /** Flushes, and on a single node advances the high watermark. The caller notifies. */
   @Internal
   public void syncAndCommit() throws IOException {
-    commitSynced(sync());
-  }
-
-  /** On a single node, what is durable is committed. */
-  private void commitSynced(long offset) {
-    if (!replication.isReplica()) {
-      // Under the lock, because an append that has seen an unsynced decision may be in progress.
-      betweenAppends(true, () -> advanceHighWatermark(Math.max(offset, durableEnd())));
-    }
-  }
-
-  void advanceHighWatermark(long offset) {
-    lock.lock();
-    try {
-      LogView before = view;
-      long next = Math.max(before.highWatermark(), Math.min(offset, before.end()));
-      publish(before.withHighWatermark(next, lastStableOffset(before.start(), next)));
-    } finally {
-      lock.unlock();
-    }
+    state.syncAndCommit();
   }
 
   // ---- Close
@@ -2313,115 +2102,20 @@ public final class PartitionLog implements Appender {
    * @throws IOException if the disk fails now or has failed before
    */
   public void close() throws IOException {
-    holding(
-        flushLock,
-        () -> {
-          markClosedForShutdown();
-          if (!isReleased.get()) {
-            finalFlush();
-            release();
-          }
-        });
-    notifyListeners();
-  }
-
-  /** Closes the log to its users, and runs a step ahead of {@link #close} unless it has failed. */
-  void beforeFinalFlush(FinalFlush.Step step) throws IOException {
-    holding(
-        flushLock,
-        () -> {
-          markClosedForShutdown();
-          if (!isReleased.get() && closed.getCause() == null) {
-            closeIfSyncFails(() -> step.run(flusher, view));
-          }
-        });
-  }
-
-  private void markClosedForShutdown() {
-    if (closed == null) {
-      markClosed(new LogClosedException(topicPartition() + " is closed", null));
-    }
-  }
-
-  private void finalFlush() throws IOException {
-    if (closed.getCause() instanceof IOException cause) {
-      throw new IOException(closed.getMessage(), cause);
-    }
-    closeIfSyncFails(
-        () -> {
-          flusher.finish(view, this::commitSynced);
-          lost.keepCrashEnd(view.stable());
-        });
-  }
-
-  /** A second attempt could succeed although the pages are lost. */
-  private void closeIfSyncFails(Change finalSyncs) throws IOException {
-    try {
-      finalSyncs.run();
-    } catch (SyncFailedException e) {
-      closed = new LogClosedException(closed.getMessage() + "; its final flush failed", e);
-      throw e;
-    }
+    state.close();
   }
 
   /** Takes the log offline without flushing it. */
   public void abandon() throws IOException {
-    abandon(new LogClosedException(topicPartition() + " is offline", null));
+    state.abandon(new LogClosedException(topicPartition() + " is offline", null));
   }
 
-  /** Like {@link #abandon()}; later calls throw the given exception. */
-  void abandon(LogClosedException reason) throws IOException {
-    // A deletion runs on the thread that applies all metadata, and a large flush takes seconds.
-    if (flusher.isSyncingRecords() && markClosed(reason) && flusher.abandonRecordSync()) {
-      release();
-    } else {
-      holding(
-          flushLock,
-          () -> {
-            markClosed(reason);
-            release();
-          });
-    }
-    notifyListeners();
-  }
-
-  private void release() throws IOException {
-    if (!isReleased.getAndSet(true)) {
-      limitProducers(null);
-      limitSegments(null);
-      for (Segment segment : view.segments()) {
-        segment.retire();
-        segment.unpin();
-      }
-    }
-  }
-
-  /** The state on disk is unknown, so nothing may be written until recovery has run. */
-  private void fail(IOException cause) {
-    LogClosedException reason =
-        new LogClosedException(
-            topicPartition() + " is closed after a disk failure: " + cause.getMessage(), cause);
-    if (markClosed(reason)) {
-      host.noticed(reason.getMessage());
-    }
-  }
-
-  /** Rejects all later operations. Keeps the first reason, and returns whether this is it. */
-  private boolean markClosed(LogClosedException reason) {
-    lock.lock();
-    try {
-      if (closed != null) {
-        return false;
-      }
-      closed = reason;
-      return true;
-    } finally {
-      lock.unlock();
-    }
+  LogState state() {
+    return state;
   }
 
   @Override
   public String toString() {
-    return topicPartition() + " (" + view + ")";
+    return topicPartition() + " (" + view() + ")";
   }
 }

@@ -124,7 +124,7 @@ public final class Relocation implements Closeable {
    * @throws IOException if the copy fails; the log stays where it is
    */
   public boolean copyPiece() throws IOException {
-    log.openView();
+    log.state().openView();
     if (current == null && !beginNext()) {
       return isSmall(log.view().active());
     }

@@ -81,7 +81,9 @@ class ScansBlockNobodyTest {
     try (Lab lab = Lab.open(disk, DATA, Map.of()).harmed()) {
       PartitionLog log = lab.orders();
       assertThatThrownBy(
-              () -> log.exclusively(() -> ProducerSearch.before(log.view(), 7, 100, 1, 1_000)))
+              () ->
+                  log.state()
+                      .exclusively(() -> ProducerSearch.before(log.view(), 7, 100, 1, 1_000)))
           .hasMessageContaining("under an append lock");
     }
   }

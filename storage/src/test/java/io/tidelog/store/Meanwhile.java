@@ -54,12 +54,12 @@ public final class Meanwhile {
   /** Whether a thread waits for one of a log's locks. */
   public static boolean isAwaited(PartitionLog log) {
     return Stream.of("flushLock", "lock")
-        .anyMatch(name -> ((ReentrantLock) field(log, name)).hasQueuedThreads());
+        .anyMatch(name -> ((ReentrantLock) field(field(log, "state"), name)).hasQueuedThreads());
   }
 
   /** Whether a thread has begun to flush, truncate or close a log, or to delete its segments. */
   public static boolean isLocked(PartitionLog log) {
-    return ((ReentrantLock) field(log, "flushLock")).isLocked();
+    return ((ReentrantLock) field(field(log, "state"), "flushLock")).isLocked();
   }
 
   /** Whether the caller keeps a segment from being retired. */

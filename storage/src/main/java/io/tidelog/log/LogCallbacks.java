@@ -1,0 +1,41 @@
+package io.tidelog.log;
+
+import java.io.IOException;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The calls that pass the whole log to its {@link LogHost} or its listeners. The parts of a log
+ * make them here, so they need not know {@link PartitionLog}.
+ */
+@NullMarked
+record LogCallbacks(PartitionLog log, LogHost host, ListenerSet<LogListener> listeners) {
+  void saveStart() throws IOException {
+    host.saveStart(log);
+  }
+
+  void saveRecoveryPoint() throws IOException {
+    host.saveRecoveryPoint(log);
+  }
+
+  void lowerSavedRecoveryPoint() throws IOException {
+    host.saveRecoveryPoint(log, 0);
+  }
+
+  void beforeTruncation(long end) throws IOException {
+    host.cutting(log, end);
+  }
+
+  boolean allowsGaps() {
+    return host.allowsGaps(log);
+  }
+
+  void written(Commitment commitment, int batches) {
+    commitment.written(log, batches);
+  }
+
+  void notifyListeners() {
+    for (LogListener listener : listeners.snapshot()) {
+      listener.moved(log);
+    }
+  }
+}

@@ -1,0 +1,510 @@
+package io.tidelog.log;
+
+import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.disk.AppendLock;
+import io.tidelog.disk.Disk;
+import io.tidelog.limit.Limit;
+import io.tidelog.producer.ProducerStates;
+import io.tidelog.segment.Segment;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the parts of one log share: its two locks, its current {@link LogView}, and whether it is
+ * open. Only this class publishes a view, and it checks the invariants each time.
+ *
+ * <p>Lock order: {@code flushLock}, then {@code lock}. A flush holds only the first and an append
+ * only the second, so appends continue during an fsync. Readers take neither. Listeners are called
+ * after a change, with no lock held.
+ */
+@NullMarked
+final class LogState {
+  /** Longer than another event loop holds the lock for an ordinary append. */
+  private static final long MAX_LOCK_WAIT_MICROS = 250;
+
+  /** Held to flush, and to remove, replace or close segment files. Guards the flusher. */
+  private final ReentrantLock flushLock = new ReentrantLock();
+
+  /** Held to publish a view. Guards the producer state and the end of the active segment. */
+  private final ReentrantLock lock = new AppendLock();
+
+  private final LogSurroundings environment;
+  private final LogSyncs syncs;
+  private final TopicPartition topicPartition;
+  private final LogCallbacks callbacks;
+  private final Replication replication;
+  private final LeaderEpochs epochs;
+  private final LogProducers producers;
+  private final LostRanges lost;
+  private final Flusher flusher;
+  private final SegmentDisposal disposal;
+  private final SegmentBudget segmentBudget = new SegmentBudget();
+  private final AtomicBoolean isReleased = new AtomicBoolean();
+
+  private volatile LogView view;
+  private volatile LogSettings settings;
+  private volatile Optional<LogClosedException> closed = Optional.empty();
+  private volatile Optional<IOException> flushFailure = Optional.empty();
+
+  /** Work that runs under a lock. */
+  @FunctionalInterface
+  interface Change<E extends Exception> {
+    void run() throws E;
+  }
+
+  LogState(
+      TopicPartition topicPartition,
+      LogSurroundings environment,
+      LogCallbacks callbacks,
+      LogSyncs syncs,
+      Replication replication,
+      LogSettings settings,
+      LogContents contents) {
+    this.topicPartition = topicPartition;
+    this.environment = environment;
+    this.syncs = syncs;
+    this.callbacks = callbacks;
+    this.replication = replication;
+    this.settings = replication.effective(settings);
+    this.epochs = contents.epochs();
+    this.producers = contents.producers();
+    this.lost = contents.lost();
+    this.flusher = new Flusher(environment, contents);
+    this.disposal = new SegmentDisposal(disk(), host()::later, host()::noticed);
+    Segment[] segments = contents.segments().toArray(Segment[]::new);
+    this.view = viewOf(segments, contents.start(), contents.highWatermark(), contents.end());
+  }
+
+  // ---- The view
+
+  LogView view() {
+    return view;
+  }
+
+  LogView openView() {
+    requireOpen();
+    return view;
+  }
+
+  /** Publishes a view whose offsets have not decreased. Only truncation may lower them. */
+  void publish(LogView next) {
+    LogView before = view;
+    BrokenInvariant.check(
+        before.highWatermark() <= next.highWatermark(),
+        "old high watermark <= new high watermark",
+        before.highWatermark(),
+        next.highWatermark());
+    BrokenInvariant.check(
+        before.end() <= next.end(), "old end offset <= new end offset", before.end(), next.end());
+    publishTruncated(next);
+  }
+
+  void publishTruncated(LogView next) {
+    BrokenInvariant.check(
+        view.start() <= next.start(),
+        "old start offset <= new start offset",
+        view.start(),
+        next.start());
+    publishRestarted(next);
+  }
+
+  /** Every view passes here. Only a log that starts over may lower its start offset. */
+  void publishRestarted(LogView next) {
+    BrokenInvariant.check(lock.isHeldByCurrentThread(), "a view is published under the log's lock");
+
+    if (next.segmentCount() != view.segmentCount()) {
+      segmentBudget.recount(next);
+    }
+    if (!next.hasSegmentsOf(view)) {
+      replication.checkEpochsIn(next);
+    }
+    view = next;
+  }
+
+  LogView viewOf(Segment[] segments, long start, long highWatermark, long end) {
+    return new LogView(
+        segments,
+        new LogView.Offsets(start, lastStableOffset(start, highWatermark), highWatermark, end),
+        segments[segments.length - 1].sizeBytes());
+  }
+
+  long lastStableOffset(long start, long highWatermark) {
+    return Math.max(start, producers.states().stableBelow(highWatermark));
+  }
+
+  void advanceHighWatermark(long offset) {
+    lock.lock();
+    try {
+      LogView before = view;
+      long next = Math.max(before.highWatermark(), Math.min(offset, before.end()));
+      publish(before.withHighWatermark(next, lastStableOffset(before.start(), next)));
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  void notifyListeners() {
+    callbacks.notifyListeners();
+  }
+
+  // ---- The locks
+
+  /** Runs a change while no other thread appends or publishes. */
+  <E extends Exception> void betweenAppends(Change<E> change) throws E {
+    lock.lock();
+    try {
+      change.run();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** The same, but returns false instead of waiting long for the lock. */
+  boolean tryBetweenAppends(Runnable change) {
+    if (!lockAppends(false)) {
+      return false;
+    }
+    try {
+      change.run();
+      return true;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Runs a change while no other thread flushes or closes the log, or removes a segment. */
+  void betweenFlushes(Change<IOException> change) throws IOException {
+    flushLock.lock();
+    try {
+      change.run();
+    } finally {
+      flushLock.unlock();
+    }
+  }
+
+  /** Runs a change of an open log under both locks. */
+  void exclusively(Change<IOException> change) throws IOException {
+    flushLock.lock();
+    lock.lock();
+    try {
+      requireOpen();
+      change.run();
+    } finally {
+      lock.unlock();
+      flushLock.unlock();
+    }
+  }
+
+  /** The same, and then calls the listeners, also after a failure. */
+  void exclusivelyAndNotify(Change<IOException> change) throws IOException {
+    try {
+      exclusively(change);
+    } finally {
+      notifyListeners();
+    }
+  }
+
+  <T> T withProducers(Function<ProducerStates, T> query) {
+    lock.lock();
+    try {
+      return query.apply(producers.states());
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** For the append path, which cannot afford to allocate a change. */
+  ReentrantLock appendLock() {
+    return lock;
+  }
+
+  /** Takes {@link #appendLock}. Returns false if that would take long and it may not wait. */
+  boolean lockAppends(boolean mayWait) {
+    if (mayWait) {
+      lock.lock();
+      return true;
+    }
+    try {
+      return lock.tryLock() || lock.tryLock(MAX_LOCK_WAIT_MICROS, TimeUnit.MICROSECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
+  }
+
+  boolean blocksAppends() {
+    return lock.isHeldByCurrentThread();
+  }
+
+  // ---- Flush
+
+  /** Flushes and returns the offset below which records are durable. A failed fsync is fatal. */
+  long sync() throws IOException {
+    flushLock.lock();
+    try {
+      LogView flushed = openView();
+      long end = syncs.trackFlush(() -> flusher.flush(flushed));
+      if (lost.state().hasCopy() && mayHaveGaps()) {
+        lost.hasSegments(flushed);
+      }
+      flushFailure = Optional.empty();
+      return end;
+    } catch (SyncFailedException e) {
+      fail(e);
+      throw e;
+    } catch (IOException e) {
+      flushFailure = Optional.of(e);
+      throw e;
+    } finally {
+      flushLock.unlock();
+    }
+  }
+
+  /** Flushes, and on a single node advances the high watermark. The caller notifies. */
+  void syncAndCommit() throws IOException {
+    commitSynced(sync());
+  }
+
+  /** On a single node, what is durable is committed. */
+  private void commitSynced(long offset) {
+    if (!replication.isReplica()) {
+      // Under the lock, because an append that has seen an unsynced decision may be in progress.
+      betweenAppends(() -> advanceHighWatermark(Math.max(offset, durableEnd())));
+    }
+  }
+
+  void flush() throws IOException {
+    try {
+      sync();
+    } finally {
+      if (isClosed()) {
+        notifyListeners();
+      }
+    }
+  }
+
+  void flushIfDue() throws IOException {
+    if (flusher.isDue(view, settings)) {
+      flush();
+    }
+  }
+
+  long durableEnd() {
+    long end = view.end(); // Read first: a decision is noted before it is published.
+    return settings.durability() == Durability.FSYNC || flusher.hasUnsyncedDecision()
+        ? flusher.syncedEnd()
+        : end;
+  }
+
+  Optional<IOException> flushFailure() {
+    return flushFailure;
+  }
+
+  // ---- Close
+
+  boolean isClosed() {
+    return closed.isPresent();
+  }
+
+  void requireOpen() {
+    if (closed.isPresent()) {
+      throw closed.get();
+    }
+  }
+
+  void close() throws IOException {
+    betweenFlushes(
+        () -> {
+          markClosedForShutdown();
+          if (!isReleased.get()) {
+            finalFlush();
+            release();
+          }
+        });
+    notifyListeners();
+  }
+
+  /** Closes the log to its users, and runs a step ahead of {@link #close} unless it has failed. */
+  void beforeFinalFlush(FinalFlush.Step step) throws IOException {
+    betweenFlushes(
+        () -> {
+          markClosedForShutdown();
+          if (!isReleased.get() && closed.orElseThrow().getCause() == null) {
+            closeIfSyncFails(() -> step.run(flusher, view));
+          }
+        });
+  }
+
+  private void finalFlush() throws IOException {
+    if (closed.orElseThrow().getCause() instanceof IOException cause) {
+      throw new IOException(closed.orElseThrow().getMessage(), cause);
+    }
+    closeIfSyncFails(
+        () -> {
+          flusher.finish(view, this::commitSynced);
+          lost.keepCrashEnd(view.stable());
+        });
+  }
+
+  /** A second attempt could succeed although the pages are lost. */
+  private void closeIfSyncFails(Change<IOException> finalSyncs) throws IOException {
+    try {
+      finalSyncs.run();
+    } catch (SyncFailedException e) {
+      String message = closed.orElseThrow().getMessage() + "; its final flush failed";
+      closed = Optional.of(new LogClosedException(message, e));
+      throw e;
+    }
+  }
+
+  /** Closes the log without flushing it. Later calls throw the given exception. */
+  void abandon(LogClosedException reason) throws IOException {
+    // A deletion runs on the thread that applies all metadata, and a large flush takes seconds.
+    if (flusher.isSyncingRecords() && markClosed(reason) && flusher.abandonRecordSync()) {
+      release();
+    } else {
+      betweenFlushes(
+          () -> {
+            markClosed(reason);
+            release();
+          });
+    }
+    notifyListeners();
+  }
+
+  private void release() throws IOException {
+    if (!isReleased.getAndSet(true)) {
+      limitProducers(null);
+      limitSegments(null);
+      for (Segment segment : view.segments()) {
+        segment.retire();
+        segment.unpin();
+      }
+    }
+  }
+
+  /** The state on disk is unknown, so nothing may be written until recovery has run. */
+  void fail(IOException cause) {
+    LogClosedException reason =
+        new LogClosedException(
+            topicPartition + " is closed after a disk failure: " + cause.getMessage(), cause);
+    if (markClosed(reason)) {
+      host().noticed(reason.getMessage());
+    }
+  }
+
+  private void markClosedForShutdown() {
+    if (!isClosed()) {
+      markClosed(new LogClosedException(topicPartition + " is closed", null));
+    }
+  }
+
+  /** Rejects all later operations. Keeps the first reason, and returns whether this is it. */
+  private boolean markClosed(LogClosedException reason) {
+    lock.lock();
+    try {
+      if (isClosed()) {
+        return false;
+      }
+      closed = Optional.of(reason);
+      return true;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  void limitProducers(@Nullable Limit limit) {
+    betweenAppends(() -> producers.states().limitTo(isClosed() ? null : limit));
+  }
+
+  void limitSegments(@Nullable Limit limit) {
+    betweenAppends(() -> segmentBudget.limitTo(isClosed() ? null : limit, view));
+  }
+
+  // ---- Settings and shared objects
+
+  LogSettings settings() {
+    return settings;
+  }
+
+  void apply(LogSettings next) {
+    producers.setTiered(next.isTiered());
+    settings = replication.effective(next);
+  }
+
+  /** Whether compaction may have run on this log, or on one that it has copied. */
+  boolean mayHaveGaps() {
+    return settings.compacts() || callbacks.allowsGaps();
+  }
+
+  Segment.Setting segmentSetting(Path directory) {
+    return lost.watching(environment.segmentSetting(directory, settings));
+  }
+
+  long producerCutoffMs() {
+    return settings.producerCutoffMs(nowMs());
+  }
+
+  Segment createSegment(long baseOffset) throws IOException {
+    return Segment.create(segmentSetting(directory()), baseOffset);
+  }
+
+  Path directory() {
+    return view.directory();
+  }
+
+  Disk disk() {
+    return environment.disk();
+  }
+
+  LogHost host() {
+    return environment.host();
+  }
+
+  long nowMs() {
+    return environment.clock().millis();
+  }
+
+  TopicPartition topicPartition() {
+    return topicPartition;
+  }
+
+  LogCallbacks callbacks() {
+    return callbacks;
+  }
+
+  Replication replication() {
+    return replication;
+  }
+
+  LeaderEpochs epochs() {
+    return epochs;
+  }
+
+  LogProducers producers() {
+    return producers;
+  }
+
+  LostRanges lost() {
+    return lost;
+  }
+
+  Flusher flusher() {
+    return flusher;
+  }
+
+  SegmentDisposal disposal() {
+    return disposal;
+  }
+
+  SegmentBudget segmentBudget() {
+    return segmentBudget;
+  }
+}
