@@ -184,7 +184,7 @@ public final class LogHealing {
     BrokenInvariant.check(log.sizeBytes() == 0, "a log that awaits its end has no records");
     if (copy.end() > log.view().end()) {
       if (copy.start() > log.view().end()) {
-        log.restart(copy.start());
+        log.truncation().restart(copy.start());
       }
       long from = log.view().end();
       EpochEntry lowest = new EpochEntry(Math.max(0, log.epochAt(from - 1)), from);

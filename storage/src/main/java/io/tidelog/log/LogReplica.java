@@ -362,12 +362,12 @@ public final class LogReplica extends Replication {
           OffsetRange lost = log.healing().rangeAfter(offset - 1);
           if (offset < log.view().localStart()) {
             // A higher log start offset would hide the remote records, should this replica lead.
-            log.restart(Math.min(offset, log.view().start()));
+            log.truncation().restart(Math.min(offset, log.view().start()));
           } else if (lost == null || lost.start() >= offset) {
-            log.truncate(offset);
+            log.truncation().truncate(offset);
           } else { // The lost offsets below it may be committed, so they stay on record.
             List<EpochEntry> history = log.state().epochs().between(lost.start(), offset);
-            log.truncate(lost.start());
+            log.truncation().truncate(lost.start());
             log.extend(history, offset);
           }
         });
@@ -378,13 +378,14 @@ public final class LogReplica extends Replication {
    * offset.
    */
   public void restartAt(int leaderEpoch, long offset) throws IOException {
-    asFollower(leaderEpoch, () -> log.restart(offset));
+    asFollower(leaderEpoch, () -> log.truncation().restart(offset));
   }
 
   /** Durably deletes all local records, and continues after a remote segment. */
   public void restartAfter(int leaderEpoch, long start, LogTier.RemoteEnd remote)
       throws IOException {
-    asFollower(leaderEpoch, () -> log.restart(Math.min(start, remote.offset()), remote));
+    asFollower(
+        leaderEpoch, () -> log.truncation().restart(Math.min(start, remote.offset()), remote));
   }
 
   /**
@@ -450,7 +451,7 @@ public final class LogReplica extends Replication {
             () -> {
               requireElected(leaderEpoch, from);
               log.losses().willReplaceFrom(to);
-              log.truncate(to);
+              log.truncation().truncate(to);
             });
   }
 

@@ -220,7 +220,7 @@ public final class LogTier {
               List<EpochEntry> later =
                   keepsEpochs ? log.state().epochs().between(remote.offset(), end) : List.of();
               long start = Math.min(log.view().start(), remote.offset());
-              log.restart(start, remote);
+              log.truncation().restart(start, remote);
               if (end > remote.offset()) {
                 log.extend(later, end);
               }

@@ -32,11 +32,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -57,9 +55,6 @@ import java.util.stream.Collectors;
  * no lock held.
  */
 public final class PartitionLog implements Appender {
-  private static final long START_RETRY_MS = 10_000;
-  private static final long NO_PENDING_START = -1;
-  private static final long TRUNCATION_SPACE_BYTES = 64 << 10;
 
   private final Identity identity;
   private final LogSurroundings around;
@@ -75,6 +70,8 @@ public final class PartitionLog implements Appender {
   private final AbortedCheck abortedCheck;
   private final AbortedTransactions aborts;
   private final LogReader reader;
+  private final LogStart start;
+  private final LogTruncation truncation;
   private final CachedData cached;
   private final TimeSearch.Memory scannedTimes = new TimeSearch.Memory();
 
@@ -82,14 +79,6 @@ public final class PartitionLog implements Appender {
   private final LostRanges lost;
   private final LogHealing healing;
   private final LogLosses losses;
-
-  /** A new log start offset that is being checkpointed and is not published yet. */
-  private volatile long pendingStart = NO_PENDING_START;
-
-  /** See {@link #planStart}. Changed under {@link #lock}. */
-  private volatile long plannedStart;
-
-  private final AtomicBoolean isPlannedStartQueued = new AtomicBoolean();
 
   /** See {@link LogTier#hold}. */
   private volatile boolean isHeld;
@@ -144,6 +133,9 @@ public final class PartitionLog implements Appender {
     this.abortedCheck = new AbortedCheck(this, producers, host::repaired);
     this.aborts = new AbortedTransactions(abortedCheck, view());
     this.reader = new LogReader(identity.topicPartition.toString(), aborts);
+    this.start = new LogStart(state, syncs, healing, losses, this::roll);
+    this.truncation =
+        new LogTruncation(state, start, aborts, healing, this::roll, this::doubtTransactions);
     replication.checkEpochsIn(view());
     healing.awaitEnd();
     rollRule.drawJitter(settings);
@@ -197,10 +189,7 @@ public final class PartitionLog implements Appender {
 
   /** The log start offset that a checkpoint must hold: the current one, or a pending newer one. */
   public long startToSave() {
-    long pending = pendingStart; // Read first: it is cleared only after the view is published.
-    long start = pending == NO_PENDING_START ? view().start() : pending;
-    // After a clean shutdown, the checkpoint must agree with the leader epochs.
-    return isClosed() ? start : Math.max(start, plannedStart);
+    return start.toSave();
   }
 
   /** Read-only descriptions of the segments, by ascending base offset. The last one is active. */
@@ -1021,32 +1010,17 @@ public final class PartitionLog implements Appender {
   /**
    * Announces that the records below an offset are to be deleted, without touching the disk. The
    * next write of the checkpoint includes it, so many logs that plan first share one write. Has no
-   * effect above the high watermark. The invariants:
-   *
-   * <ul>
-   *   <li>A start offset is in the checkpoint and in the leader epochs before anybody sees it, and
-   *       before a segment below it is deleted, unless a full disk needs the space.
-   *   <li>The checkpoint may be ahead of the leader epochs, but only by committed records that are
-   *       to be deleted. Recovery then takes the lower offset.
-   *   <li>A truncation durably withdraws the plan first, so that it hides no later append.
-   * </ul>
+   * effect above the high watermark.
    */
   @Internal
   public void planStart(long offset) {
-    if (offset > view().start()) {
-      state.betweenAppends(
-          () -> {
-            if (offset <= view().highWatermark()) {
-              plannedStart = Math.max(plannedStart, offset);
-            }
-          });
-    }
+    start.plan(offset);
   }
 
   /** Whether the log has yet to advance to an offset of {@link #planStart}. */
   @Internal
   public boolean hasPlannedStart() {
-    return plannedStart > view().start() && !isClosed();
+    return start.hasPlan();
   }
 
   /**
@@ -1055,16 +1029,7 @@ public final class PartitionLog implements Appender {
    */
   @Internal
   public void savePlannedStart() throws IOException {
-    try {
-      if (hasPlannedStart()) {
-        callbacks.saveStart();
-      }
-    } catch (DiskFullException full) {
-      dropSegmentsBelow(plannedStart); // That frees the space for a retry.
-      if (hasPlannedStart()) {
-        throw full;
-      }
-    }
+    start.savePlan();
   }
 
   /**
@@ -1072,80 +1037,19 @@ public final class PartitionLog implements Appender {
    */
   @Internal
   public void advancePlannedStart(long offset) throws IOException {
-    try {
-      applyPlannedStart();
-      advanceStart(offset);
-    } finally {
-      applyPlannedStartSoon(); // After a failure the checkpoint may have the offset already.
-    }
+    start.advanceAfterPlan(offset);
   }
 
   /** Advances to the offset of {@link #planStart}, unless a truncation has withdrawn it. */
   @Internal
   public void applyPlannedStart() throws IOException {
-    savePlannedStart(); // Outside the lock, for which a flush may wait.
-    if (hasPlannedStart()) {
-      state.betweenFlushes(() -> saveAndPublishStart(plannedStart));
-      notifyListeners();
-    }
+    start.applyPlan();
   }
 
   /** Runs {@link #applyPlannedStart} in the background until it succeeds. */
   @Internal
   public void applyPlannedStartSoon() {
-    if (hasPlannedStart() && !isPlannedStartQueued.getAndSet(true)) {
-      host.later(0, this::saveQueuedStart);
-    }
-  }
-
-  private void saveQueuedStart() {
-    orRetryStart(
-        () -> {
-          savePlannedStart();
-          syncs.add(() -> orRetryStart(this::applyQueuedStart));
-        });
-  }
-
-  private void applyQueuedStart() throws IOException {
-    applyPlannedStart();
-    isPlannedStartQueued.set(false);
-    applyPlannedStartSoon();
-  }
-
-  private void orRetryStart(LogState.Change<IOException> step) {
-    try {
-      step.run();
-    } catch (LogClosedException closedMeanwhile) {
-      // The plan has ended with the log.
-    } catch (IOException e) {
-      host.noticed(
-          topicPartition()
-              + ": saving the log start offset failed and will be retried: "
-              + e.getMessage());
-      host.later(START_RETRY_MS, this::saveQueuedStart);
-    }
-  }
-
-  /** Call it before the high watermark is lowered. */
-  private void checkPlanIsBelow(long highWatermark) {
-    BrokenInvariant.check(
-        plannedStart <= highWatermark,
-        "planned start offset <= high watermark",
-        plannedStart,
-        highWatermark);
-  }
-
-  private void withdrawPlannedStart() throws IOException {
-    long planned = plannedStart;
-    plannedStart = 0;
-    try {
-      if (planned > view().start()) {
-        callbacks.saveStart();
-      }
-    } catch (IOException e) {
-      plannedStart = planned;
-      throw e;
-    }
+    start.applyPlanSoon();
   }
 
   /**
@@ -1156,26 +1060,7 @@ public final class PartitionLog implements Appender {
    * @throws OffsetOutOfRangeException negative, or above the high watermark
    */
   public void advanceStart(long offset) throws IOException {
-    long before = view().start();
-    state.betweenFlushes(() -> saveAndPublishStart(offset));
-    if (view().start() != before) {
-      notifyListeners();
-    }
-  }
-
-  private void saveAndPublishStart(long offset) throws IOException {
-    LogView now = state.openView();
-    if (offset > now.highWatermark() || offset < 0) {
-      throw outOfRange(offset, now.highWatermark());
-    }
-    try {
-      if (offset > now.start()) {
-        saveStart(offset);
-        publishStart(offset);
-      }
-    } finally {
-      pendingStart = NO_PENDING_START;
-    }
+    start.advance(offset);
   }
 
   /**
@@ -1185,93 +1070,7 @@ public final class PartitionLog implements Appender {
    * @return the number of deleted segments
    */
   public int dropSegmentsBelow(long offset) throws IOException {
-    int[] count = {0};
-    state.betweenFlushes(() -> count[0] = dropBelow(offset));
-    if (count[0] > 0) {
-      notifyListeners();
-    }
-    return count[0];
-  }
-
-  private int dropBelow(long offset) throws IOException {
-    requireOpen();
-    state.betweenAppends(() -> rollIfAllBelow(offset));
-    LogView now = view();
-    int count = 0;
-    while (count < now.segmentCount() - 1
-        && now.endOf(count) <= Math.min(offset, now.highWatermark())) {
-      count++;
-    }
-    try {
-      if (count > 0) {
-        dropOldest(now, count);
-      }
-      return count;
-    } finally {
-      pendingStart = NO_PENDING_START;
-    }
-  }
-
-  private void rollIfAllBelow(long offset) throws IOException {
-    try {
-      LogView now = view();
-      if (offset >= now.end() && now.active().sizeBytes() > 0 && now.highWatermark() == now.end()) {
-        roll();
-      }
-    } catch (DiskFullException full) {
-      // The sealed segments can still be deleted, which frees space.
-    }
-  }
-
-  private void dropOldest(LogView now, int count) throws IOException {
-    long firstKept = now.segment(count).baseOffset();
-    long start = Math.max(now.start(), firstKept);
-    SegmentDisposal.Order order = SegmentDisposal.Order.ANY;
-    try {
-      saveStart(start);
-    } catch (DiskFullException full) {
-      // A full disk must be able to free space. The first remaining file name then gives the start.
-      order = SegmentDisposal.Order.OLDEST_FIRST;
-    }
-    publishStart(start);
-    state.betweenAppends(
-        () -> {
-          producers.dropSnapshotsBelow(firstKept);
-          state.publish(view().withoutOldest(count));
-        });
-    state
-        .disposal()
-        .setAside(now.segmentList().subList(0, count), order, settings().fileDeleteDelayMs());
-  }
-
-  /** Comes before publishing, so that a start offset that anyone has seen survives a crash. */
-  private void saveStart(long start) throws IOException {
-    pendingStart = start;
-    callbacks.saveStart();
-    epochs.saveFrom(start);
-  }
-
-  private void publishStart(long start) {
-    boolean advances = start > view().start();
-    state.betweenAppends(
-        () -> {
-          OffsetRange lostRange = lost.restores() ? healing.rangeAfter(view().localStart()) : null;
-          state.publish(view().withStart(start));
-          epochs.advanceTo(start);
-          if (lostRange != null && lostRange.start() < start) {
-            // Their markers may be in the range, and will never be restored now.
-            producers.endTransactionsBelow(start);
-            state.advanceHighWatermark(view().highWatermark());
-          }
-        });
-    if (advances) {
-      losses.deletedBelow(start);
-    }
-  }
-
-  private OffsetOutOfRangeException outOfRange(long offset, long bound) {
-    return new OffsetOutOfRangeException(
-        topicPartition().toString(), offset, view().start(), bound);
+    return start.dropSegmentsBelow(offset);
   }
 
   // ---- Truncation
@@ -1286,91 +1085,9 @@ public final class PartitionLog implements Appender {
   public void truncateTo(long offset) throws IOException {
     state.exclusivelyAndNotify(
         () -> {
-          truncate(offset);
+          truncation.truncate(offset);
           doubtTransactions();
         });
-  }
-
-  void truncate(long offset) throws IOException {
-    LogView before = view();
-    if (offset < before.localStart()) {
-      throw outOfRange(offset, before.end());
-    }
-    if (offset >= before.end()) {
-      return;
-    }
-    if (replication.isReplica()) {
-      requireSpaceToFinish();
-    }
-    TruncationPlan plan = TruncationPlan.of(before, offset);
-    LogView after = plan.view();
-    withdrawPlannedStart();
-    flusher.truncateTo(after.end(), after.active().baseOffset());
-    callbacks.lowerSavedRecoveryPoint();
-    callbacks.beforeTruncation(after.end());
-    checkPlanIsBelow(after.highWatermark());
-    state.publishTruncated(after);
-    try {
-      state.publish(
-          state.viewOf(
-              truncateFiles(before, after), after.start(), after.highWatermark(), after.end()));
-      if (plan.fileEnd() < after.end()) {
-        roll(); // Offsets below the log start offset must not be assigned again.
-      }
-      lost.remove(OffsetRange.from(after.end()));
-      healing.changed();
-      if (after.highWatermark() < before.highWatermark()) {
-        replication.lowerSavedHighWatermark(); // The old one would cover the next appends.
-      }
-    } catch (IOException e) {
-      state.fail(e);
-      throw e;
-    }
-  }
-
-  /**
-   * Each step is durable before the next, so a crash cannot leave truncated data behind new
-   * appends.
-   *
-   * @return the remaining segments; the last one is reopened as the active segment
-   */
-  private Segment[] truncateFiles(LogView before, LogView after) throws IOException {
-    state
-        .disposal()
-        .setAside(
-            List.of(
-                Arrays.copyOfRange(before.segments(), after.segmentCount(), before.segmentCount())),
-            SegmentDisposal.Order.NEWEST_FIRST,
-            settings().fileDeleteDelayMs());
-    Segment old = after.active();
-    old.seal(); // Writes the index entries that are only in memory.
-    old.retire();
-    aborts.reopened(after.end());
-    Segment reopened =
-        Segment.openActive(state.segmentSetting(before.directory()), old.baseOffset());
-    try {
-      reopened.truncateTo(after.publishedBytes(after.segmentCount() - 1));
-      reopened.aborted().truncateTo(after.end());
-      old.batches().damage().stream()
-          .filter(range -> range.part().to() <= reopened.sizeBytes())
-          .forEach(reopened.batches()::keep);
-      reopened.syncLog();
-      epochs.truncateTo(after.end(), after.start());
-      epochs.save();
-      Segment[] remaining = after.segments().clone();
-      remaining[remaining.length - 1] = reopened;
-      producers.restoreFromHeaders(
-          List.of(remaining),
-          new OffsetRange(after.localStart(), after.end()),
-          state.producerCutoffMs(),
-          host::repaired);
-      around.disk().syncDirectory(before.directory());
-      old.unpin();
-      return remaining;
-    } catch (IOException e) {
-      reopened.unpin();
-      throw e;
-    }
   }
 
   // ---- Replica
@@ -1520,77 +1237,6 @@ public final class PartitionLog implements Appender {
     state.publish(next.withEnd(offset, 0, next.highWatermark(), next.stable()));
     state.sync();
     callbacks.saveRecoveryPoint(); // Otherwise recovery takes the gap for a lost write.
-  }
-
-  /** A truncation that fails halfway closes the log, so on a full disk it does not begin. */
-  private void requireSpaceToFinish() throws IOException {
-    if (around.disk().usableBytes(directory()) < TRUNCATION_SPACE_BYTES) {
-      throw new DiskFullException(directory(), null);
-    }
-  }
-
-  /** A crash leaves a prefix of the old log, or an empty log at the old or the new start offset. */
-  void restart(long offset) throws IOException {
-    restart(offset, new LogTier.RemoteEnd(offset, List.of(), null));
-  }
-
-  /** Like {@link #restart(long)}, with the offsets from {@code start} on in a remote store. */
-  void restart(long start, LogTier.RemoteEnd remote) throws IOException {
-    LogView before = view();
-    long offset = remote.offset();
-    requireSpaceToFinish();
-    withdrawPlannedStart();
-    flusher.truncateTo(before.start(), 0);
-    callbacks.saveRecoveryPoint();
-    callbacks.beforeTruncation(Math.min(start, before.start()));
-    try {
-      state
-          .disposal()
-          .setAside(
-              before.segmentList(),
-              SegmentDisposal.Order.NEWEST_FIRST,
-              settings().fileDeleteDelayMs());
-      producers.clear();
-      epochs.truncateTo(0);
-      epochs.save();
-      lost.remove(OffsetRange.from(0));
-      healing.changed();
-      around.disk().syncDirectory(before.directory());
-      flusher.truncateTo(start, 0);
-      callbacks.saveRecoveryPoint();
-      pendingStart = start;
-      callbacks.saveStart();
-      if (remote.producers() != null) { // Durable before the segment that depends on them.
-        producers.putSnapshot(offset, remote.producers());
-        epochs.prepend(remote.epochs());
-        epochs.advanceTo(start);
-        epochs.save();
-      }
-      if (start < offset) {
-        tieredMarker().create();
-      }
-      Segment empty = state.createSegment(offset);
-      if (remote.producers() != null) {
-        producers.restore(
-            List.of(empty),
-            new OffsetRange(offset, offset),
-            state.producerCutoffMs(),
-            host::repaired);
-      }
-      aborts.reopened(offset);
-      checkPlanIsBelow(offset);
-      state.publishRestarted(state.viewOf(new Segment[] {empty}, start, offset, offset));
-      empty.syncLog();
-      around.disk().syncDirectory(before.directory());
-      flusher.restarted(view());
-      doubtTransactions();
-      replication.lowerSavedHighWatermark();
-    } catch (IOException e) {
-      state.fail(e);
-      throw e;
-    } finally {
-      pendingStart = NO_PENDING_START;
-    }
   }
 
   // ---- Tiered storage
@@ -2112,6 +1758,10 @@ public final class PartitionLog implements Appender {
 
   LogState state() {
     return state;
+  }
+
+  LogTruncation truncation() {
+    return truncation;
   }
 
   @Override

@@ -22,7 +22,7 @@ public final class ScanGuard {
    */
   private static final Pattern MAY_HOLD_LOCK =
       Pattern.compile(
-          ".*\\.(PartitionLog\\.truncate|completeRestore|repairIndexes|AbortedCheck\\$Replay\\.finish)");
+          ".*\\.(LogTruncation\\.truncate|completeRestore|repairIndexes|AbortedCheck\\$Replay\\.finish)");
 
   /** Nobody uses a log while it is opened. */
   private static final Pattern ANY_THREAD = Pattern.compile(".*\\.LogOpener\\.open");

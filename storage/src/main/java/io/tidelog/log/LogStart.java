@@ -1,0 +1,285 @@
+package io.tidelog.log;
+
+import io.tidelog.disk.DiskFullException;
+import io.tidelog.producer.OffsetRange;
+import java.io.IOException;
+import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Advances the log start offset, and deletes the segments below it. Thread-safe. The invariants:
+ *
+ * <ul>
+ *   <li>A start offset is in the checkpoint and in the leader epochs before anybody sees it, and
+ *       before a segment below it is deleted, unless a full disk needs the space.
+ *   <li>The checkpoint may be ahead of the leader epochs, but only by committed records that are to
+ *       be deleted. Recovery then takes the lower offset.
+ *   <li>A truncation durably withdraws the plan first, so that it hides no later append.
+ * </ul>
+ */
+@NullMarked
+final class LogStart {
+  private static final long RETRY_MS = 10_000;
+
+  private final LogState state;
+  private final LogSyncs syncs;
+  private final LogHealing healing;
+  private final LogLosses losses;
+  private final LogState.Change<IOException> roll;
+  private final LogHost host;
+
+  private final AtomicBoolean isPlanQueued = new AtomicBoolean();
+
+  /** A new log start offset that is being checkpointed and is not published yet. */
+  private volatile OptionalLong pending = OptionalLong.empty();
+
+  /** The records below it are to be deleted. Changed between appends. */
+  private volatile long planned;
+
+  LogStart(
+      LogState state,
+      LogSyncs syncs,
+      LogHealing healing,
+      LogLosses losses,
+      LogState.Change<IOException> roll) {
+    this.state = state;
+    this.syncs = syncs;
+    this.healing = healing;
+    this.losses = losses;
+    this.roll = roll;
+    this.host = state.host();
+  }
+
+  long toSave() {
+    OptionalLong saving = pending; // Read first: it is cleared only after the view is published.
+    long start = saving.orElse(state.view().start());
+    // After a clean shutdown, the checkpoint must agree with the leader epochs.
+    return state.isClosed() ? start : Math.max(start, planned);
+  }
+
+  // ---- Advance
+
+  void advance(long offset) throws IOException {
+    long before = state.view().start();
+    state.betweenFlushes(() -> saveAndPublishStart(offset));
+    if (state.view().start() != before) {
+      state.notifyListeners();
+    }
+  }
+
+  private void saveAndPublishStart(long offset) throws IOException {
+    LogView now = state.openView();
+    if (offset > now.highWatermark() || offset < 0) {
+      throw outOfRange(offset, now.highWatermark());
+    }
+    try {
+      if (offset > now.start()) {
+        saveStart(offset);
+        publishStart(offset);
+      }
+    } finally {
+      endPending();
+    }
+  }
+
+  int dropSegmentsBelow(long offset) throws IOException {
+    int[] count = {0};
+    state.betweenFlushes(() -> count[0] = dropBelow(offset));
+    if (count[0] > 0) {
+      state.notifyListeners();
+    }
+    return count[0];
+  }
+
+  private int dropBelow(long offset) throws IOException {
+    state.requireOpen();
+    state.betweenAppends(() -> rollIfAllBelow(offset));
+    LogView now = state.view();
+    int count = 0;
+    while (count < now.segmentCount() - 1
+        && now.endOf(count) <= Math.min(offset, now.highWatermark())) {
+      count++;
+    }
+    try {
+      if (count > 0) {
+        dropOldest(now, count);
+      }
+      return count;
+    } finally {
+      endPending();
+    }
+  }
+
+  private void rollIfAllBelow(long offset) throws IOException {
+    try {
+      LogView now = state.view();
+      if (offset >= now.end() && now.active().sizeBytes() > 0 && now.highWatermark() == now.end()) {
+        roll.run();
+      }
+    } catch (DiskFullException full) {
+      // The sealed segments can still be deleted, which frees space.
+    }
+  }
+
+  private void dropOldest(LogView now, int count) throws IOException {
+    long firstKept = now.segment(count).baseOffset();
+    long start = Math.max(now.start(), firstKept);
+    SegmentDisposal.Order order = SegmentDisposal.Order.ANY;
+    try {
+      saveStart(start);
+    } catch (DiskFullException full) {
+      // A full disk must be able to free space. The first remaining file name then gives the start.
+      order = SegmentDisposal.Order.OLDEST_FIRST;
+    }
+    publishStart(start);
+    state.betweenAppends(
+        () -> {
+          state.producers().dropSnapshotsBelow(firstKept);
+          state.publish(state.view().withoutOldest(count));
+        });
+    state
+        .disposal()
+        .setAside(now.segmentList().subList(0, count), order, state.settings().fileDeleteDelayMs());
+  }
+
+  /** Comes before publishing, so that a start offset that anyone has seen survives a crash. */
+  private void saveStart(long start) throws IOException {
+    checkpoint(start);
+    state.epochs().saveFrom(start);
+  }
+
+  /** Writes an offset to the checkpoint, and keeps it there until {@link #endPending}. */
+  void checkpoint(long start) throws IOException {
+    pending = OptionalLong.of(start);
+    state.callbacks().saveStart();
+  }
+
+  void endPending() {
+    pending = OptionalLong.empty();
+  }
+
+  private void publishStart(long start) {
+    boolean advances = start > state.view().start();
+    state.betweenAppends(
+        () -> {
+          OffsetRange lostRange =
+              state.lost().restores() ? healing.rangeAfter(state.view().localStart()) : null;
+          state.publish(state.view().withStart(start));
+          state.epochs().advanceTo(start);
+          if (lostRange != null && lostRange.start() < start) {
+            // Their markers may be in the range, and will never be restored now.
+            state.producers().endTransactionsBelow(start);
+            state.advanceHighWatermark(state.view().highWatermark());
+          }
+        });
+    if (advances) {
+      losses.deletedBelow(start);
+    }
+  }
+
+  OffsetOutOfRangeException outOfRange(long offset, long bound) {
+    return new OffsetOutOfRangeException(
+        state.topicPartition().toString(), offset, state.view().start(), bound);
+  }
+
+  // ---- Plan first, and advance later
+
+  void plan(long offset) {
+    if (offset > state.view().start()) {
+      state.betweenAppends(
+          () -> {
+            if (offset <= state.view().highWatermark()) {
+              planned = Math.max(planned, offset);
+            }
+          });
+    }
+  }
+
+  boolean hasPlan() {
+    return planned > state.view().start() && !state.isClosed();
+  }
+
+  void savePlan() throws IOException {
+    try {
+      if (hasPlan()) {
+        state.callbacks().saveStart();
+      }
+    } catch (DiskFullException full) {
+      dropSegmentsBelow(planned); // That frees the space for a retry.
+      if (hasPlan()) {
+        throw full;
+      }
+    }
+  }
+
+  void advanceAfterPlan(long offset) throws IOException {
+    try {
+      applyPlan();
+      advance(offset);
+    } finally {
+      applyPlanSoon(); // After a failure the checkpoint may have the offset already.
+    }
+  }
+
+  void applyPlan() throws IOException {
+    savePlan(); // Outside the lock, for which a flush may wait.
+    if (hasPlan()) {
+      state.betweenFlushes(() -> saveAndPublishStart(planned));
+      state.notifyListeners();
+    }
+  }
+
+  void applyPlanSoon() {
+    if (hasPlan() && !isPlanQueued.getAndSet(true)) {
+      host.later(0, this::saveQueuedStart);
+    }
+  }
+
+  private void saveQueuedStart() {
+    orRetryStart(
+        () -> {
+          savePlan();
+          syncs.add(() -> orRetryStart(this::applyQueuedStart));
+        });
+  }
+
+  private void applyQueuedStart() throws IOException {
+    applyPlan();
+    isPlanQueued.set(false);
+    applyPlanSoon();
+  }
+
+  private void orRetryStart(LogState.Change<IOException> step) {
+    try {
+      step.run();
+    } catch (LogClosedException closedMeanwhile) {
+      // The plan has ended with the log.
+    } catch (IOException e) {
+      host.noticed(
+          state.topicPartition()
+              + ": saving the log start offset failed and will be retried: "
+              + e.getMessage());
+      host.later(RETRY_MS, this::saveQueuedStart);
+    }
+  }
+
+  void withdrawPlan() throws IOException {
+    long withdrawn = planned;
+    planned = 0;
+    try {
+      if (withdrawn > state.view().start()) {
+        state.callbacks().saveStart();
+      }
+    } catch (IOException e) {
+      planned = withdrawn;
+      throw e;
+    }
+  }
+
+  /** Call it before the high watermark is lowered. */
+  void checkPlanIsBelow(long highWatermark) {
+    BrokenInvariant.check(
+        planned <= highWatermark, "planned start offset <= high watermark", planned, highWatermark);
+  }
+}

@@ -1,0 +1,202 @@
+package io.tidelog.log;
+
+import io.tidelog.checkpoint.TieredMarker;
+import io.tidelog.disk.DiskFullException;
+import io.tidelog.producer.OffsetRange;
+import io.tidelog.segment.Segment;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Removes the end of a log, or all of it, together with its leader epochs and producer state. Call
+ * it {@linkplain LogState#exclusively exclusively}.
+ *
+ * <p>Its invariant: <b>the checkpoints are lowered before a file changes, and the removal is
+ * durable before the next append.</b> A disk failure halfway closes the log.
+ */
+@NullMarked
+final class LogTruncation {
+  private static final long TRUNCATION_SPACE_BYTES = 64 << 10;
+
+  private final LogState state;
+  private final LogStart logStart;
+  private final AbortedTransactions aborts;
+  private final LogHealing healing;
+  private final LogState.Change<IOException> roll;
+  private final Runnable doubtTransactions;
+  private final LogCallbacks callbacks;
+  private final LeaderEpochs epochs;
+  private final LogProducers producers;
+
+  LogTruncation(
+      LogState state,
+      LogStart logStart,
+      AbortedTransactions aborts,
+      LogHealing healing,
+      LogState.Change<IOException> roll,
+      Runnable doubtTransactions) {
+    this.state = state;
+    this.logStart = logStart;
+    this.aborts = aborts;
+    this.healing = healing;
+    this.roll = roll;
+    this.doubtTransactions = doubtTransactions;
+    this.callbacks = state.callbacks();
+    this.epochs = state.epochs();
+    this.producers = state.producers();
+  }
+
+  /** Truncates to the batch boundary at or before an offset. */
+  void truncate(long offset) throws IOException {
+    LogView before = state.view();
+    if (offset < before.localStart()) {
+      throw logStart.outOfRange(offset, before.end());
+    }
+    if (offset >= before.end()) {
+      return;
+    }
+    if (state.replication().isReplica()) {
+      requireSpaceToFinish();
+    }
+    TruncationPlan plan = TruncationPlan.of(before, offset);
+    LogView after = plan.view();
+    logStart.withdrawPlan();
+    state.flusher().truncateTo(after.end(), after.active().baseOffset());
+    callbacks.lowerSavedRecoveryPoint();
+    callbacks.beforeTruncation(after.end());
+    logStart.checkPlanIsBelow(after.highWatermark());
+    state.publishTruncated(after);
+    try {
+      Segment[] remaining = truncateFiles(before, after);
+      state.publish(state.viewOf(remaining, after.start(), after.highWatermark(), after.end()));
+      if (plan.fileEnd() < after.end()) {
+        roll.run(); // Offsets below the log start offset must not be assigned again.
+      }
+      state.lost().remove(OffsetRange.from(after.end()));
+      healing.changed();
+      if (after.highWatermark() < before.highWatermark()) {
+        state.replication().lowerSavedHighWatermark(); // The old one would cover the next appends.
+      }
+    } catch (IOException e) {
+      state.fail(e);
+      throw e;
+    }
+  }
+
+  /**
+   * Each step is durable before the next, so a crash cannot leave truncated data behind new
+   * appends.
+   *
+   * @return the remaining segments; the last one is reopened as the active segment
+   */
+  private Segment[] truncateFiles(LogView before, LogView after) throws IOException {
+    state
+        .disposal()
+        .setAside(
+            List.of(
+                Arrays.copyOfRange(before.segments(), after.segmentCount(), before.segmentCount())),
+            SegmentDisposal.Order.NEWEST_FIRST,
+            state.settings().fileDeleteDelayMs());
+    Segment old = after.active();
+    old.seal(); // Writes the index entries that are only in memory.
+    old.retire();
+    aborts.reopened(after.end());
+    Segment reopened =
+        Segment.openActive(state.segmentSetting(before.directory()), old.baseOffset());
+    try {
+      reopened.truncateTo(after.publishedBytes(after.segmentCount() - 1));
+      reopened.aborted().truncateTo(after.end());
+      old.batches().damage().stream()
+          .filter(range -> range.part().to() <= reopened.sizeBytes())
+          .forEach(reopened.batches()::keep);
+      reopened.syncLog();
+      epochs.truncateTo(after.end(), after.start());
+      epochs.save();
+      Segment[] remaining = after.segments().clone();
+      remaining[remaining.length - 1] = reopened;
+      producers.restoreFromHeaders(
+          List.of(remaining),
+          new OffsetRange(after.localStart(), after.end()),
+          state.producerCutoffMs(),
+          state.host()::repaired);
+      state.disk().syncDirectory(before.directory());
+      old.unpin();
+      return remaining;
+    } catch (IOException e) {
+      reopened.unpin();
+      throw e;
+    }
+  }
+
+  /** A crash leaves a prefix of the old log, or an empty log at the old or the new start offset. */
+  void restart(long offset) throws IOException {
+    restart(offset, new LogTier.RemoteEnd(offset, List.of(), null));
+  }
+
+  /** Like {@link #restart(long)}, with the offsets from {@code start} on in a remote store. */
+  void restart(long start, LogTier.RemoteEnd remote) throws IOException {
+    LogView before = state.view();
+    long offset = remote.offset();
+    requireSpaceToFinish();
+    logStart.withdrawPlan();
+    state.flusher().truncateTo(before.start(), 0);
+    callbacks.saveRecoveryPoint();
+    callbacks.beforeTruncation(Math.min(start, before.start()));
+    try {
+      state
+          .disposal()
+          .setAside(
+              before.segmentList(),
+              SegmentDisposal.Order.NEWEST_FIRST,
+              state.settings().fileDeleteDelayMs());
+      producers.clear();
+      epochs.truncateTo(0);
+      epochs.save();
+      state.lost().remove(OffsetRange.from(0));
+      healing.changed();
+      state.disk().syncDirectory(before.directory());
+      state.flusher().truncateTo(start, 0);
+      callbacks.saveRecoveryPoint();
+      logStart.checkpoint(start);
+      if (remote.producers() != null) { // Durable before the segment that depends on them.
+        producers.putSnapshot(offset, remote.producers());
+        epochs.prepend(remote.epochs());
+        epochs.advanceTo(start);
+        epochs.save();
+      }
+      if (start < offset) {
+        new TieredMarker(state.disk(), before.directory()).create();
+      }
+      Segment empty = state.createSegment(offset);
+      if (remote.producers() != null) {
+        producers.restore(
+            List.of(empty),
+            new OffsetRange(offset, offset),
+            state.producerCutoffMs(),
+            state.host()::repaired);
+      }
+      aborts.reopened(offset);
+      logStart.checkPlanIsBelow(offset);
+      state.publishRestarted(state.viewOf(new Segment[] {empty}, start, offset, offset));
+      empty.syncLog();
+      state.disk().syncDirectory(before.directory());
+      state.flusher().restarted(state.view());
+      doubtTransactions.run();
+      state.replication().lowerSavedHighWatermark();
+    } catch (IOException e) {
+      state.fail(e);
+      throw e;
+    } finally {
+      logStart.endPending();
+    }
+  }
+
+  /** A truncation that fails halfway closes the log, so on a full disk it does not begin. */
+  private void requireSpaceToFinish() throws IOException {
+    if (state.disk().usableBytes(state.directory()) < TRUNCATION_SPACE_BYTES) {
+      throw new DiskFullException(state.directory(), null);
+    }
+  }
+}
