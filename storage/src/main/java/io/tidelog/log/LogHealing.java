@@ -60,6 +60,7 @@ public final class LogHealing {
   private static final long MAX_AWAITED_OFFSETS = 1_000_000;
 
   private final PartitionLog log;
+  private final LogState state;
   private final LostRanges lost;
 
   /** By the start of a lost range, the first offset of the transactions that are open there. */
@@ -74,6 +75,7 @@ public final class LogHealing {
 
   LogHealing(PartitionLog log, LostRanges lost) {
     this.log = log;
+    this.state = log.state();
     this.lost = lost;
   }
 
@@ -166,7 +168,7 @@ public final class LogHealing {
    */
   public void follow(OffsetRange copy, int leaderEpoch) throws IOException {
     if (awaitsEnd()) {
-      log.state().exclusively(() -> reach(copy, leaderEpoch));
+      state.exclusively(() -> reach(copy, leaderEpoch));
     }
     followStart(copy.start());
   }
@@ -188,8 +190,8 @@ public final class LogHealing {
       }
       long from = log.view().end();
       EpochEntry lowest = new EpochEntry(Math.max(0, log.epochAt(from - 1)), from);
-      log.extend(List.of(lowest, new EpochEntry(leaderEpoch, copy.end())), copy.end());
-      log.state().advanceHighWatermark(copy.end());
+      extend(List.of(lowest, new EpochEntry(leaderEpoch, copy.end())), copy.end());
+      state.advanceHighWatermark(copy.end());
     }
     long end = log.view().end();
     if (copy.end() == end) {
@@ -313,7 +315,7 @@ public final class LogHealing {
    */
   public void beginLeading(int leaderEpoch) throws IOException {
     if (!awaited().isEmpty()) {
-      log.state().exclusively(() -> log.state().epochs().note(leaderEpoch, log.view().end()));
+      state.exclusively(() -> state.epochs().note(leaderEpoch, log.view().end()));
       beginLeading();
     }
   }
@@ -410,7 +412,7 @@ public final class LogHealing {
 
   /** Where the leader epoch of an offset ends, or the limit if that is lower. */
   public long endOfEpochAt(long offset, long limit) {
-    List<EpochEntry> epochs = log.state().epochs().between(offset, limit);
+    List<EpochEntry> epochs = state.epochs().between(offset, limit);
     return epochs.stream()
         .mapToLong(EpochEntry::startOffset)
         .filter(start -> start > offset)
@@ -538,9 +540,47 @@ public final class LogHealing {
     return commits;
   }
 
+  /**
+   * Sets the leader epochs from the first entry on, and records the offsets up to one as missing.
+   */
+  void extend(List<EpochEntry> history, long to) throws IOException {
+    if (to > state.view().end()) {
+      lost.willMiss(state.view().end(), to);
+    }
+    if (!history.isEmpty()) {
+      state.epochs().truncateTo(history.get(0).startOffset());
+      history.forEach(entry -> state.epochs().note(entry.epoch(), entry.startOffset()));
+    }
+    if (!history.isEmpty() || log.isMissing(to - 1)) {
+      state.epochs().save(); // No batch shows the epochs of missing offsets.
+    }
+    if (to > state.view().end()) {
+      Segment last = state.view().active();
+      boolean splitsRange = last.sizeBytes() == 0 && log.isMissing(last.baseOffset() - 1);
+      log.continueAt(to);
+      if (splitsRange) { // A batch of another replica may span its base offset.
+        int index = state.view().segmentCount() - 2;
+        state.publish(state.view().replacing(index, index + 1));
+        state.producers().dropSnapshotsAt(List.of(last.baseOffset()));
+        state.disposal().setAside(List.of(last), SegmentDisposal.Order.OLDEST_FIRST, 0);
+      }
+    }
+  }
+
+  /** See {@link LogProducers#hasMissed}. */
+  boolean hasMissed(ProducerState producer, OffsetRange range) throws IOException {
+    boolean[] hasMissed = {false};
+    state.betweenAppends(
+        () -> {
+          long end = state.view().endOf(state.view().floor(range.end() - 1));
+          hasMissed[0] = state.producers().hasMissed(producer, end, hasMissingIn(range));
+        });
+    return hasMissed[0];
+  }
+
   /** Whether compaction may have run on this log, or on one that it has copied. */
   public boolean mayHaveGaps() {
-    return log.state().mayHaveGaps();
+    return state.mayHaveGaps();
   }
 
   /** A view in which the offsets below the given one are in sealed segments. */
@@ -548,7 +588,7 @@ public final class LogHealing {
     if (log.view().active().baseOffset() < offset) {
       log.rollIfNotEmpty();
     }
-    return log.state().openView();
+    return state.openView();
   }
 
   /**
@@ -556,7 +596,7 @@ public final class LogHealing {
    * checkpoint does not show that: it can be lost, and a follower copies compacted batches.
    */
   long compactedTo() throws IOException {
-    LogView view = log.state().openView();
+    LogView view = state.openView();
     Compacted known = compacted;
     if (known != null && known.view.hasRetiredSegment()) {
       known = null;

@@ -368,7 +368,7 @@ public final class LogReplica extends Replication {
           } else { // The lost offsets below it may be committed, so they stay on record.
             List<EpochEntry> history = log.state().epochs().between(lost.start(), offset);
             log.truncation().truncate(lost.start());
-            log.extend(history, offset);
+            log.healing().extend(history, offset);
           }
         });
   }
@@ -395,7 +395,8 @@ public final class LogReplica extends Replication {
    */
   public void skipLostAsFollower(int leaderEpoch, int epochOfRange, long to) throws IOException {
     asFollower(
-        leaderEpoch, () -> log.extend(List.of(new EpochEntry(epochOfRange, log.view().end())), to));
+        leaderEpoch,
+        () -> log.healing().extend(List.of(new EpochEntry(epochOfRange, log.view().end())), to));
   }
 
   private void asFollower(int leaderEpoch, LogState.Change<IOException> change) throws IOException {
@@ -480,7 +481,7 @@ public final class LogReplica extends Replication {
                 throw new LogChangedException(
                     log.topicPartition() + " changed while its end was settled");
               }
-              log.extend(history, end);
+              log.healing().extend(history, end);
               if (!history.isEmpty() && !log.healing().isEndUnknown()) {
                 log.inheritTail();
               }

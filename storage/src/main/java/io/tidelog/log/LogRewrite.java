@@ -1,9 +1,11 @@
 package io.tidelog.log;
 
+import io.tidelog.checkpoint.SideFile;
 import io.tidelog.disk.Internal;
 import io.tidelog.segment.AbortedTransaction;
 import io.tidelog.segment.Segment;
 import io.tidelog.segment.SegmentDraft;
+import io.tidelog.segment.SegmentSwap;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,12 +19,14 @@ import java.util.Map;
  */
 public final class LogRewrite {
   private final PartitionLog log;
+  private final LogState state;
   private final LogSurroundings around;
   private final List<Segment> left;
   private final long restores;
 
   private LogRewrite(PartitionLog log, LogSurroundings around, List<Segment> range) {
     this.log = log;
+    this.state = log.state();
     this.around = around;
     this.left = new ArrayList<>(range);
     this.restores = log.restores();
@@ -65,7 +69,7 @@ public final class LogRewrite {
    * @throws LogClosedException the log is closed or has failed
    */
   public void requireOpen() {
-    log.state().openView();
+    state.openView();
   }
 
   /** The log's settings for a new segment. */
@@ -101,8 +105,102 @@ public final class LogRewrite {
    * @throws IOException if nothing is replaced, or the log is closed
    */
   public void replaceFirst(int count, SegmentDraft draft) throws IOException {
-    log.replaceSegments(left, count, draft, restores);
+    try {
+      state.betweenFlushes(() -> swapIn(count, draft));
+    } finally {
+      if (state.isClosed()) {
+        state.notifyListeners();
+      }
+    }
     left.subList(0, count).clear();
+  }
+
+  private void swapIn(int count, SegmentDraft draft) throws IOException {
+    SegmentSwap swap = draft.swap();
+    List<Segment> old = List.copyOf(left.subList(0, count));
+    List<Segment> pinned = new ArrayList<>();
+    try {
+      LogView now = state.openView();
+      int rangeEnd = indexOfRange(now) + left.size();
+      // CompactedCopy#dependsOn needs it after a crash.
+      state.replication().saveHighWatermark(now.segment(rangeEnd).baseOffset());
+      // A lost marker has counted as an abort, even if it has been restored since.
+      if (log.awaitsRestore() || restores != log.restores()) {
+        throw new LogChangedException(state.topicPartition() + " has lost offsets");
+      }
+      // Open the old files before the new segment takes their names.
+      for (Segment segment : old) {
+        if (!segment.pin()) {
+          throw new LogChangedException("Segment " + segment + " is no longer in the log");
+        }
+        pinned.add(segment);
+      }
+      long next = state.view().segment(indexOfRange(state.view()) + count).baseOffset();
+      state.lost().change(SideFile.SEGMENTS, known -> known.minus(swap.baseOffset() + 1, next));
+      commitSwap(swap);
+      completeSwap(old, draft);
+    } finally {
+      for (Segment segment : pinned) {
+        segment.unpin();
+      }
+    }
+  }
+
+  private int indexOfRange(LogView now) throws LogChangedException {
+    int first = now.floor(left.get(0).baseOffset());
+    for (int i = 0; i < left.size(); i++) {
+      if (first + i >= now.segmentCount() - 1 || now.segment(first + i) != left.get(i)) {
+        throw new LogChangedException(
+            "%s: segment %s was truncated or deleted during compaction"
+                .formatted(state.topicPartition(), left.get(i)));
+      }
+    }
+    return first;
+  }
+
+  private void commitSwap(SegmentSwap swap) throws IOException {
+    try {
+      swap.commit();
+    } catch (IOException e) {
+      try {
+        swap.undo();
+      } catch (IOException alsoFailed) {
+        e.addSuppressed(alsoFailed);
+        state.fail(e);
+      }
+      throw e;
+    }
+  }
+
+  private void completeSwap(List<Segment> old, SegmentDraft draft) throws IOException {
+    SegmentSwap swap = draft.swap();
+    try {
+      swap.sync();
+      old.forEach(Segment::retire);
+      state
+          .disposal()
+          .setAside(old, SegmentDisposal.Order.OLDEST_FIRST, state.settings().fileDeleteDelayMs());
+      swap.finish();
+      Segment replacement = draft.open(state.segmentSetting(state.directory()));
+      try {
+        state.exclusively(
+            () -> {
+              int first = indexOfRange(state.view());
+              LogView next = state.view().replacing(first, first + old.size(), replacement);
+              log.aborts().compacted(next);
+              state.publish(next);
+              state
+                  .producers()
+                  .dropSnapshotsAt(old.stream().skip(1).map(Segment::baseOffset).toList());
+            });
+      } catch (IOException | LogClosedException e) {
+        replacement.unpin();
+        throw e;
+      }
+    } catch (IOException e) {
+      state.fail(e);
+      throw e;
+    }
   }
 
   /** Deletes an unused draft. If the log is closed, recovery handles the draft instead. */

@@ -1,6 +1,7 @@
 package io.tidelog.log;
 
 import io.tidelog.checkpoint.EpochEntry;
+import io.tidelog.checkpoint.TieredMarker;
 import io.tidelog.disk.DiskFullException;
 import io.tidelog.disk.Internal;
 import io.tidelog.log.ReplicaRole.Kind;
@@ -25,6 +26,8 @@ import java.util.function.BooleanSupplier;
 @Internal
 public final class LogTier {
   private final PartitionLog log;
+  private final LogState state;
+  private volatile boolean isHeld;
 
   /**
    * The state of a log after a remote segment.
@@ -52,6 +55,7 @@ public final class LogTier {
 
   LogTier(PartitionLog log) {
     this.log = log;
+    this.state = log.state();
   }
 
   /** The segments of a view, by ascending base offset. */
@@ -68,21 +72,21 @@ public final class LogTier {
 
   /** Rejects clients until {@link #release}, because the remote log may end after this one. */
   public void hold() {
-    log.setHeld(true);
+    isHeld = true;
   }
 
   public boolean isHeld() {
-    return log.isHeldByTier();
+    return isHeld;
   }
 
   public void release() {
-    log.setHeld(false);
+    isHeld = false;
     log.notifyListeners();
   }
 
   /** The offset from which the leader epochs are known. */
   public long epochsBegin() {
-    return log.state().epochs().begin();
+    return state.epochs().begin();
   }
 
   /** The aborted transactions in the local segments that overlap a range of offsets. */
@@ -116,7 +120,8 @@ public final class LogTier {
             "%s: %s must be restored first".formatted(log.topicPartition(), lost.describe()));
       }
     }
-    log.completeSideFiles(view, index);
+    log.abortedCheck().checkByScanning(segment);
+    completeSnapshot(view, index);
     log.flush();
     try {
       // So that a log which loses these files does not assign their offsets again.
@@ -130,8 +135,23 @@ public final class LogTier {
         end,
         SegmentFiles.path(segment.directory(), end, SegmentFiles.SNAPSHOT),
         !segment.aborted().isEmpty(),
-        log.state().epochs().between(view.start(), end),
+        state.epochs().between(view.start(), end),
         () -> !segment.isRetired());
+  }
+
+  private void completeSnapshot(LogView at, int index) throws IOException {
+    long end = at.endOf(index);
+    if (!state.producers().hasValidSnapshot(end)) {
+      LogProducers then = log.producersBefore(at, index + 1);
+      state.exclusively(
+          () -> {
+            if (at.hasRetiredSegment()) {
+              throw SegmentPatch.changed(log);
+            }
+            state.producers().dropSnapshotsAt(List.of(end));
+            then.writeSnapshot(end);
+          });
+    }
   }
 
   private void requireValid(LogView view, int index) throws IOException {
@@ -162,39 +182,88 @@ public final class LogTier {
    * @return the number of deleted segments
    */
   public int deleteLocalBelow(long offset, LogView seen) throws IOException {
-    return log.offloadBelow(offset, seen);
+    int[] count = {0};
+    state.betweenFlushes(() -> count[0] = deleteUnchangedBelow(offset, seen));
+    if (count[0] > 0) {
+      state.notifyListeners();
+    }
+    return count[0];
+  }
+
+  private int deleteUnchangedBelow(long offset, LogView seen) throws IOException {
+    int count = 0;
+    LogView now = state.openView();
+    while (count < Math.min(now.segmentCount(), seen.segmentCount()) - 1
+        && now.segment(count) == seen.segment(count)
+        && now.endOf(count) <= Math.min(offset, now.stable())) {
+      count++;
+    }
+    if (count == 0) {
+      return 0;
+    }
+    long firstKept = now.segment(count).baseOffset();
+    if (log.recoveryPoint() < firstKept) {
+      state
+          .sync(); // Recovery could not rebuild the epochs and the snapshot without these segments.
+    }
+    completeSnapshot(now, count - 1);
+    tieredMarker().create();
+    int dropped = count;
+    state.betweenAppends(() -> state.publish(state.view().withoutOldest(dropped)));
+    // No checkpoint has the local start offset, so a crash must leave no gap.
+    state
+        .disposal()
+        .setAside(now.segmentList().subList(0, count), SegmentDisposal.Order.OLDEST_FIRST, 0);
+    state.betweenAppends(() -> state.producers().dropSnapshotsBelow(firstKept));
+
+    return count;
+  }
+
+  private TieredMarker tieredMarker() {
+    return new TieredMarker(state.disk(), state.directory());
   }
 
   /** Gives up the remote records, so that the log starts at its first local segment. */
   public void dropRemote() throws IOException {
     LogView view = log.view();
     log.advanceStart(Math.min(view.localStart(), view.highWatermark()));
-    log.tieredMarker().remove();
+    tieredMarker().remove();
   }
 
   /** Takes the leader epochs that this log has lost from a remote segment. */
   public void restoreEpochs(RemoteEnd remote) throws IOException {
-    log.state()
-        .exclusively(
-            () -> {
-              log.state().epochs().prepend(remote.epochs());
-              log.state().epochs().advanceTo(log.view().start());
-              log.state().epochs().save();
-            });
+    state.exclusively(
+        () -> {
+          state.epochs().prepend(remote.epochs());
+          state.epochs().advanceTo(log.view().start());
+          state.epochs().save();
+        });
   }
 
   /** Makes a replica restore the offsets between the remote log and its first segment. */
   public void restoreFrom(RemoteEnd remote, LogView seen) throws IOException {
-    log.state()
-        .exclusively(
-            () -> {
-              LogView now = log.view();
-              if (now.segment(0) == seen.segment(0)
-                  && now.start() <= remote.offset()
-                  && remote.offset() < now.localStart()) {
-                log.reachBackTo(remote);
-              }
-            });
+    state.exclusively(
+        () -> {
+          LogView now = log.view();
+          if (now.segment(0) == seen.segment(0)
+              && now.start() <= remote.offset()
+              && remote.offset() < now.localStart()) {
+            reachBackTo(remote);
+          }
+        });
+  }
+
+  /** Records the offsets from the remote log's end to the first segment as missing. */
+  private void reachBackTo(RemoteEnd remote) throws IOException {
+    LogView before = state.view();
+    state.lost().addMissing(remote.offset(), before.localStart());
+    if (remote.producers() != null) {
+      state.producers().putSnapshot(remote.offset(), remote.producers());
+    }
+    Segment empty = state.createSegment(remote.offset());
+    empty.seal();
+    state.publish(before.replacing(0, 0, empty));
+    log.healing().changed();
   }
 
   /**
@@ -211,25 +280,22 @@ public final class LogTier {
       log.replica().becomeLeader(leaderEpoch);
     }
 
-    log.state()
-        .exclusively(
-            () -> {
-              if (log.isReplica()) {
-                log.replica().requireRole(Kind.LEADER, leaderEpoch);
-              }
-              List<EpochEntry> later =
-                  keepsEpochs ? log.state().epochs().between(remote.offset(), end) : List.of();
-              long start = Math.min(log.view().start(), remote.offset());
-              log.truncation().restart(start, remote);
-              if (end > remote.offset()) {
-                log.extend(later, end);
-              }
-              log.state().epochs().note(leaderEpoch, end);
-              if (log.healing().isSole()) {
-                log.state().advanceHighWatermark(log.view().end());
-                log.healing().beginLeading();
-              }
-            });
+    state.exclusively(
+        () -> {
+          state.replication().requireRole(Kind.LEADER, leaderEpoch);
+          List<EpochEntry> later =
+              keepsEpochs ? state.epochs().between(remote.offset(), end) : List.of();
+          long start = Math.min(log.view().start(), remote.offset());
+          log.truncation().restart(start, remote);
+          if (end > remote.offset()) {
+            log.healing().extend(later, end);
+          }
+          state.epochs().note(leaderEpoch, end);
+          if (log.healing().isSole()) {
+            state.advanceHighWatermark(log.view().end());
+            log.healing().beginLeading();
+          }
+        });
     log.flush();
   }
 }

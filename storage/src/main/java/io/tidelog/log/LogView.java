@@ -5,6 +5,7 @@ import io.tidelog.segment.Extent;
 import io.tidelog.segment.Segment;
 import java.nio.file.Path;
 import java.util.AbstractList;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
@@ -112,6 +113,14 @@ public final class LogView {
 
   LogView withSegments(Segment[] newSegments) {
     return with(SegmentList.of(newSegments));
+  }
+
+  /** The view in which other segments replace those from one index up to another. */
+  LogView replacing(int from, int to, Segment... others) {
+    List<Segment> next = new ArrayList<>(segmentList());
+    next.subList(from, to).clear();
+    next.addAll(from, List.of(others));
+    return withSegments(next.toArray(Segment[]::new));
   }
 
   /** The view after a roll. */

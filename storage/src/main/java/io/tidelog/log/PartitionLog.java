@@ -1,9 +1,5 @@
 package io.tidelog.log;
 
-import io.tidelog.checkpoint.EpochEntry;
-import io.tidelog.checkpoint.LeaderEpochCheckpoint;
-import io.tidelog.checkpoint.SideFile;
-import io.tidelog.checkpoint.TieredMarker;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.DiskFullException;
@@ -16,8 +12,6 @@ import io.tidelog.producer.ActiveProducer;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.FirstBatch;
 import io.tidelog.producer.OffsetRange;
-import io.tidelog.producer.OffsetRanges;
-import io.tidelog.producer.ProducerSnapshots;
 import io.tidelog.producer.ProducerState;
 import io.tidelog.producer.ProducerStateException;
 import io.tidelog.producer.ProducerStates;
@@ -26,12 +20,9 @@ import io.tidelog.producer.WrittenBatch;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.segment.AbortedTransaction;
 import io.tidelog.segment.Segment;
-import io.tidelog.segment.SegmentDraft;
-import io.tidelog.segment.SegmentSwap;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -71,6 +62,7 @@ public final class PartitionLog implements Appender {
   private final AbortedTransactions aborts;
   private final LogReader reader;
   private final LogStart start;
+  private final LogTier tier;
   private final LogTruncation truncation;
   private final CachedData cached;
   private final TimeSearch.Memory scannedTimes = new TimeSearch.Memory();
@@ -79,9 +71,6 @@ public final class PartitionLog implements Appender {
   private final LostRanges lost;
   private final LogHealing healing;
   private final LogLosses losses;
-
-  /** See {@link LogTier#hold}. */
-  private volatile boolean isHeld;
 
   /** See {@link #syncDecisions}. */
   private volatile Optional<Decisions> decisions = Optional.empty();
@@ -111,7 +100,7 @@ public final class PartitionLog implements Appender {
     this.host = around.host();
 
     this.lost = contents.lost();
-    this.healing = new LogHealing(this, lost);
+
     this.losses = new LogLosses(this, lost);
     this.replication =
         host.replicaHost()
@@ -123,6 +112,7 @@ public final class PartitionLog implements Appender {
         new LogState(
             identity.topicPartition, around, callbacks, syncs, replication, settings, contents);
     this.lock = state.appendLock();
+    this.healing = new LogHealing(this, lost);
     this.inheritedEnd = contents.end();
     this.epochs = contents.epochs();
     this.producers = contents.producers();
@@ -133,6 +123,7 @@ public final class PartitionLog implements Appender {
     this.abortedCheck = new AbortedCheck(this, producers, host::repaired);
     this.aborts = new AbortedTransactions(abortedCheck, view());
     this.reader = new LogReader(identity.topicPartition.toString(), aborts);
+    this.tier = new LogTier(this);
     this.start = new LogStart(state, syncs, healing, losses, this::roll);
     this.truncation =
         new LogTruncation(state, start, aborts, healing, this::roll, this::doubtTransactions);
@@ -1239,112 +1230,19 @@ public final class PartitionLog implements Appender {
     callbacks.saveRecoveryPoint(); // Otherwise recovery takes the gap for a lost write.
   }
 
-  // ---- Tiered storage
+  // ---- Tiered storage and lost ranges
 
   /** What a remote store needs of this log. */
   @Internal
   public LogTier tier() {
-    return new LogTier(this);
+    return tier;
   }
 
   /** See {@link LogTier#hold}. */
   @Internal
   public boolean isHeld() {
-    return isHeld || healing.awaitsEnd();
+    return tier.isHeld() || healing.awaitsEnd();
   }
-
-  boolean isHeldByTier() {
-    return isHeld;
-  }
-
-  TieredMarker tieredMarker() {
-    return new TieredMarker(around.disk(), directory());
-  }
-
-  void setHeld(boolean held) {
-    isHeld = held;
-  }
-
-  /** Deletes the sealed segments that end at or below an offset, and keeps the log start offset. */
-  int offloadBelow(long offset, LogView seen) throws IOException {
-    int[] count = {0};
-    state.betweenFlushes(() -> count[0] = deleteUnchangedBelow(offset, seen));
-    if (count[0] > 0) {
-      notifyListeners();
-    }
-    return count[0];
-  }
-
-  private int deleteUnchangedBelow(long offset, LogView seen) throws IOException {
-    int count = 0;
-    LogView now = state.openView();
-    while (count < Math.min(now.segmentCount(), seen.segmentCount()) - 1
-        && now.segment(count) == seen.segment(count)
-        && now.endOf(count) <= Math.min(offset, now.stable())) {
-      count++;
-    }
-    if (count == 0) {
-      return 0;
-    }
-    long firstKept = now.segment(count).baseOffset();
-    if (recoveryPoint() < firstKept) {
-      state
-          .sync(); // Recovery could not rebuild the epochs and the snapshot without these segments.
-    }
-    completeSnapshot(now, count - 1);
-    tieredMarker().create();
-    int dropped = count;
-    state.betweenAppends(() -> state.publish(view().withoutOldest(dropped)));
-    // No checkpoint has the local start offset, so a crash must leave no gap.
-    state
-        .disposal()
-        .setAside(now.segmentList().subList(0, count), SegmentDisposal.Order.OLDEST_FIRST, 0);
-    state.betweenAppends(() -> producers.dropSnapshotsBelow(firstKept));
-
-    return count;
-  }
-
-  /** Makes the transaction index and the last snapshot of a sealed segment right. */
-  void completeSideFiles(LogView at, int index) throws IOException {
-    Segment segment = at.segment(index);
-    abortedCheck.checkByScanning(segment);
-    completeSnapshot(at, index);
-  }
-
-  private void completeSnapshot(LogView at, int index) throws IOException {
-    long end = at.endOf(index);
-    if (!producers.hasValidSnapshot(end)) {
-      LogProducers then = producersBefore(at, index + 1);
-      state.exclusively(
-          () -> {
-            if (at.hasRetiredSegment()) {
-              throw SegmentPatch.changed(this);
-            }
-            producers.dropSnapshotsAt(List.of(end));
-            then.writeSnapshot(end);
-          });
-    }
-  }
-
-  /**
-   * Records the offsets from the remote log's end to the first segment as missing. Call it {@link
-   * #exclusively}.
-   */
-  void reachBackTo(LogTier.RemoteEnd remote) throws IOException {
-    LogView before = view();
-    lost.addMissing(remote.offset(), before.localStart());
-    if (remote.producers() != null) {
-      producers.putSnapshot(remote.offset(), remote.producers());
-    }
-    Segment empty = state.createSegment(remote.offset());
-    empty.seal();
-    List<Segment> segments = new ArrayList<>(before.segmentList());
-    segments.add(0, empty);
-    state.publish(before.withSegments(segments.toArray(Segment[]::new)));
-    healing.changed();
-  }
-
-  // ---- Lost ranges
 
   /**
    * The missing and the known corrupt ranges that no read passes, by ascending offset. Does not
@@ -1394,38 +1292,6 @@ public final class PartitionLog implements Appender {
         && healing.hasMissingIn(new OffsetRange(offset, offset + 1));
   }
 
-  /**
-   * Sets the leader epochs from the first entry on, and records the offsets up to one as missing.
-   */
-  void extend(List<EpochEntry> history, long to) throws IOException {
-    if (to > view().end()) {
-      lost.willMiss(view().end(), to);
-    }
-    if (!history.isEmpty()) {
-      epochs.truncateTo(history.get(0).startOffset());
-      history.forEach(entry -> epochs.note(entry.epoch(), entry.startOffset()));
-    }
-    if (!history.isEmpty() || isMissing(to - 1)) {
-      epochs.save(); // No batch shows the epochs of missing offsets.
-    }
-    if (to > view().end()) {
-      Segment last = view().active();
-      boolean splitsRange = last.sizeBytes() == 0 && isMissing(last.baseOffset() - 1);
-      continueAt(to);
-      if (splitsRange) { // A batch of another replica may span its base offset.
-        List<Segment> segments = new ArrayList<>(view().segmentList());
-        segments.remove(last);
-        state.publish(view().withSegments(segments.toArray(Segment[]::new)));
-        producers.dropSnapshotsAt(List.of(last.baseOffset()));
-        state.disposal().setAside(List.of(last), SegmentDisposal.Order.OLDEST_FIRST, 0);
-      }
-    }
-  }
-
-  LogSurroundings surroundings() {
-    return around;
-  }
-
   /** A copy of the producer state at the start of a segment. */
   LogProducers producersBefore(LogView at, int index) throws IOException {
     try {
@@ -1435,267 +1301,9 @@ public final class PartitionLog implements Appender {
     }
   }
 
-  /** See {@link LogProducers#hasMissed}. */
-  boolean hasMissed(ProducerState producer, OffsetRange range) throws IOException {
-    boolean[] hasMissed = {false};
-    state.betweenAppends(
-        () -> {
-          long end = view().endOf(view().floor(range.end() - 1));
-          hasMissed[0] = producers.hasMissed(producer, end, healing.hasMissingIn(range));
-        });
-    return hasMissed[0];
-  }
-
-  /**
-   * Installs restored batches and rebuilds what is derived from them. Their offsets are recorded as
-   * missing meanwhile, so that a crash leaves nothing half done in service.
-   */
-  void completeRestore(RangeRestore.Outcome outcome) throws IOException {
-    OffsetRange replaced = outcome.replaced();
-    state.exclusivelyAndNotify(
-        () -> {
-          if (!outcome.patches().stream().allMatch(patch -> patch.isCurrent(view()))) {
-            throw SegmentPatch.changed(this);
-          }
-          state.sync();
-          callbacks.saveRecoveryPoint(); // Recovery must not truncate at the rest of the range.
-          if (settings().compacts()) {
-            replication.allowGaps();
-          }
-          callbacks.beforeTruncation(replaced.start()); // The restored records are not compacted.
-          lost.willMiss(replaced.start(), replaced.end());
-          try {
-            install(outcome);
-          } catch (IOException e) {
-            state.fail(e);
-            throw e;
-          }
-        });
-  }
-
-  private void install(RangeRestore.Outcome outcome) throws IOException {
-    for (SegmentPatch patch : outcome.patches()) {
-      if (patch.hasFile()) {
-        Segment old = patch.segment();
-        List<Segment> segments = new ArrayList<>(view().segmentList());
-        int index = view().floor(old.baseOffset());
-        segments.add(
-            index + 1, patch.install(state.segmentSetting(directory()), outcome.keepsAborts()));
-        if (old.isRetired()) {
-          segments.remove(index);
-        }
-        aborts.reopened(view().end());
-        state.publish(view().withSegments(segments.toArray(Segment[]::new)));
-        if (old.isRetired()) {
-          old.unpin();
-        }
-      }
-    }
-    OffsetRange replaced = outcome.replaced();
-    if (!outcome.epochs().isEmpty()) {
-      epochs.replace(outcome.epochs(), replaced.end());
-      epochs.advanceTo(view().start()); // It may have moved during the restore.
-      epochs.save();
-    }
-    List<OffsetRange> left = lostRanges();
-    for (OffsetRange range : outcome.restored()) {
-      left = OffsetRanges.of(left).minus(range.start(), range.end());
-    }
-    long restoredTo = outcome.restored().get(outcome.restored().size() - 1).end();
-    producers.rebuildFrom(
-        view(),
-        view().floor(replaced.start()),
-        restoredTo,
-        left,
-        state.producerCutoffMs(),
-        host::repaired);
-    state.advanceHighWatermark(view().highWatermark()); // The last stable offset may have changed.
-    healing.restored();
-    doubtTransactions();
-    for (OffsetRange range : outcome.restored()) {
-      lost.remove(range);
-    }
-    losses.recordDamage();
-  }
-
   /** How often lost offsets were restored or given up. */
   long restores() {
     return healing.restores();
-  }
-
-  // ---- Compaction
-
-  /**
-   * Durably replaces the first {@code count} sealed segments of a range with one new segment.
-   *
-   * @param restores {@link #restores} before the range was read
-   * @throws LogChangedException a segment of the range is no longer in the log; nothing is replaced
-   * @throws IOException nothing is replaced, or the log is closed and recovery completes the swap
-   */
-  void replaceSegments(List<Segment> range, int count, SegmentDraft draft, long restores)
-      throws IOException {
-    try {
-      state.betweenFlushes(() -> swapIn(range, count, draft, restores));
-    } finally {
-      if (isClosed()) {
-        notifyListeners();
-      }
-    }
-  }
-
-  private void swapIn(List<Segment> range, int count, SegmentDraft draft, long restores)
-      throws IOException {
-    SegmentSwap swap = draft.swap();
-    List<Segment> old = List.copyOf(range.subList(0, count));
-    List<Segment> pinned = new ArrayList<>();
-    try {
-      LogView now = state.openView();
-      int rangeEnd = indexOfRange(now, range) + range.size();
-      // CompactedCopy#dependsOn needs it after a crash.
-      replication.saveHighWatermark(now.segment(rangeEnd).baseOffset());
-      // A lost marker has counted as an abort, even if it has been restored since.
-      if (awaitsRestore() || restores != restores()) {
-        throw new LogChangedException(topicPartition() + " has lost offsets");
-      }
-      // Open the old files before the new segment takes their names.
-      for (Segment segment : old) {
-        if (!segment.pin()) {
-          throw new LogChangedException("Segment " + segment + " is no longer in the log");
-        }
-        pinned.add(segment);
-      }
-      long next = view().segment(indexOfRange(view(), range) + count).baseOffset();
-      lost.change(SideFile.SEGMENTS, known -> known.minus(swap.baseOffset() + 1, next));
-      commitSwap(swap);
-      completeSwap(range, old, draft);
-    } finally {
-      unpin(pinned);
-    }
-  }
-
-  private int indexOfRange(LogView now, List<Segment> range) throws LogChangedException {
-    int first = now.floor(range.get(0).baseOffset());
-    for (int i = 0; i < range.size(); i++) {
-      if (first + i >= now.segmentCount() - 1 || now.segment(first + i) != range.get(i)) {
-        throw new LogChangedException(
-            "%s: segment %s was truncated or deleted during compaction"
-                .formatted(topicPartition(), range.get(i)));
-      }
-    }
-    return first;
-  }
-
-  private void commitSwap(SegmentSwap swap) throws IOException {
-    try {
-      swap.commit();
-    } catch (IOException e) {
-      try {
-        swap.undo();
-      } catch (IOException alsoFailed) {
-        e.addSuppressed(alsoFailed);
-        state.fail(e);
-      }
-      throw e;
-    }
-  }
-
-  private void completeSwap(List<Segment> range, List<Segment> old, SegmentDraft draft)
-      throws IOException {
-    SegmentSwap swap = draft.swap();
-    try {
-      swap.sync();
-      old.forEach(Segment::retire);
-      state
-          .disposal()
-          .setAside(old, SegmentDisposal.Order.OLDEST_FIRST, settings().fileDeleteDelayMs());
-      swap.finish();
-      Segment replacement = draft.open(state.segmentSetting(directory()));
-      try {
-        state.exclusively(
-            () -> {
-              int first = indexOfRange(view(), range);
-              List<Segment> segments = new ArrayList<>(List.of(view().segments()));
-              segments.subList(first, first + old.size()).clear();
-              segments.add(first, replacement);
-              LogView next = view().withSegments(segments.toArray(Segment[]::new));
-              aborts.compacted(next);
-              state.publish(next);
-              producers.dropSnapshotsAt(old.stream().skip(1).map(Segment::baseOffset).toList());
-            });
-      } catch (IOException | LogClosedException e) {
-        replacement.unpin();
-        throw e;
-      }
-    } catch (IOException e) {
-      state.fail(e);
-      throw e;
-    }
-  }
-
-  private static void unpin(List<Segment> segments) throws IOException {
-    for (Segment segment : segments) {
-      segment.unpin();
-    }
-  }
-
-  // ---- Move to another directory
-
-  /** The copy that a log moves to. Both methods run while appends are blocked. */
-  interface Destination {
-    /** Completes the copy of a flushed view whose active segment is empty. It may fail safely. */
-    void prepare(LogView view) throws IOException;
-
-    /** Renames the directories and returns the log's new one. A failure closes the log. */
-    Path activate() throws IOException;
-  }
-
-  /** Completes the copy in a directory and continues the log there. */
-  void moveTo(Path copy, Destination destination) throws IOException {
-    state.exclusivelyAndNotify(
-        () -> {
-          if (hasMissingOffsets()) {
-            throw new IOException(topicPartition() + " has missing offsets to restore first");
-          }
-          state.syncAndCommit();
-          rollIfNotEmpty();
-          epochs.save();
-          epochs.copyTo(new LeaderEpochCheckpoint(around.disk(), copy));
-          if (view().start() < view().localStart()) {
-            new TieredMarker(around.disk(), copy).create();
-          }
-          destination.prepare(view());
-          switchTo(destination);
-        });
-  }
-
-  private void switchTo(Destination destination) throws IOException {
-    LogView before = view();
-    List<Segment> old = List.of(before.segments());
-    old.forEach(Segment::retire);
-    try {
-      Path directory = destination.activate();
-      Segment.Setting setting = state.segmentSetting(directory);
-      Segment[] segments = new Segment[old.size()];
-      for (int i = 0; i < segments.length - 1; i++) {
-        segments[i] = Segment.open(setting, old.get(i).baseOffset());
-      }
-      segments[segments.length - 1] = Segment.openActive(setting, before.active().baseOffset());
-      LogView after = before.withSegments(segments);
-      producers.moveTo(ProducerSnapshots.open(around.disk(), directory));
-      epochs.moveTo(new LeaderEpochCheckpoint(around.disk(), directory));
-      flusher.moved(after);
-      aborts.reopened(after.end());
-      lost.moveTo(directory);
-      state.publish(after);
-      losses.recheck();
-    } catch (IOException e) {
-      state.fail(e);
-      throw e;
-    } catch (RuntimeException e) {
-      state.fail(new IOException(e));
-      throw e;
-    }
-    unpin(old);
   }
 
   // ---- Flush
@@ -1756,12 +1364,26 @@ public final class PartitionLog implements Appender {
     state.abandon(new LogClosedException(topicPartition() + " is offline", null));
   }
 
+  // ---- For the classes that work on a whole log
+
   LogState state() {
     return state;
   }
 
   LogTruncation truncation() {
     return truncation;
+  }
+
+  AbortedTransactions aborts() {
+    return aborts;
+  }
+
+  AbortedCheck abortedCheck() {
+    return abortedCheck;
+  }
+
+  LogSurroundings surroundings() {
+    return around;
   }
 
   @Override

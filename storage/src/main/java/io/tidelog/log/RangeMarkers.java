@@ -189,7 +189,7 @@ public final class RangeMarkers {
   /** An earlier lost range may have ended a transaction, so only the last batch counts. */
   private boolean isCommitted(ProducerState open) throws IOException {
     long last = Math.max(open.transactionStart().orElseThrow(), open.lastOffset());
-    return !log.hasMissed(open, range)
+    return !log.healing().hasMissed(open, range)
         && log.transactionOutcome(open.producerId(), last).equals(Optional.of(Outcome.COMMIT));
   }
 

@@ -3,7 +3,9 @@ package io.tidelog.log;
 import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.disk.Internal;
 import io.tidelog.producer.OffsetRange;
+import io.tidelog.producer.OffsetRanges;
 import io.tidelog.record.RecordBatch;
+import io.tidelog.segment.Segment;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -144,7 +146,7 @@ public final class RangeRestore implements Closeable {
           new SegmentPatch(log, log.healing().sealedTo(from + 1), from, lost.end());
       OffsetRange valid = patch.valid();
       if (valid != null && (splices || patch.isValidComplete())) {
-        log.completeRestore(new Outcome(List.of(patch), valid, List.of(valid), List.of(), true));
+        completeRestore(log, new Outcome(List.of(patch), valid, List.of(valid), List.of(), true));
         return Optional.of(valid);
       }
       from = valid == null ? patch.range().end() : valid.end();
@@ -176,8 +178,8 @@ public final class RangeRestore implements Closeable {
       fill(log, patch, next, range.end());
       patch.keepOldBytes();
       patch.finish();
-      log.completeRestore(
-          new Outcome(List.of(patch), patch.range(), List.of(range), List.of(), true));
+      completeRestore(
+          log, new Outcome(List.of(patch), patch.range(), List.of(range), List.of(), true));
       return range;
     }
   }
@@ -369,7 +371,8 @@ public final class RangeRestore implements Closeable {
     for (SegmentPatch patch : used) {
       patch.finish();
     }
-    log.completeRestore(
+    completeRestore(
+        log,
         new Outcome(
             used,
             replaced,
@@ -397,6 +400,84 @@ public final class RangeRestore implements Closeable {
 
   private boolean isPastCompacted() throws IOException {
     return fetchOffset >= log.healing().compactedTo();
+  }
+
+  /**
+   * Installs restored batches and rebuilds what is derived from them. Their offsets are recorded as
+   * missing meanwhile, so that a crash leaves nothing half done in service.
+   */
+  private static void completeRestore(PartitionLog log, Outcome outcome) throws IOException {
+    LogState state = log.state();
+    OffsetRange replaced = outcome.replaced();
+    state.exclusivelyAndNotify(
+        () -> {
+          if (!outcome.patches().stream().allMatch(patch -> patch.isCurrent(state.view()))) {
+            throw SegmentPatch.changed(log);
+          }
+          state.sync();
+          state
+              .callbacks()
+              .saveRecoveryPoint(); // Recovery must not truncate at the rest of the range.
+          if (state.settings().compacts()) {
+            state.replication().allowGaps();
+          }
+          state
+              .callbacks()
+              .beforeTruncation(replaced.start()); // The restored records are not compacted.
+          state.lost().willMiss(replaced.start(), replaced.end());
+          try {
+            install(log, outcome);
+          } catch (IOException e) {
+            state.fail(e);
+            throw e;
+          }
+        });
+  }
+
+  private static void install(PartitionLog log, Outcome outcome) throws IOException {
+    LogState state = log.state();
+    for (SegmentPatch patch : outcome.patches()) {
+      if (patch.hasFile()) {
+        Segment old = patch.segment();
+        int index = state.view().floor(old.baseOffset());
+        Segment fresh =
+            patch.install(state.segmentSetting(state.directory()), outcome.keepsAborts());
+        log.aborts().reopened(state.view().end());
+        state.publish(
+            state.view().replacing(old.isRetired() ? index : index + 1, index + 1, fresh));
+        if (old.isRetired()) {
+          old.unpin();
+        }
+      }
+    }
+    OffsetRange replaced = outcome.replaced();
+    if (!outcome.epochs().isEmpty()) {
+      state.epochs().replace(outcome.epochs(), replaced.end());
+      state.epochs().advanceTo(state.view().start()); // It may have moved during the restore.
+      state.epochs().save();
+    }
+    List<OffsetRange> left = log.lostRanges();
+    for (OffsetRange range : outcome.restored()) {
+      left = OffsetRanges.of(left).minus(range.start(), range.end());
+    }
+    long restoredTo = outcome.restored().get(outcome.restored().size() - 1).end();
+    state
+        .producers()
+        .rebuildFrom(
+            state.view(),
+            state.view().floor(replaced.start()),
+            restoredTo,
+            left,
+            state.producerCutoffMs(),
+            state.host()::repaired);
+    state.advanceHighWatermark(
+        state.view().highWatermark()); // The last stable offset may have changed.
+    log.healing().restored();
+    log.doubtTransactions();
+    for (OffsetRange range : outcome.restored()) {
+      state.lost().remove(range);
+    }
+    log.losses().recordDamage();
   }
 
   /** Deletes what was fetched and is not in the log. */

@@ -1,6 +1,9 @@
 package io.tidelog.log;
 
+import io.tidelog.checkpoint.LeaderEpochCheckpoint;
+import io.tidelog.checkpoint.TieredMarker;
 import io.tidelog.disk.Disk;
+import io.tidelog.producer.ProducerSnapshots;
 import io.tidelog.segment.Segment;
 import io.tidelog.segment.SegmentFiles;
 import java.io.Closeable;
@@ -9,6 +12,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -47,6 +51,7 @@ public final class Relocation implements Closeable {
           .collect(Collectors.toUnmodifiableSet());
 
   private final PartitionLog log;
+  private final LogState state;
   private final LogSurroundings around;
   private final Disk disk;
   private final Path copy;
@@ -81,6 +86,7 @@ public final class Relocation implements Closeable {
 
   private Relocation(PartitionLog log, LogSurroundings around, Path copy) {
     this.log = log;
+    this.state = log.state();
     this.around = around;
     this.disk = around.disk();
     this.copy = copy;
@@ -124,7 +130,7 @@ public final class Relocation implements Closeable {
    * @throws IOException if the copy fails; the log stays where it is
    */
   public boolean copyPiece() throws IOException {
-    log.state().openView();
+    state.openView();
     if (current == null && !beginNext()) {
       return isSmall(log.view().active());
     }
@@ -195,20 +201,54 @@ public final class Relocation implements Closeable {
    *     if the renames fail
    */
   public void finish(Renaming renaming) throws IOException {
-    log.moveTo(
-        copy,
-        new PartitionLog.Destination() {
-          @Override
-          public void prepare(LogView view) throws IOException {
-            copyRest(view);
-            renaming.prepare();
+    state.exclusivelyAndNotify(
+        () -> {
+          if (log.hasMissingOffsets()) {
+            throw new IOException(state.topicPartition() + " has missing offsets to restore first");
           }
-
-          @Override
-          public Path activate() throws IOException {
-            return renaming.carryOut();
+          state.syncAndCommit();
+          log.rollIfNotEmpty();
+          state.epochs().save();
+          state.epochs().copyTo(new LeaderEpochCheckpoint(disk, copy));
+          if (state.view().start() < state.view().localStart()) {
+            new TieredMarker(disk, copy).create();
           }
+          copyRest(state.view());
+          renaming.prepare();
+          switchTo(renaming);
         });
+  }
+
+  private void switchTo(Renaming renaming) throws IOException {
+    LogView before = state.view();
+    List<Segment> old = List.of(before.segments());
+    old.forEach(Segment::retire);
+    try {
+      Path directory = renaming.carryOut();
+      Segment.Setting setting = state.segmentSetting(directory);
+      Segment[] segments = new Segment[old.size()];
+      for (int i = 0; i < segments.length - 1; i++) {
+        segments[i] = Segment.open(setting, old.get(i).baseOffset());
+      }
+      segments[segments.length - 1] = Segment.openActive(setting, before.active().baseOffset());
+      LogView after = before.withSegments(segments);
+      state.producers().moveTo(ProducerSnapshots.open(disk, directory));
+      state.epochs().moveTo(new LeaderEpochCheckpoint(disk, directory));
+      state.flusher().moved(after);
+      log.aborts().reopened(after.end());
+      state.lost().moveTo(directory);
+      state.publish(after);
+      log.losses().recheck();
+    } catch (IOException e) {
+      state.fail(e);
+      throw e;
+    } catch (RuntimeException e) {
+      state.fail(new IOException(e));
+      throw e;
+    }
+    for (Segment segment : old) {
+      segment.unpin();
+    }
   }
 
   private void copyRest(LogView view) throws IOException {
