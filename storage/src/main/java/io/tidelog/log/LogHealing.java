@@ -220,6 +220,15 @@ public final class LogHealing {
     }
   }
 
+  boolean hasMissingOffsets() {
+    LogView now = log.view();
+    return hasMissingIn(new OffsetRange(now.localStart(), now.end()));
+  }
+
+  boolean awaitsRestore() {
+    return hasMissingOffsets() || !awaited().isEmpty();
+  }
+
   boolean isLost(long offset) {
     OffsetRange range = rangeAfter(offset);
     return range != null && range.start() <= offset;
@@ -557,7 +566,7 @@ public final class LogHealing {
     if (to > state.view().end()) {
       Segment last = state.view().active();
       boolean splitsRange = last.sizeBytes() == 0 && log.isMissing(last.baseOffset() - 1);
-      log.continueAt(to);
+      log.appender().continueAt(to);
       if (splitsRange) { // A batch of another replica may span its base offset.
         int index = state.view().segmentCount() - 2;
         state.publish(state.view().replacing(index, index + 1));

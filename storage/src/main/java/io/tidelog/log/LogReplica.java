@@ -294,7 +294,7 @@ public final class LogReplica extends Replication {
     if (batches.isEmpty()) {
       return;
     }
-    if (!mayBlock && !log.canAppendAtOnce(batches)) {
+    if (!mayBlock && !log.appender().canAppendAtOnce(batches)) {
       throw new WouldBlockException();
     }
     RecordBatch first = batches.get(0);
@@ -316,7 +316,7 @@ public final class LogReplica extends Replication {
         if (head.lastOffset() - log.view().end() > Integer.MAX_VALUE) {
           skipWideGap(leaderEpoch, head.baseOffset());
         }
-        next = log.appendFetched(Kind.FOLLOWER, leaderEpoch, batches, next);
+        next = log.appender().appendFetched(Kind.FOLLOWER, leaderEpoch, batches, next);
       }
     } finally {
       log.notifyListeners();
@@ -342,7 +342,7 @@ public final class LogReplica extends Replication {
         leaderEpoch,
         () -> {
           allowGaps();
-          log.continueAt(offset);
+          log.appender().continueAt(offset);
         });
   }
 
@@ -440,7 +440,7 @@ public final class LogReplica extends Replication {
                   .epochs()
                   .truncateTo(from, log.view().start()); // An epoch in which it wrote nothing.
               for (int next = 0; next < batches.size(); ) {
-                next = log.appendFetched(Kind.NONE, role.epoch(), batches, next);
+                next = log.appender().appendFetched(Kind.NONE, role.epoch(), batches, next);
               }
             });
   }

@@ -16,7 +16,6 @@ import io.tidelog.producer.ProducerState;
 import io.tidelog.producer.ProducerStateException;
 import io.tidelog.producer.ProducerStates;
 import io.tidelog.producer.TransactionGuard;
-import io.tidelog.producer.WrittenBatch;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.segment.AbortedTransaction;
 import io.tidelog.segment.Segment;
@@ -26,63 +25,43 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * The log of one partition. This class alone holds the partition's locks and publishes its {@link
- * LogView}. There is one writer at a time; readers take no lock and work on one view.
+ * The log of one partition: an ordered sequence of record batches, stored in segments. Thread-safe.
+ * There is one writer at a time; readers take no lock and work on one immutable {@link LogView}.
  *
- * <p>An append validates its batches outside the lock. Under the lock it checks producer state,
- * rolls if necessary, assigns offsets, writes, and publishes the next view. Readers see nothing of
- * a batch before that, and the bytes of a failed write are truncated.
+ * <p>This class connects the parts of a log, and runs its reads. {@code LogState} has the locks and
+ * publishes each view, and {@code LogAppender} appends and rolls. The description of the package
+ * follows an append, a read and a roll through the three.
  *
  * <p>In a cluster the log is a replica, and {@link LogReplica} says who may change it.
- *
- * <p>Lock order: {@code flushLock}, then {@code lock}. A flush holds only the first and an append
- * only the second, so appends continue during an fsync. Listeners are called after the change, with
- * no lock held.
  */
 public final class PartitionLog implements Appender {
-
   private final Identity identity;
   private final LogSurroundings around;
-  private final LogHost host;
-  private final LogCallbacks callbacks;
+  private final Replication replication;
   private final LogState state;
-  private final ReentrantLock lock;
-  private final LeaderEpochs epochs;
-  private final LogProducers producers;
-  private final Flusher flusher;
-  private final RollRule rollRule;
   private final LogSyncs syncs;
+  private final LogHealing healing;
+  private final LogLosses losses;
+  private final LogTier tier;
+  private final CachedData cached;
   private final AbortedCheck abortedCheck;
   private final AbortedTransactions aborts;
   private final LogReader reader;
+  private final Admission admission;
+  private final LogAppender appender;
   private final LogStart start;
-  private final LogTier tier;
   private final LogTruncation truncation;
-  private final CachedData cached;
   private final TimeSearch.Memory scannedTimes = new TimeSearch.Memory();
-
-  private final Replication replication;
-  private final LostRanges lost;
-  private final LogHealing healing;
-  private final LogLosses losses;
-
-  /** See {@link #syncDecisions}. */
-  private volatile Optional<Decisions> decisions = Optional.empty();
-
-  /** See {@link #fenceEpochsBelow}. */
-  private volatile int fencedBelowEpoch = Integer.MIN_VALUE;
 
   /** The end at startup, or of the tail that this replica has copied after its election. */
   private volatile long inheritedEnd;
 
   private volatile boolean hasInheritedTail;
-  private volatile boolean preventsGaps;
 
   /**
    * Identifies a log.
@@ -95,41 +74,32 @@ public final class PartitionLog implements Appender {
 
   public PartitionLog(
       Identity identity, LogSurroundings around, LogSettings settings, LogContents contents) {
+    LogHost host = around.host();
+    LogCallbacks callbacks = new LogCallbacks(this, host, new ListenerSet<>());
     this.identity = identity;
     this.around = around;
-    this.host = around.host();
-
-    this.lost = contents.lost();
-
-    this.losses = new LogLosses(this, lost);
+    this.inheritedEnd = contents.end();
     this.replication =
         host.replicaHost()
             .<Replication>map(replicaHost -> new LogReplica(this, around, replicaHost))
             .orElseGet(Replication.SingleCopy::new);
     this.syncs = new LogSyncs(this, host);
-    this.callbacks = new LogCallbacks(this, host, new ListenerSet<>());
     this.state =
-        new LogState(
-            identity.topicPartition, around, callbacks, syncs, replication, settings, contents);
-    this.lock = state.appendLock();
-    this.healing = new LogHealing(this, lost);
-    this.inheritedEnd = contents.end();
-    this.epochs = contents.epochs();
-    this.producers = contents.producers();
-    this.flusher = state.flusher();
-    this.rollRule = new RollRule(around.clock(), around.random(), state.segmentBudget());
-
-    this.cached = new CachedData(around.clock());
-    this.abortedCheck = new AbortedCheck(this, producers, host::repaired);
-    this.aborts = new AbortedTransactions(abortedCheck, view());
-    this.reader = new LogReader(identity.topicPartition.toString(), aborts);
+        new LogState(topicPartition(), around, callbacks, syncs, replication, settings, contents);
+    this.healing = new LogHealing(this, contents.lost());
+    this.losses = new LogLosses(this, contents.lost());
     this.tier = new LogTier(this);
-    this.start = new LogStart(state, syncs, healing, losses, this::roll);
+    this.cached = new CachedData(around.clock());
+    this.abortedCheck = new AbortedCheck(this, contents.producers(), host::repaired);
+    this.aborts = new AbortedTransactions(abortedCheck, view());
+    this.reader = new LogReader(topicPartition().toString(), aborts);
+    this.admission = new Admission(state, healing, this::isHeld);
+    this.appender = new LogAppender(state, admission, syncs, cached, around);
+    this.start = new LogStart(state, syncs, healing, losses, appender::roll);
     this.truncation =
-        new LogTruncation(state, start, aborts, healing, this::roll, this::doubtTransactions);
+        new LogTruncation(state, start, aborts, healing, appender::roll, this::doubtTransactions);
     replication.checkEpochsIn(view());
     healing.awaitEnd();
-    rollRule.drawJitter(settings);
   }
 
   // ---- State
@@ -159,8 +129,8 @@ public final class PartitionLog implements Appender {
   /** Applies new settings to the next append, roll, retention run and flush. */
   public void apply(LogSettings next) {
     state.apply(next);
-    if (host.hasCopy(topicPartition(), next)) {
-      lost.expectCopy();
+    if (state.host().hasCopy(topicPartition(), next)) {
+      state.lost().expectCopy();
     }
     if (replication.isReplica() && replication.kind() == Kind.LEADER) {
       syncSoon();
@@ -169,13 +139,13 @@ public final class PartitionLog implements Appender {
 
   /** The offset below which everything is durable. */
   public long recoveryPoint() {
-    return flusher.recoveryPoint();
+    return state.flusher().recoveryPoint();
   }
 
   /** The offset below which the records are durable, even if their indexes are not. */
   @Internal
   public long syncedEnd() {
-    return flusher.syncedEnd();
+    return state.flusher().syncedEnd();
   }
 
   /** The log start offset that a checkpoint must hold: the current one, or a pending newer one. */
@@ -210,17 +180,17 @@ public final class PartitionLog implements Appender {
 
   /** Notifies the listener of every later change of the offsets. Adding it again has no effect. */
   public void addListener(LogListener listener) {
-    callbacks.listeners().add(listener);
+    state.callbacks().listeners().add(listener);
   }
 
   /** Removes the listener, if present. A change in progress may still notify it. */
   public void removeListener(LogListener listener) {
-    callbacks.listeners().remove(listener);
+    state.callbacks().listeners().remove(listener);
   }
 
   /** Where a leader epoch ends in this log. */
   public EpochEnd endOfEpoch(int leaderEpoch) {
-    return epochs.endOf(leaderEpoch, view().end());
+    return state.epochs().endOf(leaderEpoch, view().end());
   }
 
   /**
@@ -229,17 +199,17 @@ public final class PartitionLog implements Appender {
    */
   @Internal
   public void fenceEpochsBelow(int leaderEpoch) {
-    fencedBelowEpoch = leaderEpoch;
+    admission.fenceEpochsBelow(leaderEpoch);
   }
 
   /** The largest leader epoch in this log, or -1. */
   public int latestEpoch() {
-    return epochs.latest();
+    return state.epochs().latest();
   }
 
   /** The leader epoch of the record at this offset, or -1. */
   public int epochAt(long offset) {
-    return epochs.at(offset);
+    return state.epochs().at(offset);
   }
 
   /**
@@ -285,7 +255,7 @@ public final class PartitionLog implements Appender {
       ByteBuffer produced, int leaderEpoch, AppendSource source, TransactionGuard guard)
       throws IOException {
     Offer offer = new Offer(produced, leaderEpoch, source, guard);
-    appendOffers(true, offer);
+    appender.appendOffers(true, offer);
     return offer.outcome();
   }
 
@@ -295,16 +265,7 @@ public final class PartitionLog implements Appender {
    */
   @Internal
   public Appended appendOwn(RecordBatch batch, int leaderEpoch) throws IOException {
-    Offer offer = new Offer(batch, leaderEpoch);
-    write(new Offer[] {offer}, 0, 1, true, around.clock().millis());
-    if (isClosed()) {
-      notifyListeners(); // A failed roll may have closed it.
-    }
-    Appended appended = offer.outcome();
-    if (appended.lastOffset() < view().highWatermark()) {
-      notifyListeners();
-    }
-    return appended;
+    return appender.appendOwn(batch, leaderEpoch);
   }
 
   /**
@@ -315,7 +276,7 @@ public final class PartitionLog implements Appender {
    */
   public Appended appendMarker(EndTransactionMarker marker, int leaderEpoch) throws IOException {
     Offer offer = new Offer(marker, leaderEpoch);
-    appendOffers(true, offer);
+    appender.appendOffers(true, offer);
     return offer.outcome();
   }
 
@@ -326,7 +287,7 @@ public final class PartitionLog implements Appender {
    */
   @Override
   public void appendAll(List<Offer> offers) {
-    appendOffers(true, offers.toArray(Offer[]::new));
+    appender.appendOffers(true, offers.toArray(Offer[]::new));
   }
 
   /**
@@ -336,7 +297,7 @@ public final class PartitionLog implements Appender {
   @Internal
   @Override
   public void tryAppendAll(List<Offer> offers) {
-    appendOffers(false, offers.toArray(Offer[]::new));
+    appender.appendOffers(false, offers.toArray(Offer[]::new));
   }
 
   /**
@@ -345,337 +306,7 @@ public final class PartitionLog implements Appender {
    */
   @Internal
   public boolean canAppendAtOnce(int maxBytes) {
-    if (!lock.tryLock()) {
-      return false;
-    }
-    NonBlocking scope = NonBlocking.begin();
-    try {
-      return !isClosed()
-          && settings().flushMessages() == Long.MAX_VALUE
-          && settings().flushMs() == Long.MAX_VALUE
-          && settings().coordinatorRules().packing().isEmpty()
-          && rollRule.isFarFromRoll(view(), maxBytes, settings());
-    } catch (IOException | WouldBlockException leftToTheAppend) {
-      return false;
-    } finally {
-      scope.end();
-      lock.unlock();
-    }
-  }
-
-  /** The only append path. */
-  private void appendOffers(boolean mayBlock, Offer... offers) {
-    try (Validation validation = around.validations().borrow()) {
-      long nowMs = around.clock().millis();
-      int from = 0;
-      for (int i = 0; i < offers.length; i++) {
-        offers[i].validate(validation, settings(), nowMs);
-        // The next validation would overwrite a batch that is in the validator's buffer.
-        if (i == offers.length - 1 || offers[i].isInValidatorBuffer() || offers[i].isDeferred()) {
-          write(offers, from, i + 1, mayBlock, nowMs);
-          if (Offer.deferBehind(offers, from, i + 1)) {
-            break;
-          }
-          from = i + 1;
-        }
-      }
-    }
-    afterAppend(offers, mayBlock);
-  }
-
-  private void write(Offer[] offers, int from, int to, boolean mayBlock, long nowMs) {
-    int next = from;
-    while (next < to && !offers[next].isPending()) {
-      next++;
-    }
-    if (next == to) {
-      return;
-    }
-    if (!state.lockAppends(mayBlock)) {
-      offers[next].reject(new WouldBlockException());
-      return;
-    }
-    NonBlocking scope = mayBlock ? null : NonBlocking.begin();
-    try {
-      if (!mayBlock && wouldNeedFlush(offers, next, to)) {
-        offers[next].reject(new WouldBlockException());
-        return;
-      }
-      cached.appending(view().end(), nowMs);
-      while (next < to) {
-        int first = next;
-        next = offers[first].isPending() ? writeRun(offers, first, to) : first + 1;
-        if (!mayBlock && Offer.deferBehind(offers, first, next)) {
-          return;
-        }
-      }
-    } finally {
-      if (scope != null) {
-        scope.end();
-      }
-      lock.unlock();
-    }
-  }
-
-  private boolean wouldNeedFlush(Offer[] offers, int from, int to) {
-    long end = view().end();
-    for (int i = from; i < to; i++) {
-      end += offers[i].isPending() ? offers[i].batch().lastOffsetDelta() + 1L : 0;
-    }
-    return flusher.isDueAt(end, settings());
-  }
-
-  /**
-   * Appends one offer together with the following ones that can share its write.
-   *
-   * @return the index of the first offer that it did not handle
-   */
-  private int writeRun(Offer[] offers, int first, int limit) {
-    int end = first + 1;
-    try {
-      Offer head = offers[first];
-      if (!admitOrRecall(head)) {
-        return end;
-      }
-      if (rollRule.isDue(view(), head.batch(), settings())) {
-        roll();
-      }
-      head.assignOffsets(view().end());
-      BatchRun run = end < limit ? new BatchRun(head.batch()) : null;
-      for (; end < limit; end++) {
-        Offer next = offers[end];
-        if (next.isPending()) {
-          if (!canJoin(run, next)) {
-            break;
-          }
-          next.assignOffsets(run.nextOffset());
-          run.add(next.batch());
-        }
-      }
-      writeAndPublish(offers, first, end, run);
-    } catch (IOException | RuntimeException e) {
-      for (int i = first; i < end; i++) {
-        if (offers[i].isPending()) {
-          offers[i].reject(e);
-        }
-      }
-    }
-    return end;
-  }
-
-  /** Checks producer state and free space. Returns false for a duplicate, which it accepts. */
-  private boolean admit(Offer offer) throws IOException {
-    requireOpen();
-    replication.admitAsLeader(offer);
-    if (offer.leaderEpoch() < fencedBelowEpoch && offer.leaderEpoch() < epochs.latest()) {
-      throw new FencedLogException(
-          topicPartition() + " has left leader epoch " + offer.leaderEpoch());
-    }
-    if (offer.isFromClient() && isHeld()) {
-      throw new FencedLogException(
-          topicPartition() + " may lack records that are in the remote store or the backup");
-    }
-    if (mustWaitForRestore(offer)) {
-      throw new FencedLogException(topicPartition() + " is restoring the state of its producers");
-    }
-    if (offer.wouldOvertake(producers)) {
-      throw new FencedLogException(topicPartition() + " awaits an earlier batch of this producer");
-    }
-    Optional<WrittenBatch> duplicate = offer.checkAgainst(producers);
-    if (duplicate.isPresent()) {
-      long last = duplicate.get().lastOffset();
-      if (healing.awaitsAfter(last) && healing.isLost(last)) {
-        throw new FencedLogException(topicPartition() + " has lost the first copy of this batch");
-      }
-      offer.accept(Appended.again(duplicate.get(), view().start()));
-      return false;
-    }
-    if (offer.isFromClient()) {
-      host.takeRoom(view().directory(), offer.batch().sizeBytes());
-    }
-    return true;
-  }
-
-  /**
-   * Like {@link #admit}, but rejects a retry only if its first copy is neither in the log nor in a
-   * lost range. The search for that copy releases the lock, so all checks run again after it.
-   */
-  private boolean admitOrRecall(Offer offer) throws IOException {
-    while (true) {
-      try {
-        return admit(offer);
-      } catch (ProducerStateException rejected) {
-        boolean isRetry = offer.isFromClient() && producers.hasPassed(offer.batch());
-        if (isRetry && producers.needsRecall(offer.batch())) {
-          producers.recallByScanning(offer.batch().producerId(), view(), lock);
-        } else if (isRetry && awaitsRestore()) {
-          throw new FencedLogException(topicPartition() + " may have lost a copy of this batch");
-        } else {
-          throw rejected;
-        }
-      }
-    }
-  }
-
-  private boolean mustWaitForRestore(Offer offer) {
-    return healing.holdsProducers() && offer.isFromClient() && offer.batch().hasProducerId();
-  }
-
-  /** Any doubt ends a run, so that shared writes produce the same files as single appends. */
-  private boolean canJoin(BatchRun run, Offer offer) throws IOException {
-    return replication.leadsIn(offer.leaderEpoch())
-        && offer.leaderEpoch() >= fencedBelowEpoch
-        && !mustWaitForRestore(offer)
-        && rollRule.allowsAfter(run, view().active(), offer.batch(), settings())
-        && isNextInSequence(run, offer)
-        && host.takeKnownRoom(view().directory(), offer.batch().sizeBytes());
-  }
-
-  private boolean isNextInSequence(BatchRun run, Offer offer) {
-    RecordBatch earlier = run.lastOfProducerOf(offer.batch());
-    if (earlier != null) {
-      return producers.states().continues(earlier, offer.batch());
-    }
-    try {
-      return !offer.wouldOvertake(producers) && offer.checkAgainst(producers).isEmpty();
-    } catch (ProducerStateException reportedWhenItStartsTheNextRun) {
-      return false;
-    }
-  }
-
-  /**
-   * @param run null for a last or only offer, which needs no gathering write
-   */
-  private void writeAndPublish(Offer[] offers, int from, int to, BatchRun run) throws IOException {
-    Segment active = view().active();
-    try {
-      if (run != null) {
-        active.writeAhead(run.batches());
-      }
-      for (int i = from; i < to; i++) {
-        if (offers[i].isPending()) {
-          RecordBatch batch = offers[i].batch();
-          if (run != null) {
-            active.note(batch);
-          } else {
-            active.append(batch);
-          }
-          offers[i].accept(publishBatch(batch, offers[i].client()));
-        }
-      }
-    } catch (IOException | RuntimeException e) {
-      dropUnpublished(active, e);
-      throw e;
-    }
-  }
-
-  private static void dropUnpublished(Segment active, Exception failure) {
-    try {
-      active.cutExcess();
-    } catch (IOException alsoFailed) {
-      failure.addSuppressed(alsoFailed); // The segment truncates again before its next write.
-    }
-  }
-
-  /** Applies the last batch of the active segment to epochs and producers, and publishes it. */
-  private Appended publishBatch(RecordBatch batch, String client) throws IOException {
-    LogView before = view();
-    BrokenInvariant.check(
-        batch.baseOffset() == before.end()
-            || (batch.baseOffset() > before.end() && replication.kind() == Kind.FOLLOWER),
-        "base offset of an appended batch == end offset",
-        batch.baseOffset(),
-        before.end());
-    if (replication.kind() == Kind.FOLLOWER) {
-      // The first epoch also records the log start offset.
-      epochs.learn(
-          batch.leaderEpoch(),
-          before.start() == before.end() ? before.start() : batch.baseOffset());
-    } else {
-      epochs.note(batch.leaderEpoch(), batch.baseOffset());
-    }
-    Optional<AbortedTransaction> aborted = producers.apply(batch, client);
-    if (aborted.isPresent()) {
-      try {
-        before.active().aborted().append(aborted.get());
-      } catch (IOException e) {
-        state.fail(e); // Without the entry, read_committed consumers would get the aborted records.
-        throw e;
-      }
-    }
-    long end = batch.nextOffset();
-    boolean isDecision = decisions.isPresent() && decisions.get().include(batch);
-    if (isDecision) {
-      flusher.decided(end);
-    }
-    long highWatermark =
-        !replication.isReplica() && !flusher.hasUnsyncedDecision()
-            ? commitment().highWatermarkAfter(before.highWatermark(), end)
-            : before.highWatermark();
-    long stable = state.lastStableOffset(before.start(), highWatermark);
-    state.publish(before.withEnd(end, before.active().sizeBytes(), highWatermark, stable));
-    if (isDecision && replication.kind() == Kind.LEADER) {
-      syncs.flushSoon(); // A follower asks for that after its whole response.
-    }
-    syncs.appended(batch.sizeBytes());
-    return Appended.now(batch, before.start());
-  }
-
-  /** Commits, flushes and notifies, outside the lock. */
-  private void afterAppend(Offer[] offers, boolean mayBlock) {
-    int written = 0;
-    for (Offer offer : offers) {
-      written += offer.isWritten() ? 1 : 0;
-    }
-    if (written == 0) {
-      return;
-    }
-    try {
-      callbacks.written(commitment(), written);
-      if (mayBlock) { // Otherwise write() has found that these offers need no flush.
-        flushIfDue();
-      }
-      notifyListeners();
-    } catch (IOException | RuntimeException e) {
-      for (Offer offer : offers) {
-        if (offer.isAccepted()) {
-          offer.reject(e);
-        }
-      }
-    }
-  }
-
-  private Commitment commitment() {
-    return host.commitment(settings().durability());
-  }
-
-  /** Seals the active segment and starts a new one at the end offset. Requires the lock. */
-  private void roll() throws IOException {
-    NonBlocking.check();
-    LogView before = view();
-    Segment sealed = before.active();
-    saveEpochsForFirstRoll();
-    if (preventsGaps && state.mayHaveGaps()) {
-      try {
-        Flusher.orFail(sealed::syncLog);
-        Flusher.orFail(() -> around.disk().syncDirectory(before.directory()));
-      } catch (SyncFailedException e) {
-        state.fail(e);
-        throw e;
-      }
-    }
-    sealed.seal();
-    try {
-      producers.takeSnapshot(before.end());
-    } catch (DiskFullException full) {
-      if (!producers.states().all().isEmpty()) {
-        throw full;
-      }
-      // It would be empty, and only a roll lets a deletion free the last segment.
-    }
-    state.publish(before.withActive(state.createSegment(before.end())));
-    rollRule.drawJitter(settings());
-    syncs.rolled(sealed.sizeBytes());
+    return appender.canAppendAtOnce(maxBytes);
   }
 
   /**
@@ -684,34 +315,13 @@ public final class PartitionLog implements Appender {
    */
   @Internal
   public void preventGaps() {
-    preventsGaps = true;
-  }
-
-  /** Nothing else would show that a replica's first segment is missing. */
-  void saveEpochsForFirstRoll() throws IOException {
-    try {
-      if (replication.isReplica() && view().segmentCount() == 1) {
-        epochs.save();
-      }
-    } catch (DiskFullException full) {
-      // Retention must be able to roll, and the next flush saves them.
-    }
+    appender.preventGaps();
   }
 
   /** Rolls unless the active segment is empty. */
   @Internal
   public void rollIfNotEmpty() throws IOException {
-    try {
-      state.exclusively(
-          () -> {
-            if (view().active().sizeBytes() > 0) {
-              roll();
-            }
-          });
-    } catch (SyncFailedException closedIt) {
-      notifyListeners();
-      throw closedIt;
-    }
+    appender.rollIfNotEmpty();
   }
 
   // ---- Read
@@ -729,7 +339,7 @@ public final class PartitionLog implements Appender {
   }
 
   private LogSlice read(LogView now, LogReader.Request request) throws IOException {
-    return lost.restores() ? healing.read(reader, now, request) : reader.read(now, request);
+    return state.lost().restores() ? healing.read(reader, now, request) : reader.read(now, request);
   }
 
   /** Like {@link #read}, but empty if the first batch does not fit in {@code maxBytes}. */
@@ -840,16 +450,16 @@ public final class PartitionLog implements Appender {
       throw new WouldBlockException();
     }
     try {
-      return producers.states().guard(batch, client, around.clock().millis());
+      return state.producers().states().guard(batch, client, around.clock().millis());
     } finally {
-      lock.unlock();
+      state.appendLock().unlock();
     }
   }
 
   /** See {@link ProducerStates#claim}. */
   @Internal
   public void claimProducer(long producerId, String client) {
-    state.betweenAppends(() -> producers.states().claim(producerId, client, state.nowMs()));
+    state.betweenAppends(() -> state.producers().states().claim(producerId, client, state.nowMs()));
   }
 
   /** A consistent snapshot of the state of all producers. */
@@ -868,10 +478,10 @@ public final class PartitionLog implements Appender {
    */
   @Internal
   public void doubtTransactions() {
-    Consumer<DoubtedTransaction> resolver = host.resolver().orElse(null);
+    Consumer<DoubtedTransaction> resolver = state.host().resolver().orElse(null);
     state.betweenAppends(
         () -> {
-          ProducerStates states = producers.states();
+          ProducerStates states = state.producers().states();
           if (resolver != null
               && states.firstOpenTransaction().isPresent()
               && replication.kind() == Kind.LEADER) {
@@ -879,7 +489,7 @@ public final class PartitionLog implements Appender {
             for (ProducerState open : states.inTransaction()) {
               resolver.accept(
                   new DoubtedTransaction(
-                      this, lost, states.active(open.producerId()).orElseThrow()));
+                      this, state.lost(), states.active(open.producerId()).orElseThrow()));
             }
           }
         });
@@ -893,16 +503,18 @@ public final class PartitionLog implements Appender {
   public void syncDecisions(Decisions declared) {
     state.betweenAppends(
         () -> {
-          decisions = Optional.of(declared);
+          appender.syncDecisions(declared);
           if (hasOwnDecisions() || hasMarkers()) {
-            flusher.decided(view().end()); // The last run may have been killed before its sync.
+            state
+                .flusher()
+                .decided(view().end()); // The last run may have been killed before its sync.
           }
         });
   }
 
   /** Whether the topic's owner has declared decisions. */
   private boolean hasOwnDecisions() {
-    return decisions.orElse(Decisions.ABORT_MARKERS) != Decisions.ABORT_MARKERS;
+    return appender.decisions().orElse(Decisions.ABORT_MARKERS) != Decisions.ABORT_MARKERS;
   }
 
   /** This elected replica now ends where another one did after a crash. */
@@ -913,7 +525,8 @@ public final class PartitionLog implements Appender {
 
   /** Whether the log continues after a crash of brokers that synced their decisions. */
   boolean followsSyncedCrash() {
-    return host.hadSyncedDecisions(directory()) || (hasInheritedTail && decisions.isPresent());
+    return state.host().hadSyncedDecisions(directory())
+        || (hasInheritedTail && appender.decisions().isPresent());
   }
 
   /** Whether a transaction from before this startup is still open. */
@@ -931,7 +544,7 @@ public final class PartitionLog implements Appender {
 
   /** See {@link ProducerStates#confirmOpen}. */
   void confirmOpen(long producerId, long start) {
-    state.betweenAppends(() -> producers.states().confirmOpen(producerId, start));
+    state.betweenAppends(() -> state.producers().states().confirmOpen(producerId, start));
   }
 
   /** Counts this log's producers against a shared limit until the log is closed; null ends that. */
@@ -948,7 +561,7 @@ public final class PartitionLog implements Appender {
 
   /** Removes producers that have been idle for longer than producer.id.expiration.ms. */
   public void expireProducers() {
-    state.betweenAppends(() -> producers.states().removeExpired(state.producerCutoffMs()));
+    state.betweenAppends(() -> state.producers().states().removeExpired(state.producerCutoffMs()));
   }
 
   /**
@@ -1133,103 +746,6 @@ public final class PartitionLog implements Appender {
     }
   }
 
-  /** Whether fetched batches need no roll and leave no gap, and the lock is free. */
-  boolean canAppendAtOnce(List<RecordBatch> batches) throws IOException {
-    if (!state.lockAppends(false)) {
-      return false;
-    }
-    try {
-      requireOpen();
-      long next = view().end();
-      int bytes = 0;
-      for (int i = 0; i < batches.size(); i++) {
-        RecordBatch batch = batches.get(i);
-        if (batch.baseOffset() != next
-            || !rollRule.allowsFetched(view().active(), batch, settings(), bytes, i)) {
-          return false;
-        }
-        next = batch.nextOffset();
-        bytes += batch.sizeBytes();
-      }
-      return true;
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  /** Appends the batches from an index on that share one write, and returns the next index. */
-  int appendFetched(Kind role, int leaderEpoch, List<RecordBatch> batches, int first)
-      throws IOException {
-    RecordBatch head = batches.get(first);
-    if (view().segmentCount() == 1 && isRollDueFor(head)) {
-      saveEpochsForFirstRoll(); // Outside the lock, which a change of role needs.
-    }
-    lock.lock();
-    try {
-      requireOpen();
-      replication.requireRole(role, leaderEpoch);
-      if (rollRule.isDueForFetched(view(), head, settings())) {
-        roll();
-      }
-      Segment active = view().active();
-      int end = first;
-      int bytes = 0;
-      boolean hasGap = false;
-      long next = view().end();
-      do {
-        RecordBatch batch = batches.get(end++);
-        hasGap |= batch.baseOffset() > next;
-        next = batch.nextOffset();
-        bytes += batch.sizeBytes();
-      } while (end < batches.size()
-          && rollRule.allowsFetched(active, batches.get(end), settings(), bytes, end - first));
-      if (hasGap) {
-        replication.allowGaps();
-      }
-      if (!topicPartition().topic().startsWith("__")) { // Coordinators may use the reserve.
-        host.takeRoom(view().directory(), bytes);
-      }
-      writeFetched(active, batches.subList(first, end));
-      return end;
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  private boolean isRollDueFor(RecordBatch fetched) throws IOException {
-    lock.lock();
-    try {
-      requireOpen();
-      return !rollRule.allowsFetched(view().active(), fetched, settings(), 0, 0);
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  private void writeFetched(Segment active, List<RecordBatch> run) throws IOException {
-    cached.appending(view().end(), around.clock().millis());
-    try {
-      active.writeAhead(FetchedBatches.bytes(run.get(0), run.get(run.size() - 1)));
-      for (RecordBatch batch : run) {
-        active.note(batch);
-        publishBatch(batch, null);
-      }
-    } catch (IOException | RuntimeException e) {
-      dropUnpublished(active, e);
-      throw e;
-    }
-  }
-
-  /** Starts a segment after a gap. Call it {@link #exclusively}. */
-  void continueAt(long offset) throws IOException {
-    view().active().seal();
-    producers.takeSnapshot(offset);
-    LogView next = view().withActive(state.createSegment(offset));
-    state.publish(next.withEnd(offset, 0, next.highWatermark(), next.stable()));
-    state.sync();
-    callbacks.saveRecoveryPoint(); // Otherwise recovery takes the gap for a lost write.
-  }
-
   // ---- Tiered storage and lost ranges
 
   /** What a remote store needs of this log. */
@@ -1250,7 +766,7 @@ public final class PartitionLog implements Appender {
    */
   @Internal
   public List<OffsetRange> lostRanges() {
-    return lost.all(view());
+    return state.lost().all(view());
   }
 
   @Internal
@@ -1266,14 +782,13 @@ public final class PartitionLog implements Appender {
   /** Whether some of the lost ranges are missing, as opposed to corrupt. */
   @Internal
   public boolean hasMissingOffsets() {
-    LogView now = view();
-    return healing.hasMissingIn(new OffsetRange(now.localStart(), now.end()));
+    return healing.hasMissingOffsets();
   }
 
   /** Whether compaction must wait: a lost marker may make a committed transaction look aborted. */
   @Internal
   public boolean awaitsRestore() {
-    return hasMissingOffsets() || !healing.awaited().isEmpty();
+    return healing.awaitsRestore();
   }
 
   /** Whether an offset is missing or known to be corrupt. */
@@ -1295,7 +810,9 @@ public final class PartitionLog implements Appender {
   /** A copy of the producer state at the start of a segment. */
   LogProducers producersBefore(LogView at, int index) throws IOException {
     try {
-      return producers.before(at.segment(index).baseOffset(), at.segmentList().subList(0, index));
+      return state
+          .producers()
+          .before(at.segment(index).baseOffset(), at.segmentList().subList(0, index));
     } catch (IOException e) {
       throw at.hasRetiredSegment() ? SegmentPatch.changed(this) : e;
     }
@@ -1322,7 +839,7 @@ public final class PartitionLog implements Appender {
   /** Whether flush.messages or flush.ms require a flush. */
   @Internal
   public boolean isFlushDue() {
-    return flusher.isDue(view(), settings());
+    return state.flusher().isDue(view(), settings());
   }
 
   /** Makes all appends so far durable and advances the recovery point. Does not block appends. */
@@ -1368,6 +885,10 @@ public final class PartitionLog implements Appender {
 
   LogState state() {
     return state;
+  }
+
+  LogAppender appender() {
+    return appender;
   }
 
   LogTruncation truncation() {

@@ -1,0 +1,115 @@
+package io.tidelog.log;
+
+import io.tidelog.producer.ProducerStateException;
+import io.tidelog.producer.WrittenBatch;
+import io.tidelog.record.RecordBatch;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Decides whether a leader may append a valid batch now: by its leader epoch, its producer's state
+ * and the free space. {@link LogAppender} asks under the append lock.
+ */
+@NullMarked
+final class Admission {
+
+  private final LogState state;
+  private final LogHealing healing;
+  private final BooleanSupplier isHeld;
+  private final LogProducers producers;
+
+  private volatile int fencedBelowEpoch = Integer.MIN_VALUE;
+
+  Admission(LogState state, LogHealing healing, BooleanSupplier isHeld) {
+    this.state = state;
+    this.healing = healing;
+    this.isHeld = isHeld;
+    this.producers = state.producers();
+  }
+
+  void fenceEpochsBelow(int leaderEpoch) {
+    fencedBelowEpoch = leaderEpoch;
+  }
+
+  /**
+   * Like {@link #admit}, but rejects a retry only if its first copy is neither in the log nor in a
+   * lost range. The search for that copy releases the lock, so all checks run again after it.
+   */
+  boolean admitOrRecall(Offer offer) throws IOException {
+    while (true) {
+      try {
+        return admit(offer);
+      } catch (ProducerStateException rejected) {
+        boolean isRetry = offer.isFromClient() && producers.hasPassed(offer.batch());
+        if (isRetry && producers.needsRecall(offer.batch())) {
+          producers.recallByScanning(offer.batch().producerId(), state.view(), state.appendLock());
+        } else if (isRetry && healing.awaitsRestore()) {
+          throw fenced("may have lost a copy of this batch");
+        } else {
+          throw rejected;
+        }
+      }
+    }
+  }
+
+  /** Checks producer state and free space. Returns false for a duplicate, which it accepts. */
+  private boolean admit(Offer offer) throws IOException {
+    state.requireOpen();
+    state.replication().admitAsLeader(offer);
+    if (offer.leaderEpoch() < fencedBelowEpoch && offer.leaderEpoch() < state.epochs().latest()) {
+      throw fenced("has left leader epoch " + offer.leaderEpoch());
+    }
+    if (offer.isFromClient() && isHeld.getAsBoolean()) {
+      throw fenced("may lack records that are in the remote store or the backup");
+    }
+    if (mustWaitForRestore(offer)) {
+      throw fenced("is restoring the state of its producers");
+    }
+    if (offer.wouldOvertake(producers)) {
+      throw fenced("awaits an earlier batch of this producer");
+    }
+    Optional<WrittenBatch> duplicate = offer.checkAgainst(producers);
+    if (duplicate.isPresent()) {
+      long last = duplicate.get().lastOffset();
+      if (healing.awaitsAfter(last) && healing.isLost(last)) {
+        throw fenced("has lost the first copy of this batch");
+      }
+      offer.accept(Appended.again(duplicate.get(), state.view().start()));
+      return false;
+    }
+    if (offer.isFromClient()) {
+      state.host().takeRoom(state.view().directory(), offer.batch().sizeBytes());
+    }
+    return true;
+  }
+
+  private boolean mustWaitForRestore(Offer offer) {
+    return healing.holdsProducers() && offer.isFromClient() && offer.batch().hasProducerId();
+  }
+
+  /** Whether an offer may follow batches that are not written yet. It takes no free space. */
+  boolean admitsAfter(BatchRun run, Offer offer) {
+    return state.replication().leadsIn(offer.leaderEpoch())
+        && offer.leaderEpoch() >= fencedBelowEpoch
+        && !mustWaitForRestore(offer)
+        && isNextInSequence(run, offer);
+  }
+
+  private boolean isNextInSequence(BatchRun run, Offer offer) {
+    RecordBatch earlier = run.lastOfProducerOf(offer.batch());
+    if (earlier != null) {
+      return producers.states().continues(earlier, offer.batch());
+    }
+    try {
+      return !offer.wouldOvertake(producers) && offer.checkAgainst(producers).isEmpty();
+    } catch (ProducerStateException reportedWhenItStartsTheNextRun) {
+      return false;
+    }
+  }
+
+  private FencedLogException fenced(String why) {
+    return new FencedLogException(state.topicPartition() + " " + why);
+  }
+}
