@@ -14,11 +14,9 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class Admission {
-
   private final LogState state;
   private final LogHealing healing;
   private final BooleanSupplier isHeld;
-  private final LogProducers producers;
 
   private volatile int fencedBelowEpoch = Integer.MIN_VALUE;
 
@@ -26,7 +24,6 @@ final class Admission {
     this.state = state;
     this.healing = healing;
     this.isHeld = isHeld;
-    this.producers = state.producers();
   }
 
   void fenceEpochsBelow(int leaderEpoch) {
@@ -42,9 +39,10 @@ final class Admission {
       try {
         return admit(offer);
       } catch (ProducerStateException rejected) {
-        boolean isRetry = offer.isFromClient() && producers.hasPassed(offer.batch());
-        if (isRetry && producers.needsRecall(offer.batch())) {
-          producers.recallByScanning(offer.batch().producerId(), state.view(), state.appendLock());
+        boolean isRetry = offer.isFromClient() && state.producers.hasPassed(offer.batch());
+        if (isRetry && state.producers.needsRecall(offer.batch())) {
+          state.producers.recallByScanning(
+              offer.batch().producerId(), state.view(), state.appendLock());
         } else if (isRetry && healing.awaitsRestore()) {
           throw fenced("may have lost a copy of this batch");
         } else {
@@ -57,8 +55,8 @@ final class Admission {
   /** Checks producer state and free space. Returns false for a duplicate, which it accepts. */
   private boolean admit(Offer offer) throws IOException {
     state.requireOpen();
-    state.replication().admitAsLeader(offer);
-    if (offer.leaderEpoch() < fencedBelowEpoch && offer.leaderEpoch() < state.epochs().latest()) {
+    state.replication.admitAsLeader(offer);
+    if (offer.leaderEpoch() < fencedBelowEpoch && offer.leaderEpoch() < state.epochs.latest()) {
       throw fenced("has left leader epoch " + offer.leaderEpoch());
     }
     if (offer.isFromClient() && isHeld.getAsBoolean()) {
@@ -67,10 +65,10 @@ final class Admission {
     if (mustWaitForRestore(offer)) {
       throw fenced("is restoring the state of its producers");
     }
-    if (offer.wouldOvertake(producers)) {
+    if (offer.wouldOvertake(state.producers)) {
       throw fenced("awaits an earlier batch of this producer");
     }
-    Optional<WrittenBatch> duplicate = offer.checkAgainst(producers);
+    Optional<WrittenBatch> duplicate = offer.checkAgainst(state.producers);
     if (duplicate.isPresent()) {
       long last = duplicate.get().lastOffset();
       if (healing.awaitsAfter(last) && healing.isLost(last)) {
@@ -91,7 +89,7 @@ final class Admission {
 
   /** Whether an offer may follow batches that are not written yet. It takes no free space. */
   boolean admitsAfter(BatchRun run, Offer offer) {
-    return state.replication().leadsIn(offer.leaderEpoch())
+    return state.replication.leadsIn(offer.leaderEpoch())
         && offer.leaderEpoch() >= fencedBelowEpoch
         && !mustWaitForRestore(offer)
         && isNextInSequence(run, offer);
@@ -100,10 +98,10 @@ final class Admission {
   private boolean isNextInSequence(BatchRun run, Offer offer) {
     RecordBatch earlier = run.lastOfProducerOf(offer.batch());
     if (earlier != null) {
-      return producers.states().continues(earlier, offer.batch());
+      return state.producers.states().continues(earlier, offer.batch());
     }
     try {
-      return !offer.wouldOvertake(producers) && offer.checkAgainst(producers).isEmpty();
+      return !offer.wouldOvertake(state.producers) && offer.checkAgainst(state.producers).isEmpty();
     } catch (ProducerStateException reportedWhenItStartsTheNextRun) {
       return false;
     }

@@ -65,8 +65,8 @@ final class BatchEpochs implements SegmentBatches.EpochCheck {
     long start = log.endOfEpoch(latest - 1).endOffset();
     Neighbours near = neighbours(start);
     if (start < log.view().end() && near.after == Integer.MAX_VALUE && near.before <= leaderEpoch) {
-      log.state().epochs().truncateTo(start);
-      log.state().epochs().noteLikeliest(new EpochEntry(latest, start), leaderEpoch);
+      log.state().epochs.truncateTo(start);
+      log.state().epochs.noteLikeliest(new EpochEntry(latest, start), leaderEpoch);
       log.healing().distrust();
     }
   }

@@ -24,14 +24,10 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class LogAppender {
-
   private final LogState state;
   private final Admission admission;
   private final LogSyncs syncs;
   private final CachedData cached;
-  private final Replication replication;
-  private final Flusher flusher;
-
   private final Validations validations;
   private final ReentrantLock lock;
 
@@ -53,11 +49,9 @@ final class LogAppender {
     this.admission = admission;
     this.syncs = syncs;
     this.cached = cached;
-    this.replication = state.replication();
-    this.flusher = state.flusher();
     this.validations = environment.validations();
     this.lock = state.appendLock();
-    this.rollRule = new RollRule(environment.clock(), environment.random(), state.segmentBudget());
+    this.rollRule = new RollRule(environment.clock(), environment.random(), state.segmentBudget);
     rollRule.drawJitter(state.settings());
   }
 
@@ -161,7 +155,7 @@ final class LogAppender {
   private boolean canJoin(BatchRun run, Offer offer) throws IOException {
     return rollRule.allowsAfter(run, state.view().active(), offer.batch(), state.settings())
         && admission.admitsAfter(run, offer)
-        && state.host().takeKnownRoom(state.view().directory(), offer.batch().sizeBytes());
+        && state.host().takeKnownRoom(state.directory(), offer.batch().sizeBytes());
   }
 
   /**
@@ -198,21 +192,19 @@ final class LogAppender {
     LogView before = state.view();
     BrokenInvariant.check(
         batch.baseOffset() == before.end()
-            || (batch.baseOffset() > before.end() && replication.kind() == Kind.FOLLOWER),
+            || (batch.baseOffset() > before.end() && state.replication.kind() == Kind.FOLLOWER),
         "base offset of an appended batch == end offset",
         batch.baseOffset(),
         before.end());
-    if (replication.kind() == Kind.FOLLOWER) {
+    if (state.replication.kind() == Kind.FOLLOWER) {
       // The first epoch also records the log start offset.
-      state
-          .epochs()
-          .learn(
-              batch.leaderEpoch(),
-              before.start() == before.end() ? before.start() : batch.baseOffset());
+      state.epochs.learn(
+          batch.leaderEpoch(),
+          before.start() == before.end() ? before.start() : batch.baseOffset());
     } else {
-      state.epochs().note(batch.leaderEpoch(), batch.baseOffset());
+      state.epochs.note(batch.leaderEpoch(), batch.baseOffset());
     }
-    Optional<AbortedTransaction> aborted = state.producers().apply(batch, client);
+    Optional<AbortedTransaction> aborted = state.producers.apply(batch, client);
     if (aborted.isPresent()) {
       try {
         before.active().aborted().append(aborted.get());
@@ -224,15 +216,15 @@ final class LogAppender {
     long end = batch.nextOffset();
     boolean isDecision = decisions.isPresent() && decisions.get().include(batch);
     if (isDecision) {
-      flusher.decided(end);
+      state.flusher.decided(end);
     }
     long highWatermark =
-        !replication.isReplica() && !flusher.hasUnsyncedDecision()
+        !state.replication.isReplica() && !state.flusher.hasUnsyncedDecision()
             ? commitment().highWatermarkAfter(before.highWatermark(), end)
             : before.highWatermark();
     long stable = state.lastStableOffset(before.start(), highWatermark);
     state.publish(before.withEnd(end, before.active().sizeBytes(), highWatermark, stable));
-    if (isDecision && replication.kind() == Kind.LEADER) {
+    if (isDecision && state.replication.kind() == Kind.LEADER) {
       syncs.flushSoon(); // A follower asks for that after its whole response.
     }
     syncs.appended(batch.sizeBytes());
@@ -249,7 +241,7 @@ final class LogAppender {
       return;
     }
     try {
-      state.callbacks().written(commitment(), written);
+      state.callbacks.written(commitment(), written);
       if (mayBlock) { // Otherwise write() has found that these offers need no flush.
         state.flushIfDue();
       }
@@ -300,7 +292,7 @@ final class LogAppender {
     for (int i = from; i < to; i++) {
       end += offers[i].isPending() ? offers[i].batch().lastOffsetDelta() + 1L : 0;
     }
-    return flusher.isDueAt(end, state.settings());
+    return state.flusher.isDueAt(end, state.settings());
   }
 
   private static void dropUnpublished(Segment active, Exception failure) {
@@ -356,9 +348,9 @@ final class LogAppender {
     }
     sealed.seal();
     try {
-      state.producers().takeSnapshot(before.end());
+      state.producers.takeSnapshot(before.end());
     } catch (DiskFullException full) {
-      if (!state.producers().states().all().isEmpty()) {
+      if (!state.producers.states().all().isEmpty()) {
         throw full;
       }
       // It would be empty, and only a roll lets a deletion free the last segment.
@@ -368,8 +360,8 @@ final class LogAppender {
   /** Nothing else would show that a replica's first segment is missing. */
   private void saveEpochsForFirstRoll() throws IOException {
     try {
-      if (replication.isReplica() && state.view().segmentCount() == 1) {
-        state.epochs().save();
+      if (state.replication.isReplica() && state.view().segmentCount() == 1) {
+        state.epochs.save();
       }
     } catch (DiskFullException full) {
       // Retention must be able to roll, and the next flush saves them.
@@ -397,11 +389,11 @@ final class LogAppender {
   /** Starts a segment after a gap. Call it {@linkplain LogState#exclusively exclusively}. */
   void continueAt(long offset) throws IOException {
     state.view().active().seal();
-    state.producers().takeSnapshot(offset);
+    state.producers.takeSnapshot(offset);
     LogView next = state.view().withActive(state.createSegment(offset));
     state.publish(next.withEnd(offset, 0, next.highWatermark(), next.stable()));
     state.sync();
-    state.callbacks().saveRecoveryPoint(); // Otherwise recovery takes the gap for a lost write.
+    state.callbacks.saveRecoveryPoint(); // Otherwise recovery takes the gap for a lost write.
   }
 
   // ---- Follower
@@ -416,7 +408,7 @@ final class LogAppender {
     lock.lock();
     try {
       state.requireOpen();
-      replication.requireRole(role, leaderEpoch);
+      state.replication.requireRole(role, leaderEpoch);
       if (rollRule.isDueForFetched(state.view(), head, state.settings())) {
         roll();
       }
@@ -434,10 +426,10 @@ final class LogAppender {
           && rollRule.allowsFetched(
               active, batches.get(end), state.settings(), bytes, end - first));
       if (hasGap) {
-        replication.allowGaps();
+        state.replication.allowGaps();
       }
       if (!state.topicPartition().topic().startsWith("__")) { // Coordinators may use the reserve.
-        state.host().takeRoom(state.view().directory(), bytes);
+        state.host().takeRoom(state.directory(), bytes);
       }
       writeFetched(active, batches.subList(first, end));
       return end;

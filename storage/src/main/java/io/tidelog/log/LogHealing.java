@@ -324,7 +324,7 @@ public final class LogHealing {
    */
   public void beginLeading(int leaderEpoch) throws IOException {
     if (!awaited().isEmpty()) {
-      state.exclusively(() -> state.epochs().note(leaderEpoch, log.view().end()));
+      state.exclusively(() -> state.epochs.note(leaderEpoch, log.view().end()));
       beginLeading();
     }
   }
@@ -421,7 +421,7 @@ public final class LogHealing {
 
   /** Where the leader epoch of an offset ends, or the limit if that is lower. */
   public long endOfEpochAt(long offset, long limit) {
-    List<EpochEntry> epochs = state.epochs().between(offset, limit);
+    List<EpochEntry> epochs = state.epochs.between(offset, limit);
     return epochs.stream()
         .mapToLong(EpochEntry::startOffset)
         .filter(start -> start > offset)
@@ -557,11 +557,11 @@ public final class LogHealing {
       lost.willMiss(state.view().end(), to);
     }
     if (!history.isEmpty()) {
-      state.epochs().truncateTo(history.get(0).startOffset());
-      history.forEach(entry -> state.epochs().note(entry.epoch(), entry.startOffset()));
+      state.epochs.truncateTo(history.get(0).startOffset());
+      history.forEach(entry -> state.epochs.note(entry.epoch(), entry.startOffset()));
     }
     if (!history.isEmpty() || log.isMissing(to - 1)) {
-      state.epochs().save(); // No batch shows the epochs of missing offsets.
+      state.epochs.save(); // No batch shows the epochs of missing offsets.
     }
     if (to > state.view().end()) {
       Segment last = state.view().active();
@@ -570,8 +570,8 @@ public final class LogHealing {
       if (splitsRange) { // A batch of another replica may span its base offset.
         int index = state.view().segmentCount() - 2;
         state.publish(state.view().replacing(index, index + 1));
-        state.producers().dropSnapshotsAt(List.of(last.baseOffset()));
-        state.disposal().setAside(List.of(last), SegmentDisposal.Order.OLDEST_FIRST, 0);
+        state.producers.dropSnapshotsAt(List.of(last.baseOffset()));
+        state.disposal.setAside(List.of(last), SegmentDisposal.Order.OLDEST_FIRST, 0);
       }
     }
   }
@@ -582,7 +582,7 @@ public final class LogHealing {
     state.betweenAppends(
         () -> {
           long end = state.view().endOf(state.view().floor(range.end() - 1));
-          hasMissed[0] = state.producers().hasMissed(producer, end, hasMissingIn(range));
+          hasMissed[0] = state.producers.hasMissed(producer, end, hasMissingIn(range));
         });
     return hasMissed[0];
   }

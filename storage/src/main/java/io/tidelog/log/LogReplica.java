@@ -100,17 +100,16 @@ public final class LogReplica extends Replication {
   public long becomeLeader(int leaderEpoch) {
     hasServed = true;
     long[] start = new long[1];
-    log.state()
-        .betweenAppends(
-            () -> {
-              changeRole(Kind.LEADER, leaderEpoch);
-              start[0] = log.view().end();
-              if (!log.isClosed()) {
-                log.state().epochs().note(leaderEpoch, start[0]);
-                log.healing().beginLeading();
-                log.doubtTransactions();
-              }
-            });
+    betweenAppends(
+        () -> {
+          changeRole(Kind.LEADER, leaderEpoch);
+          start[0] = log.view().end();
+          if (!log.isClosed()) {
+            epochs().note(leaderEpoch, start[0]);
+            log.healing().beginLeading();
+            log.doubtTransactions();
+          }
+        });
     log.syncSoon();
     log.notifyListeners();
     return start[0];
@@ -122,14 +121,13 @@ public final class LogReplica extends Replication {
    * @throws FencedLogException the replica has led in this epoch or has seen a later one
    */
   public void becomeFollower(int leaderEpoch) {
-    log.state()
-        .betweenAppends(
-            () -> {
-              changeRole(Kind.FOLLOWER, leaderEpoch);
-              if (!log.isClosed()) { // Drops an epoch in which it wrote nothing.
-                log.state().epochs().truncateTo(log.view().end(), log.view().start());
-              }
-            });
+    betweenAppends(
+        () -> {
+          changeRole(Kind.FOLLOWER, leaderEpoch);
+          if (!log.isClosed()) { // Drops an epoch in which it wrote nothing.
+            epochs().truncateTo(log.view().end(), log.view().start());
+          }
+        });
     log.notifyListeners();
   }
 
@@ -149,15 +147,14 @@ public final class LogReplica extends Replication {
 
   /** Takes the partition's current leader epoch, which no batch can exceed. */
   public void limitEpochs(int leaderEpoch) {
-    log.state()
-        .betweenAppends(
-            () -> {
-              try {
-                batchEpochs.limitTo(leaderEpoch);
-              } catch (IOException e) {
-                around.host().noticed(log.topicPartition() + ": " + e.getMessage());
-              }
-            });
+    betweenAppends(
+        () -> {
+          try {
+            batchEpochs.limitTo(leaderEpoch);
+          } catch (IOException e) {
+            around.host().noticed(log.topicPartition() + ": " + e.getMessage());
+          }
+        });
   }
 
   @Override
@@ -172,13 +169,12 @@ public final class LogReplica extends Replication {
 
   /** Ends the role in a leader epoch. Has no effect if the replica is in a later one. */
   public void resign(int leaderEpoch) {
-    log.state()
-        .betweenAppends(
-            () -> {
-              if (role.kind() != Kind.NONE && role.epoch() <= leaderEpoch) {
-                role = role.become(Kind.NONE, role.epoch(), log.view().highWatermark());
-              }
-            });
+    betweenAppends(
+        () -> {
+          if (role.kind() != Kind.NONE && role.epoch() <= leaderEpoch) {
+            role = role.become(Kind.NONE, role.epoch(), log.view().highWatermark());
+          }
+        });
     log.notifyListeners();
   }
 
@@ -215,7 +211,7 @@ public final class LogReplica extends Replication {
     }
     LogView seen = log.view();
     if (Math.min(offset, seen.end()) > seen.highWatermark()) {
-      log.state().betweenAppends(() -> raise(leaderEpoch, offset));
+      betweenAppends(() -> raise(leaderEpoch, offset));
       log.notifyListeners();
     }
   }
@@ -261,12 +257,11 @@ public final class LogReplica extends Replication {
   }
 
   private void raiseDeferred() {
-    log.state()
-        .betweenAppends(
-            () -> {
-              Raise raise = deferredRaise.getAndSet(null);
-              raise(raise.leaderEpoch, raise.offset);
-            });
+    betweenAppends(
+        () -> {
+          Raise raise = deferredRaise.getAndSet(null);
+          raise(raise.leaderEpoch, raise.offset);
+        });
     log.notifyListeners();
   }
 
@@ -366,7 +361,7 @@ public final class LogReplica extends Replication {
           } else if (lost == null || lost.start() >= offset) {
             log.truncation().truncate(offset);
           } else { // The lost offsets below it may be committed, so they stay on record.
-            List<EpochEntry> history = log.state().epochs().between(lost.start(), offset);
+            List<EpochEntry> history = epochs().between(lost.start(), offset);
             log.truncation().truncate(lost.start());
             log.healing().extend(history, offset);
           }
@@ -432,28 +427,24 @@ public final class LogReplica extends Replication {
       }
       batches.add(batch);
     }
-    log.state()
-        .exclusively(
-            () -> {
-              requireElected(leaderEpoch, from);
-              log.state()
-                  .epochs()
-                  .truncateTo(from, log.view().start()); // An epoch in which it wrote nothing.
-              for (int next = 0; next < batches.size(); ) {
-                next = log.appender().appendFetched(Kind.NONE, role.epoch(), batches, next);
-              }
-            });
+    exclusively(
+        () -> {
+          requireElected(leaderEpoch, from);
+          epochs().truncateTo(from, log.view().start()); // An epoch in which it wrote nothing.
+          for (int next = 0; next < batches.size(); ) {
+            next = log.appender().appendFetched(Kind.NONE, role.epoch(), batches, next);
+          }
+        });
   }
 
   /** Truncates an elected replica that has no role yet, and whose log ends at {@code from}. */
   public void truncateAsElected(int leaderEpoch, long from, long to) throws IOException {
-    log.state()
-        .exclusively(
-            () -> {
-              requireElected(leaderEpoch, from);
-              log.losses().willReplaceFrom(to);
-              log.truncation().truncate(to);
-            });
+    exclusively(
+        () -> {
+          requireElected(leaderEpoch, from);
+          log.losses().willReplaceFrom(to);
+          log.truncation().truncate(to);
+        });
   }
 
   private void requireElected(int leaderEpoch, long end) throws LogChangedException {
@@ -472,20 +463,31 @@ public final class LogReplica extends Replication {
    * @throws LogChangedException the replica has had a role since
    */
   public void settleEnd(LogView seen, List<EpochEntry> history, long end) throws IOException {
-    log.state()
-        .exclusively(
-            () -> {
-              if (log.view().end() != seen.end()
-                  || log.view().active() != seen.active()
-                  || (role.kind() != Kind.NONE && !history.isEmpty())) {
-                throw new LogChangedException(
-                    log.topicPartition() + " changed while its end was settled");
-              }
-              log.healing().extend(history, end);
-              if (!history.isEmpty() && !log.healing().isEndUnknown()) {
-                log.inheritTail();
-              }
-              log.healing().closeEnd();
-            });
+    exclusively(
+        () -> {
+          if (log.view().end() != seen.end()
+              || log.view().active() != seen.active()
+              || (role.kind() != Kind.NONE && !history.isEmpty())) {
+            throw new LogChangedException(
+                log.topicPartition() + " changed while its end was settled");
+          }
+          log.healing().extend(history, end);
+          if (!history.isEmpty() && !log.healing().isEndUnknown()) {
+            log.inheritTail();
+          }
+          log.healing().closeEnd();
+        });
+  }
+
+  private void betweenAppends(LogState.Change<RuntimeException> change) {
+    log.state().betweenAppends(change);
+  }
+
+  private void exclusively(LogState.Change<IOException> change) throws IOException {
+    log.state().exclusively(change);
+  }
+
+  private LeaderEpochs epochs() {
+    return log.state().epochs;
   }
 }

@@ -123,7 +123,7 @@ public final class LogRewrite {
       LogView now = state.openView();
       int rangeEnd = indexOfRange(now) + left.size();
       // CompactedCopy#dependsOn needs it after a crash.
-      state.replication().saveHighWatermark(now.segment(rangeEnd).baseOffset());
+      state.replication.saveHighWatermark(now.segment(rangeEnd).baseOffset());
       // A lost marker has counted as an abort, even if it has been restored since.
       if (log.awaitsRestore() || restores != log.restores()) {
         throw new LogChangedException(state.topicPartition() + " has lost offsets");
@@ -136,7 +136,7 @@ public final class LogRewrite {
         pinned.add(segment);
       }
       long next = state.view().segment(indexOfRange(state.view()) + count).baseOffset();
-      state.lost().change(SideFile.SEGMENTS, known -> known.minus(swap.baseOffset() + 1, next));
+      state.lost.change(SideFile.SEGMENTS, known -> known.minus(swap.baseOffset() + 1, next));
       commitSwap(swap);
       completeSwap(old, draft);
     } finally {
@@ -177,9 +177,8 @@ public final class LogRewrite {
     try {
       swap.sync();
       old.forEach(Segment::retire);
-      state
-          .disposal()
-          .setAside(old, SegmentDisposal.Order.OLDEST_FIRST, state.settings().fileDeleteDelayMs());
+      state.disposal.setAside(
+          old, SegmentDisposal.Order.OLDEST_FIRST, state.settings().fileDeleteDelayMs());
       swap.finish();
       Segment replacement = draft.open(state.segmentSetting(state.directory()));
       try {
@@ -189,9 +188,8 @@ public final class LogRewrite {
               LogView next = state.view().replacing(first, first + old.size(), replacement);
               log.aborts().compacted(next);
               state.publish(next);
-              state
-                  .producers()
-                  .dropSnapshotsAt(old.stream().skip(1).map(Segment::baseOffset).toList());
+              state.producers.dropSnapshotsAt(
+                  old.stream().skip(1).map(Segment::baseOffset).toList());
             });
       } catch (IOException | LogClosedException e) {
         replacement.unpin();

@@ -84,12 +84,7 @@ final class LogStart {
   }
 
   int dropSegmentsBelow(long offset) throws IOException {
-    int[] count = {0};
-    state.betweenFlushes(() -> count[0] = dropBelow(offset));
-    if (count[0] > 0) {
-      state.notifyListeners();
-    }
-    return count[0];
+    return state.deleteSegments(() -> dropBelow(offset));
   }
 
   private int dropBelow(long offset) throws IOException {
@@ -135,24 +130,23 @@ final class LogStart {
     publishStart(start);
     state.betweenAppends(
         () -> {
-          state.producers().dropSnapshotsBelow(firstKept);
+          state.producers.dropSnapshotsBelow(firstKept);
           state.publish(state.view().withoutOldest(count));
         });
-    state
-        .disposal()
-        .setAside(now.segmentList().subList(0, count), order, state.settings().fileDeleteDelayMs());
+    state.disposal.setAside(
+        now.segmentList().subList(0, count), order, state.settings().fileDeleteDelayMs());
   }
 
   /** Comes before publishing, so that a start offset that anyone has seen survives a crash. */
   private void saveStart(long start) throws IOException {
     checkpoint(start);
-    state.epochs().saveFrom(start);
+    state.epochs.saveFrom(start);
   }
 
   /** Writes an offset to the checkpoint, and keeps it there until {@link #endPending}. */
   void checkpoint(long start) throws IOException {
     pending = OptionalLong.of(start);
-    state.callbacks().saveStart();
+    state.callbacks.saveStart();
   }
 
   void endPending() {
@@ -164,12 +158,12 @@ final class LogStart {
     state.betweenAppends(
         () -> {
           OffsetRange lostRange =
-              state.lost().restores() ? healing.rangeAfter(state.view().localStart()) : null;
+              state.lost.restores() ? healing.rangeAfter(state.view().localStart()) : null;
           state.publish(state.view().withStart(start));
-          state.epochs().advanceTo(start);
+          state.epochs.advanceTo(start);
           if (lostRange != null && lostRange.start() < start) {
             // Their markers may be in the range, and will never be restored now.
-            state.producers().endTransactionsBelow(start);
+            state.producers.endTransactionsBelow(start);
             state.advanceHighWatermark(state.view().highWatermark());
           }
         });
@@ -203,7 +197,7 @@ final class LogStart {
   void savePlan() throws IOException {
     try {
       if (hasPlan()) {
-        state.callbacks().saveStart();
+        state.callbacks.saveStart();
       }
     } catch (DiskFullException full) {
       dropSegmentsBelow(planned); // That frees the space for a retry.
@@ -269,7 +263,7 @@ final class LogStart {
     planned = 0;
     try {
       if (withdrawn > state.view().start()) {
-        state.callbacks().saveStart();
+        state.callbacks.saveStart();
       }
     } catch (IOException e) {
       planned = withdrawn;

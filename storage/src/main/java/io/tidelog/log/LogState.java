@@ -38,14 +38,16 @@ final class LogState {
   private final LogSurroundings environment;
   private final LogSyncs syncs;
   private final TopicPartition topicPartition;
-  private final LogCallbacks callbacks;
-  private final Replication replication;
-  private final LeaderEpochs epochs;
-  private final LogProducers producers;
-  private final LostRanges lost;
-  private final Flusher flusher;
-  private final SegmentDisposal disposal;
-  private final SegmentBudget segmentBudget = new SegmentBudget();
+
+  final LogCallbacks callbacks;
+  final Replication replication;
+  final LeaderEpochs epochs;
+  final LogProducers producers;
+  final LostRanges lost;
+  final Flusher flusher;
+  final SegmentDisposal disposal;
+  final SegmentBudget segmentBudget = new SegmentBudget();
+
   private final AtomicBoolean isReleased = new AtomicBoolean();
 
   private volatile LogView view;
@@ -187,6 +189,21 @@ final class LogState {
     } finally {
       flushLock.unlock();
     }
+  }
+
+  /** The same for a job that returns how many segments it deleted. Calls the listeners if any. */
+  int deleteSegments(LogSyncs.Job<Integer> deletion) throws IOException {
+    int count;
+    flushLock.lock();
+    try {
+      count = deletion.run();
+    } finally {
+      flushLock.unlock();
+    }
+    if (count > 0) {
+      notifyListeners();
+    }
+    return count;
   }
 
   /** Runs a change of an open log under both locks. */
@@ -428,7 +445,7 @@ final class LogState {
     betweenAppends(() -> segmentBudget.limitTo(isClosed() ? null : limit, view));
   }
 
-  // ---- Settings and shared objects
+  // ---- Settings and environment
 
   LogSettings settings() {
     return settings;
@@ -474,37 +491,5 @@ final class LogState {
 
   TopicPartition topicPartition() {
     return topicPartition;
-  }
-
-  LogCallbacks callbacks() {
-    return callbacks;
-  }
-
-  Replication replication() {
-    return replication;
-  }
-
-  LeaderEpochs epochs() {
-    return epochs;
-  }
-
-  LogProducers producers() {
-    return producers;
-  }
-
-  LostRanges lost() {
-    return lost;
-  }
-
-  Flusher flusher() {
-    return flusher;
-  }
-
-  SegmentDisposal disposal() {
-    return disposal;
-  }
-
-  SegmentBudget segmentBudget() {
-    return segmentBudget;
   }
 }

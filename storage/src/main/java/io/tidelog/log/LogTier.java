@@ -86,7 +86,7 @@ public final class LogTier {
 
   /** The offset from which the leader epochs are known. */
   public long epochsBegin() {
-    return state.epochs().begin();
+    return state.epochs.begin();
   }
 
   /** The aborted transactions in the local segments that overlap a range of offsets. */
@@ -135,20 +135,20 @@ public final class LogTier {
         end,
         SegmentFiles.path(segment.directory(), end, SegmentFiles.SNAPSHOT),
         !segment.aborted().isEmpty(),
-        state.epochs().between(view.start(), end),
+        state.epochs.between(view.start(), end),
         () -> !segment.isRetired());
   }
 
   private void completeSnapshot(LogView at, int index) throws IOException {
     long end = at.endOf(index);
-    if (!state.producers().hasValidSnapshot(end)) {
+    if (!state.producers.hasValidSnapshot(end)) {
       LogProducers then = log.producersBefore(at, index + 1);
       state.exclusively(
           () -> {
             if (at.hasRetiredSegment()) {
               throw SegmentPatch.changed(log);
             }
-            state.producers().dropSnapshotsAt(List.of(end));
+            state.producers.dropSnapshotsAt(List.of(end));
             then.writeSnapshot(end);
           });
     }
@@ -182,12 +182,7 @@ public final class LogTier {
    * @return the number of deleted segments
    */
   public int deleteLocalBelow(long offset, LogView seen) throws IOException {
-    int[] count = {0};
-    state.betweenFlushes(() -> count[0] = deleteUnchangedBelow(offset, seen));
-    if (count[0] > 0) {
-      state.notifyListeners();
-    }
-    return count[0];
+    return state.deleteSegments(() -> deleteUnchangedBelow(offset, seen));
   }
 
   private int deleteUnchangedBelow(long offset, LogView seen) throws IOException {
@@ -203,19 +198,17 @@ public final class LogTier {
     }
     long firstKept = now.segment(count).baseOffset();
     if (log.recoveryPoint() < firstKept) {
-      state
-          .sync(); // Recovery could not rebuild the epochs and the snapshot without these segments.
+      // Recovery could not rebuild the epochs and the snapshot without these segments.
+      state.sync();
     }
     completeSnapshot(now, count - 1);
     tieredMarker().create();
     int dropped = count;
     state.betweenAppends(() -> state.publish(state.view().withoutOldest(dropped)));
     // No checkpoint has the local start offset, so a crash must leave no gap.
-    state
-        .disposal()
-        .setAside(now.segmentList().subList(0, count), SegmentDisposal.Order.OLDEST_FIRST, 0);
-    state.betweenAppends(() -> state.producers().dropSnapshotsBelow(firstKept));
-
+    state.disposal.setAside(
+        now.segmentList().subList(0, count), SegmentDisposal.Order.OLDEST_FIRST, 0);
+    state.betweenAppends(() -> state.producers.dropSnapshotsBelow(firstKept));
     return count;
   }
 
@@ -234,9 +227,9 @@ public final class LogTier {
   public void restoreEpochs(RemoteEnd remote) throws IOException {
     state.exclusively(
         () -> {
-          state.epochs().prepend(remote.epochs());
-          state.epochs().advanceTo(log.view().start());
-          state.epochs().save();
+          state.epochs.prepend(remote.epochs());
+          state.epochs.advanceTo(log.view().start());
+          state.epochs.save();
         });
   }
 
@@ -256,9 +249,9 @@ public final class LogTier {
   /** Records the offsets from the remote log's end to the first segment as missing. */
   private void reachBackTo(RemoteEnd remote) throws IOException {
     LogView before = state.view();
-    state.lost().addMissing(remote.offset(), before.localStart());
+    state.lost.addMissing(remote.offset(), before.localStart());
     if (remote.producers() != null) {
-      state.producers().putSnapshot(remote.offset(), remote.producers());
+      state.producers.putSnapshot(remote.offset(), remote.producers());
     }
     Segment empty = state.createSegment(remote.offset());
     empty.seal();
@@ -275,22 +268,21 @@ public final class LogTier {
    */
   public void leadAfter(int leaderEpoch, RemoteEnd remote, long end, boolean keepsEpochs)
       throws IOException {
-
     if (log.isReplica()) {
       log.replica().becomeLeader(leaderEpoch);
     }
 
     state.exclusively(
         () -> {
-          state.replication().requireRole(Kind.LEADER, leaderEpoch);
+          state.replication.requireRole(Kind.LEADER, leaderEpoch);
           List<EpochEntry> later =
-              keepsEpochs ? state.epochs().between(remote.offset(), end) : List.of();
+              keepsEpochs ? state.epochs.between(remote.offset(), end) : List.of();
           long start = Math.min(log.view().start(), remote.offset());
           log.truncation().restart(start, remote);
           if (end > remote.offset()) {
             log.healing().extend(later, end);
           }
-          state.epochs().note(leaderEpoch, end);
+          state.epochs.note(leaderEpoch, end);
           if (log.healing().isSole()) {
             state.advanceHighWatermark(log.view().end());
             log.healing().beginLeading();

@@ -26,9 +26,6 @@ final class LogTruncation {
   private final LogHealing healing;
   private final LogState.Change<IOException> roll;
   private final Runnable doubtTransactions;
-  private final LogCallbacks callbacks;
-  private final LeaderEpochs epochs;
-  private final LogProducers producers;
 
   LogTruncation(
       LogState state,
@@ -43,9 +40,6 @@ final class LogTruncation {
     this.healing = healing;
     this.roll = roll;
     this.doubtTransactions = doubtTransactions;
-    this.callbacks = state.callbacks();
-    this.epochs = state.epochs();
-    this.producers = state.producers();
   }
 
   /** Truncates to the batch boundary at or before an offset. */
@@ -57,15 +51,15 @@ final class LogTruncation {
     if (offset >= before.end()) {
       return;
     }
-    if (state.replication().isReplica()) {
+    if (state.replication.isReplica()) {
       requireSpaceToFinish();
     }
     TruncationPlan plan = TruncationPlan.of(before, offset);
     LogView after = plan.view();
     logStart.withdrawPlan();
-    state.flusher().truncateTo(after.end(), after.active().baseOffset());
-    callbacks.lowerSavedRecoveryPoint();
-    callbacks.beforeTruncation(after.end());
+    state.flusher.truncateTo(after.end(), after.active().baseOffset());
+    state.callbacks.lowerSavedRecoveryPoint();
+    state.callbacks.beforeTruncation(after.end());
     logStart.checkPlanIsBelow(after.highWatermark());
     state.publishTruncated(after);
     try {
@@ -74,10 +68,10 @@ final class LogTruncation {
       if (plan.fileEnd() < after.end()) {
         roll.run(); // Offsets below the log start offset must not be assigned again.
       }
-      state.lost().remove(OffsetRange.from(after.end()));
+      state.lost.remove(OffsetRange.from(after.end()));
       healing.changed();
       if (after.highWatermark() < before.highWatermark()) {
-        state.replication().lowerSavedHighWatermark(); // The old one would cover the next appends.
+        state.replication.lowerSavedHighWatermark(); // The old one would cover the next appends.
       }
     } catch (IOException e) {
       state.fail(e);
@@ -92,13 +86,10 @@ final class LogTruncation {
    * @return the remaining segments; the last one is reopened as the active segment
    */
   private Segment[] truncateFiles(LogView before, LogView after) throws IOException {
-    state
-        .disposal()
-        .setAside(
-            List.of(
-                Arrays.copyOfRange(before.segments(), after.segmentCount(), before.segmentCount())),
-            SegmentDisposal.Order.NEWEST_FIRST,
-            state.settings().fileDeleteDelayMs());
+    state.disposal.setAside(
+        List.of(Arrays.copyOfRange(before.segments(), after.segmentCount(), before.segmentCount())),
+        SegmentDisposal.Order.NEWEST_FIRST,
+        state.settings().fileDeleteDelayMs());
     Segment old = after.active();
     old.seal(); // Writes the index entries that are only in memory.
     old.retire();
@@ -112,11 +103,11 @@ final class LogTruncation {
           .filter(range -> range.part().to() <= reopened.sizeBytes())
           .forEach(reopened.batches()::keep);
       reopened.syncLog();
-      epochs.truncateTo(after.end(), after.start());
-      epochs.save();
+      state.epochs.truncateTo(after.end(), after.start());
+      state.epochs.save();
       Segment[] remaining = after.segments().clone();
       remaining[remaining.length - 1] = reopened;
-      producers.restoreFromHeaders(
+      state.producers.restoreFromHeaders(
           List.of(remaining),
           new OffsetRange(after.localStart(), after.end()),
           state.producerCutoffMs(),
@@ -141,37 +132,35 @@ final class LogTruncation {
     long offset = remote.offset();
     requireSpaceToFinish();
     logStart.withdrawPlan();
-    state.flusher().truncateTo(before.start(), 0);
-    callbacks.saveRecoveryPoint();
-    callbacks.beforeTruncation(Math.min(start, before.start()));
+    state.flusher.truncateTo(before.start(), 0);
+    state.callbacks.saveRecoveryPoint();
+    state.callbacks.beforeTruncation(Math.min(start, before.start()));
     try {
-      state
-          .disposal()
-          .setAside(
-              before.segmentList(),
-              SegmentDisposal.Order.NEWEST_FIRST,
-              state.settings().fileDeleteDelayMs());
-      producers.clear();
-      epochs.truncateTo(0);
-      epochs.save();
-      state.lost().remove(OffsetRange.from(0));
+      state.disposal.setAside(
+          before.segmentList(),
+          SegmentDisposal.Order.NEWEST_FIRST,
+          state.settings().fileDeleteDelayMs());
+      state.producers.clear();
+      state.epochs.truncateTo(0);
+      state.epochs.save();
+      state.lost.remove(OffsetRange.from(0));
       healing.changed();
       state.disk().syncDirectory(before.directory());
-      state.flusher().truncateTo(start, 0);
-      callbacks.saveRecoveryPoint();
+      state.flusher.truncateTo(start, 0);
+      state.callbacks.saveRecoveryPoint();
       logStart.checkpoint(start);
       if (remote.producers() != null) { // Durable before the segment that depends on them.
-        producers.putSnapshot(offset, remote.producers());
-        epochs.prepend(remote.epochs());
-        epochs.advanceTo(start);
-        epochs.save();
+        state.producers.putSnapshot(offset, remote.producers());
+        state.epochs.prepend(remote.epochs());
+        state.epochs.advanceTo(start);
+        state.epochs.save();
       }
       if (start < offset) {
         new TieredMarker(state.disk(), before.directory()).create();
       }
       Segment empty = state.createSegment(offset);
       if (remote.producers() != null) {
-        producers.restore(
+        state.producers.restore(
             List.of(empty),
             new OffsetRange(offset, offset),
             state.producerCutoffMs(),
@@ -182,9 +171,9 @@ final class LogTruncation {
       state.publishRestarted(state.viewOf(new Segment[] {empty}, start, offset, offset));
       empty.syncLog();
       state.disk().syncDirectory(before.directory());
-      state.flusher().restarted(state.view());
+      state.flusher.restarted(state.view());
       doubtTransactions.run();
-      state.replication().lowerSavedHighWatermark();
+      state.replication.lowerSavedHighWatermark();
     } catch (IOException e) {
       state.fail(e);
       throw e;

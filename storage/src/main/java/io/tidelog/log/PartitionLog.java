@@ -42,7 +42,6 @@ import java.util.stream.Collectors;
 public final class PartitionLog implements Appender {
   private final Identity identity;
   private final LogSurroundings around;
-  private final Replication replication;
   private final LogState state;
   private final LogSyncs syncs;
   private final LogHealing healing;
@@ -79,7 +78,7 @@ public final class PartitionLog implements Appender {
     this.identity = identity;
     this.around = around;
     this.inheritedEnd = contents.end();
-    this.replication =
+    Replication replication =
         host.replicaHost()
             .<Replication>map(replicaHost -> new LogReplica(this, around, replicaHost))
             .orElseGet(Replication.SingleCopy::new);
@@ -130,22 +129,22 @@ public final class PartitionLog implements Appender {
   public void apply(LogSettings next) {
     state.apply(next);
     if (state.host().hasCopy(topicPartition(), next)) {
-      state.lost().expectCopy();
+      state.lost.expectCopy();
     }
-    if (replication.isReplica() && replication.kind() == Kind.LEADER) {
+    if (state.replication.isReplica() && state.replication.kind() == Kind.LEADER) {
       syncSoon();
     }
   }
 
   /** The offset below which everything is durable. */
   public long recoveryPoint() {
-    return state.flusher().recoveryPoint();
+    return state.flusher.recoveryPoint();
   }
 
   /** The offset below which the records are durable, even if their indexes are not. */
   @Internal
   public long syncedEnd() {
-    return state.flusher().syncedEnd();
+    return state.flusher.syncedEnd();
   }
 
   /** The log start offset that a checkpoint must hold: the current one, or a pending newer one. */
@@ -180,17 +179,17 @@ public final class PartitionLog implements Appender {
 
   /** Notifies the listener of every later change of the offsets. Adding it again has no effect. */
   public void addListener(LogListener listener) {
-    state.callbacks().listeners().add(listener);
+    state.callbacks.listeners().add(listener);
   }
 
   /** Removes the listener, if present. A change in progress may still notify it. */
   public void removeListener(LogListener listener) {
-    state.callbacks().listeners().remove(listener);
+    state.callbacks.listeners().remove(listener);
   }
 
   /** Where a leader epoch ends in this log. */
   public EpochEnd endOfEpoch(int leaderEpoch) {
-    return state.epochs().endOf(leaderEpoch, view().end());
+    return state.epochs.endOf(leaderEpoch, view().end());
   }
 
   /**
@@ -204,12 +203,12 @@ public final class PartitionLog implements Appender {
 
   /** The largest leader epoch in this log, or -1. */
   public int latestEpoch() {
-    return state.epochs().latest();
+    return state.epochs.latest();
   }
 
   /** The leader epoch of the record at this offset, or -1. */
   public int epochAt(long offset) {
-    return state.epochs().at(offset);
+    return state.epochs.at(offset);
   }
 
   /**
@@ -339,7 +338,7 @@ public final class PartitionLog implements Appender {
   }
 
   private LogSlice read(LogView now, LogReader.Request request) throws IOException {
-    return state.lost().restores() ? healing.read(reader, now, request) : reader.read(now, request);
+    return state.lost.restores() ? healing.read(reader, now, request) : reader.read(now, request);
   }
 
   /** Like {@link #read}, but empty if the first batch does not fit in {@code maxBytes}. */
@@ -450,7 +449,7 @@ public final class PartitionLog implements Appender {
       throw new WouldBlockException();
     }
     try {
-      return state.producers().states().guard(batch, client, around.clock().millis());
+      return state.producers.states().guard(batch, client, around.clock().millis());
     } finally {
       state.appendLock().unlock();
     }
@@ -459,7 +458,7 @@ public final class PartitionLog implements Appender {
   /** See {@link ProducerStates#claim}. */
   @Internal
   public void claimProducer(long producerId, String client) {
-    state.betweenAppends(() -> state.producers().states().claim(producerId, client, state.nowMs()));
+    state.betweenAppends(() -> state.producers.states().claim(producerId, client, state.nowMs()));
   }
 
   /** A consistent snapshot of the state of all producers. */
@@ -481,15 +480,15 @@ public final class PartitionLog implements Appender {
     Consumer<DoubtedTransaction> resolver = state.host().resolver().orElse(null);
     state.betweenAppends(
         () -> {
-          ProducerStates states = state.producers().states();
+          ProducerStates states = state.producers.states();
           if (resolver != null
               && states.firstOpenTransaction().isPresent()
-              && replication.kind() == Kind.LEADER) {
+              && state.replication.kind() == Kind.LEADER) {
             states.noteGap(Long.MAX_VALUE);
             for (ProducerState open : states.inTransaction()) {
               resolver.accept(
                   new DoubtedTransaction(
-                      this, state.lost(), states.active(open.producerId()).orElseThrow()));
+                      this, state.lost, states.active(open.producerId()).orElseThrow()));
             }
           }
         });
@@ -505,9 +504,8 @@ public final class PartitionLog implements Appender {
         () -> {
           appender.syncDecisions(declared);
           if (hasOwnDecisions() || hasMarkers()) {
-            state
-                .flusher()
-                .decided(view().end()); // The last run may have been killed before its sync.
+            // The last run may have been killed before its sync.
+            state.flusher.decided(view().end());
           }
         });
   }
@@ -544,7 +542,7 @@ public final class PartitionLog implements Appender {
 
   /** See {@link ProducerStates#confirmOpen}. */
   void confirmOpen(long producerId, long start) {
-    state.betweenAppends(() -> state.producers().states().confirmOpen(producerId, start));
+    state.betweenAppends(() -> state.producers.states().confirmOpen(producerId, start));
   }
 
   /** Counts this log's producers against a shared limit until the log is closed; null ends that. */
@@ -561,7 +559,7 @@ public final class PartitionLog implements Appender {
 
   /** Removes producers that have been idle for longer than producer.id.expiration.ms. */
   public void expireProducers() {
-    state.betweenAppends(() -> state.producers().states().removeExpired(state.producerCutoffMs()));
+    state.betweenAppends(() -> state.producers.states().removeExpired(state.producerCutoffMs()));
   }
 
   /**
@@ -699,13 +697,13 @@ public final class PartitionLog implements Appender {
   /** Whether the log belongs to a node of a cluster. */
   @Internal
   public boolean isReplica() {
-    return replication.isReplica();
+    return state.replication.isReplica();
   }
 
   /** Its role and the changes that only a replica has. Requires {@link #isReplica}. */
   @Internal
   public LogReplica replica() {
-    if (replication instanceof LogReplica replica) {
+    if (state.replication instanceof LogReplica replica) {
       return replica;
     }
     throw new IllegalStateException(topicPartition() + " is not a replica");
@@ -720,7 +718,7 @@ public final class PartitionLog implements Appender {
   @Internal
   public CommitStatus commitStatus(int leaderEpoch, long endOffset) {
     long highWatermark = view().highWatermark();
-    if (!(replication instanceof LogReplica replica)) {
+    if (!(state.replication instanceof LogReplica replica)) {
       return highWatermark >= endOffset ? CommitStatus.COMMITTED : CommitStatus.PENDING;
     }
     CommitStatus status = replica.role().commitStatus(leaderEpoch, endOffset, highWatermark);
@@ -766,7 +764,7 @@ public final class PartitionLog implements Appender {
    */
   @Internal
   public List<OffsetRange> lostRanges() {
-    return state.lost().all(view());
+    return healing.ranges();
   }
 
   @Internal
@@ -810,9 +808,8 @@ public final class PartitionLog implements Appender {
   /** A copy of the producer state at the start of a segment. */
   LogProducers producersBefore(LogView at, int index) throws IOException {
     try {
-      return state
-          .producers()
-          .before(at.segment(index).baseOffset(), at.segmentList().subList(0, index));
+      return state.producers.before(
+          at.segment(index).baseOffset(), at.segmentList().subList(0, index));
     } catch (IOException e) {
       throw at.hasRetiredSegment() ? SegmentPatch.changed(this) : e;
     }
@@ -839,7 +836,7 @@ public final class PartitionLog implements Appender {
   /** Whether flush.messages or flush.ms require a flush. */
   @Internal
   public boolean isFlushDue() {
-    return state.flusher().isDue(view(), settings());
+    return state.flusher.isDue(view(), settings());
   }
 
   /** Makes all appends so far durable and advances the recovery point. Does not block appends. */

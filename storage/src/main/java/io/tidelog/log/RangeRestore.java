@@ -415,16 +415,14 @@ public final class RangeRestore implements Closeable {
             throw SegmentPatch.changed(log);
           }
           state.sync();
-          state
-              .callbacks()
-              .saveRecoveryPoint(); // Recovery must not truncate at the rest of the range.
+          // Recovery must not truncate at the rest of the range.
+          state.callbacks.saveRecoveryPoint();
           if (state.settings().compacts()) {
-            state.replication().allowGaps();
+            state.replication.allowGaps();
           }
-          state
-              .callbacks()
-              .beforeTruncation(replaced.start()); // The restored records are not compacted.
-          state.lost().willMiss(replaced.start(), replaced.end());
+          // The restored records are not compacted.
+          state.callbacks.beforeTruncation(replaced.start());
+          state.lost.willMiss(replaced.start(), replaced.end());
           try {
             install(log, outcome);
           } catch (IOException e) {
@@ -452,30 +450,28 @@ public final class RangeRestore implements Closeable {
     }
     OffsetRange replaced = outcome.replaced();
     if (!outcome.epochs().isEmpty()) {
-      state.epochs().replace(outcome.epochs(), replaced.end());
-      state.epochs().advanceTo(state.view().start()); // It may have moved during the restore.
-      state.epochs().save();
+      state.epochs.replace(outcome.epochs(), replaced.end());
+      state.epochs.advanceTo(state.view().start()); // It may have moved during the restore.
+      state.epochs.save();
     }
     List<OffsetRange> left = log.lostRanges();
     for (OffsetRange range : outcome.restored()) {
       left = OffsetRanges.of(left).minus(range.start(), range.end());
     }
     long restoredTo = outcome.restored().get(outcome.restored().size() - 1).end();
-    state
-        .producers()
-        .rebuildFrom(
-            state.view(),
-            state.view().floor(replaced.start()),
-            restoredTo,
-            left,
-            state.producerCutoffMs(),
-            state.host()::repaired);
-    state.advanceHighWatermark(
-        state.view().highWatermark()); // The last stable offset may have changed.
+    state.producers.rebuildFrom(
+        state.view(),
+        state.view().floor(replaced.start()),
+        restoredTo,
+        left,
+        state.producerCutoffMs(),
+        state.host()::repaired);
+    // The last stable offset may have changed.
+    state.advanceHighWatermark(state.view().highWatermark());
     log.healing().restored();
     log.doubtTransactions();
     for (OffsetRange range : outcome.restored()) {
-      state.lost().remove(range);
+      state.lost.remove(range);
     }
     log.losses().recordDamage();
   }

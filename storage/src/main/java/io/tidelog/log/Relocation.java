@@ -208,8 +208,8 @@ public final class Relocation implements Closeable {
           }
           state.syncAndCommit();
           log.rollIfNotEmpty();
-          state.epochs().save();
-          state.epochs().copyTo(new LeaderEpochCheckpoint(disk, copy));
+          state.epochs.save();
+          state.epochs.copyTo(new LeaderEpochCheckpoint(disk, copy));
           if (state.view().start() < state.view().localStart()) {
             new TieredMarker(disk, copy).create();
           }
@@ -232,11 +232,11 @@ public final class Relocation implements Closeable {
       }
       segments[segments.length - 1] = Segment.openActive(setting, before.active().baseOffset());
       LogView after = before.withSegments(segments);
-      state.producers().moveTo(ProducerSnapshots.open(disk, directory));
-      state.epochs().moveTo(new LeaderEpochCheckpoint(disk, directory));
-      state.flusher().moved(after);
+      state.producers.moveTo(ProducerSnapshots.open(disk, directory));
+      state.epochs.moveTo(new LeaderEpochCheckpoint(disk, directory));
+      state.flusher.moved(after);
       log.aborts().reopened(after.end());
-      state.lost().moveTo(directory);
+      state.lost.moveTo(directory);
       state.publish(after);
       log.losses().recheck();
     } catch (IOException e) {
