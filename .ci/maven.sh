@@ -26,6 +26,16 @@ files_to_check() {
     sed -n 's|.*/\([^/]*/[^/]*\.java\)$|\1|p' | paste -sd'|' -))"
 }
 
+# Error Prone ignores Tidelog's @GuardedBy, so it gets a copy of the sources that imports its own. All lines keep their numbers.
+copy_sources_for_lint() {
+  local file copy=lint/target/sources theirs='import com.google.errorprone.annotations.concurrent.GuardedBy;'
+  mkdir -p $copy
+  tar cf - ./*/src/*/java examples/*/src/*/java | tar xf - -C $copy
+  grep -rl '@GuardedBy(' ./*/src/*/java | while read -r file; do
+    sed "s/^import io.tidelog.disk.GuardedBy;//; s/^package .*;/& $theirs/" "$file" >"$copy/$file"
+  done
+}
+
 # NullAway checks only classes with @NullMarked. Each product file that is newer than this commit needs the annotation.
 last_unmarked_commit=3281d3f65aa2
 

@@ -18,10 +18,13 @@
   <properties>
     <!-- A regular expression for the paths to check. The other sources are only read. -->
     <lint.files>.*</lint.files>
+    <!-- The copy that `./dev lint` makes, with Error Prone's own @GuardedBy. -->
+    <lint.sources>${project.build.directory}/sources</lint.sources>
   </properties>
 
   <!-- The sources are compiled as tests, so that they see the runtime dependencies of these too. -->
   <dependencies>
+    <dependency><groupId>com.google.errorprone</groupId><artifactId>error_prone_annotations</artifactId><version>${errorprone.version}</version></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-server</artifactId></dependency>
@@ -75,52 +78,52 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
           <compileSourceRoots>
-            <root>${project.basedir}/../disk/src/main/java</root>
-            <root>${project.basedir}/../disk/src/test/java</root>
-            <root>${project.basedir}/../testkit/src/main/java</root>
-            <root>${project.basedir}/../testkit/src/test/java</root>
-            <root>${project.basedir}/../record/src/main/java</root>
-            <root>${project.basedir}/../record/src/test/java</root>
-            <root>${project.basedir}/../storage/src/main/java</root>
-            <root>${project.basedir}/../storage/src/test/java</root>
-            <root>${project.basedir}/../broker/src/main/java</root>
-            <root>${project.basedir}/../broker/src/test/java</root>
-            <root>${project.basedir}/../network/src/main/java</root>
-            <root>${project.basedir}/../network/src/test/java</root>
-            <root>${project.basedir}/../inspect/src/main/java</root>
-            <root>${project.basedir}/../inspect/src/test/java</root>
-            <root>${project.basedir}/../objectstore/src/main/java</root>
-            <root>${project.basedir}/../objectstore/src/test/java</root>
-            <root>${project.basedir}/../backup/src/main/java</root>
-            <root>${project.basedir}/../backup/src/test/java</root>
-            <root>${project.basedir}/../http/src/main/java</root>
-            <root>${project.basedir}/../http/src/test/java</root>
-            <root>${project.basedir}/../registry/src/main/java</root>
-            <root>${project.basedir}/../registry/src/test/java</root>
-            <root>${project.basedir}/../tiered/src/main/java</root>
-            <root>${project.basedir}/../tiered/src/test/java</root>
-            <root>${project.basedir}/../cluster/src/main/java</root>
-            <root>${project.basedir}/../cluster/src/test/java</root>
-            <root>${project.basedir}/../schemas/src/main/java</root>
-            <root>${project.basedir}/../schemas/src/test/java</root>
-            <root>${project.basedir}/../console/src/main/java</root>
-            <root>${project.basedir}/../console/src/test/java</root>
-            <root>${project.basedir}/../cli/src/main/java</root>
-            <root>${project.basedir}/../cli/src/test/java</root>
-            <root>${project.basedir}/../embedded/src/main/java</root>
-            <root>${project.basedir}/../embedded/src/test/java</root>
-            <root>${project.basedir}/../junit/src/main/java</root>
-            <root>${project.basedir}/../junit/src/test/java</root>
-            <root>${project.basedir}/../examples/junit/src/test/java</root>
-            <root>${project.basedir}/../examples/library/src/main/java</root>
-            <root>${project.basedir}/../examples/library/src/test/java</root>
-            <root>${project.basedir}/../examples/outbox/src/main/java</root>
-            <root>${project.basedir}/../examples/outbox/src/test/java</root>
-            <root>${project.basedir}/../it/src/test/java</root>
-            <root>${project.basedir}/../it/src/applications/java</root>
-            <root>${project.basedir}/../bench/src/main/java</root>
-            <root>${project.basedir}/../bench/src/test/java</root>
-            <root>${project.basedir}/../conformance/src/main/java</root>
+            <root>${lint.sources}/disk/src/main/java</root>
+            <root>${lint.sources}/disk/src/test/java</root>
+            <root>${lint.sources}/testkit/src/main/java</root>
+            <root>${lint.sources}/testkit/src/test/java</root>
+            <root>${lint.sources}/record/src/main/java</root>
+            <root>${lint.sources}/record/src/test/java</root>
+            <root>${lint.sources}/storage/src/main/java</root>
+            <root>${lint.sources}/storage/src/test/java</root>
+            <root>${lint.sources}/broker/src/main/java</root>
+            <root>${lint.sources}/broker/src/test/java</root>
+            <root>${lint.sources}/network/src/main/java</root>
+            <root>${lint.sources}/network/src/test/java</root>
+            <root>${lint.sources}/inspect/src/main/java</root>
+            <root>${lint.sources}/inspect/src/test/java</root>
+            <root>${lint.sources}/objectstore/src/main/java</root>
+            <root>${lint.sources}/objectstore/src/test/java</root>
+            <root>${lint.sources}/backup/src/main/java</root>
+            <root>${lint.sources}/backup/src/test/java</root>
+            <root>${lint.sources}/http/src/main/java</root>
+            <root>${lint.sources}/http/src/test/java</root>
+            <root>${lint.sources}/registry/src/main/java</root>
+            <root>${lint.sources}/registry/src/test/java</root>
+            <root>${lint.sources}/tiered/src/main/java</root>
+            <root>${lint.sources}/tiered/src/test/java</root>
+            <root>${lint.sources}/cluster/src/main/java</root>
+            <root>${lint.sources}/cluster/src/test/java</root>
+            <root>${lint.sources}/schemas/src/main/java</root>
+            <root>${lint.sources}/schemas/src/test/java</root>
+            <root>${lint.sources}/console/src/main/java</root>
+            <root>${lint.sources}/console/src/test/java</root>
+            <root>${lint.sources}/cli/src/main/java</root>
+            <root>${lint.sources}/cli/src/test/java</root>
+            <root>${lint.sources}/embedded/src/main/java</root>
+            <root>${lint.sources}/embedded/src/test/java</root>
+            <root>${lint.sources}/junit/src/main/java</root>
+            <root>${lint.sources}/junit/src/test/java</root>
+            <root>${lint.sources}/examples/junit/src/test/java</root>
+            <root>${lint.sources}/examples/library/src/main/java</root>
+            <root>${lint.sources}/examples/library/src/test/java</root>
+            <root>${lint.sources}/examples/outbox/src/main/java</root>
+            <root>${lint.sources}/examples/outbox/src/test/java</root>
+            <root>${lint.sources}/it/src/test/java</root>
+            <root>${lint.sources}/it/src/applications/java</root>
+            <root>${lint.sources}/bench/src/main/java</root>
+            <root>${lint.sources}/bench/src/test/java</root>
+            <root>${lint.sources}/conformance/src/main/java</root>
           </compileSourceRoots>
           <testIncludes><testInclude>%regex[${lint.files}]</testInclude></testIncludes>
           <implicit>none</implicit>

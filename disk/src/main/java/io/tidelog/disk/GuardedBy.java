@@ -6,8 +6,8 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Names the lock that every use of a member must hold. Error Prone checks any annotation of this
- * name, so the engine needs no library for it.
+ * Names the lock that every use of a member must hold. {@code ./dev lint} replaces it with Error
+ * Prone's annotation, which the jars cannot have: {@code javac -Xlint} would warn their users.
  */
 @Internal
 @Retention(RetentionPolicy.CLASS)
