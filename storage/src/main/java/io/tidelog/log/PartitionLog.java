@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -40,6 +41,8 @@ import java.util.stream.Collectors;
  * <p>In a cluster the log is a replica, and {@link LogReplica} says who may change it.
  */
 public final class PartitionLog implements Appender {
+  private static final long NEXT_VIEW_POLL_NS = 200_000;
+
   private final Identity identity;
   private final LogSurroundings around;
   private final LogState state;
@@ -420,7 +423,9 @@ public final class PartitionLog implements Appender {
         return result;
       }
       NonBlocking.check(); // The next view may come only after an fsync.
-      Thread.onSpinWait();
+      if (view().hasRetiredSegment()) {
+        LockSupport.parkNanos(NEXT_VIEW_POLL_NS);
+      }
     }
   }
 
