@@ -120,8 +120,12 @@ public final class LogTier {
             "%s: %s must be restored first".formatted(log.topicPartition(), lost.describe()));
       }
     }
+    LogView now = state.view();
+    if (now.endOf(now.floor(segment.baseOffset())) != end) {
+      throw SegmentPatch.changed(log); // The upload would cover restored offsets that it lacks.
+    }
     log.abortedCheck().checkByScanning(segment);
-    completeSnapshot(view, index);
+    completeSnapshot(end);
     log.flush();
     try {
       // So that a log which loses these files does not assign their offsets again.
@@ -139,13 +143,17 @@ public final class LogTier {
         () -> !segment.isRetired());
   }
 
-  private void completeSnapshot(LogView at, int index) throws IOException {
-    long end = at.endOf(index);
+  private void completeSnapshot(long end) throws IOException {
     if (!state.producers.hasValidSnapshot(end)) {
-      LogProducers then = log.producersBefore(at, index + 1);
+      long restores = log.restores();
+      LogView at = state.view();
+      int next = at.floor(end);
+      LogProducers then = log.producersBefore(at, next);
       state.exclusively(
           () -> {
-            if (at.hasRetiredSegment()) {
+            if (at.segment(next).baseOffset() != end
+                || at.hasRetiredSegment()
+                || restores != log.restores()) {
               throw SegmentPatch.changed(log);
             }
             state.producers.dropSnapshotsAt(List.of(end));
@@ -201,7 +209,7 @@ public final class LogTier {
       // Recovery could not rebuild the epochs and the snapshot without these segments.
       state.sync();
     }
-    completeSnapshot(now, count - 1);
+    completeSnapshot(firstKept);
     tieredMarker().create();
     int dropped = count;
     state.betweenAppends(() -> state.publish(state.view().withoutOldest(dropped)));

@@ -8,9 +8,11 @@ import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.log.AppendSource;
 import io.tidelog.log.FencedLogException;
+import io.tidelog.log.LogChangedException;
 import io.tidelog.log.LogHealing;
 import io.tidelog.log.LogReplica;
 import io.tidelog.log.LogSettings;
+import io.tidelog.log.LogView;
 import io.tidelog.log.RangeMarkers;
 import io.tidelog.log.RangeRestore;
 import io.tidelog.log.ReadUpTo;
@@ -174,6 +176,20 @@ class RangeRestoreTest {
       assertThat(replica.events).isEmpty();
     }
     disk.close();
+  }
+
+  @Test
+  void an_upload_does_not_claim_the_offsets_that_were_restored_since_it_began() throws IOException {
+    SimDisk disk = damagedCopy(new SimDisk(1), Loss.TWO_WHOLE_SEGMENTS, SMALL);
+    try (Replica replica = Replica.open(disk, DATA, SMALL)) {
+      LogView withGap = replica.log.view();
+      long gap = replica.log.lostRanges().get(0).start();
+      restoreAndCompare(replica);
+
+      assertThatThrownBy(() -> replica.log.tier().check(withGap, 0))
+          .isInstanceOf(LogChangedException.class);
+      assertThat(replica.log.tier().check(replica.log.view(), 0).end()).isEqualTo(gap);
+    }
   }
 
   @ParameterizedTest
