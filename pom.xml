@@ -55,6 +55,7 @@
     <spring.version>6.2.19</spring.version>
     <aws.version>2.59.7</aws.version>
     <jackson.version>2.21.9</jackson.version>
+    <jacoco.version>0.8.16</jacoco.version>
     <!-- A short run is quicker without the optimizing compiler and the verifier. `./dev test long` has both. -->
     <test.jit>-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jit>
     <test.jvm.args>-Xmx1g -Xms400m -XX:+UseSerialGC ${test.jit} ${test.native}</test.jvm.args>
@@ -174,6 +175,9 @@
       <dependency><groupId>org.seleniumhq.selenium</groupId><artifactId>selenium-chrome-driver</artifactId><version>4.53.0</version></dependency>
       <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit5</artifactId><version>1.5.0</version></dependency>
       <dependency><groupId>com.code-intelligence</groupId><artifactId>jazzer</artifactId><version>0.24.0</version></dependency>
+      <dependency><groupId>org.jacoco</groupId><artifactId>org.jacoco.agent</artifactId><version>${jacoco.version}</version><classifier>runtime</classifier></dependency>
+      <dependency><groupId>org.jacoco</groupId><artifactId>org.jacoco.report</artifactId><version>${jacoco.version}</version></dependency>
+      <dependency><groupId>org.pitest</groupId><artifactId>pitest</artifactId><version>1.30.2</version></dependency>
       <!-- Other libraries bring these into the archives, in older versions. -->
       <dependency><groupId>com.github.ben-manes.caffeine</groupId><artifactId>caffeine</artifactId><version>3.2.4</version></dependency>
       <dependency><groupId>commons-codec</groupId><artifactId>commons-codec</artifactId><version>1.23.0</version></dependency>
@@ -323,6 +327,13 @@
       <id>conformance</id>
       <modules>
         <module>conformance</module>
+      </modules>
+    </profile>
+    <!-- For `./dev coverage` and `./dev mutate`. -->
+    <profile>
+      <id>coverage</id>
+      <modules>
+        <module>coverage</module>
       </modules>
     </profile>
     <!-- Sources, Javadoc and SBOMs for the library jars, for `./dev dist`. -->

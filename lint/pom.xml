@@ -52,6 +52,9 @@
     <dependency><groupId>org.apache.flink</groupId><artifactId>flink-runtime</artifactId><version>2.2.1</version><exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions></dependency>
     <dependency><groupId>org.apache.flink</groupId><artifactId>flink-connector-base</artifactId><version>2.2.1</version><exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions></dependency>
     <dependency><groupId>org.apache.flink</groupId><artifactId>flink-connector-kafka</artifactId><version>5.0.0-2.2</version><exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions></dependency>
+    <dependency><groupId>org.jacoco</groupId><artifactId>org.jacoco.agent</artifactId><classifier>runtime</classifier></dependency>
+    <dependency><groupId>org.jacoco</groupId><artifactId>org.jacoco.report</artifactId></dependency>
+    <dependency><groupId>org.pitest</groupId><artifactId>pitest</artifactId></dependency>
     <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId><version>2.2.2</version></dependency>
     <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId><version>1.37</version></dependency>
     <dependency>
@@ -124,6 +127,7 @@
             <root>${lint.sources}/bench/src/main/java</root>
             <root>${lint.sources}/bench/src/test/java</root>
             <root>${lint.sources}/conformance/src/main/java</root>
+            <root>${lint.sources}/coverage/src/test/java</root>
           </compileSourceRoots>
           <testIncludes><testInclude>%regex[${lint.files}]</testInclude></testIncludes>
           <implicit>none</implicit>
