@@ -58,7 +58,7 @@
     <jacoco.version>0.8.16</jacoco.version>
     <!-- A short run is quicker without the optimizing compiler and the verifier. `./dev test long` has both. -->
     <test.jit>-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jit>
-    <test.jvm.args>-Xmx1g -Xms400m -XX:+UseSerialGC ${test.jit} ${test.native}</test.jvm.args>
+    <test.jvm.args>-Xmx1g -Xms400m -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m ${test.jit} ${test.native}</test.jvm.args>
     <test.native/>
     <!-- Surefire runs the classes named *Test. Failsafe runs those named *IT, once the jars exist. Both read these. -->
     <argLine>${test.jvm.args} -Djunit.jupiter.execution.timeout.default=${test.timeout}</argLine>

@@ -24,15 +24,22 @@ await_idle_work() {
 
 stop_idle_work() { [ ${#idle_groups[@]} -eq 0 ] || kill -- "${idle_groups[@]/#/-}" 2>/dev/null || true; }
 
+install_gate_tools() { install_tools_for "$(test_files | xargs grep -L '^@Tag("long")')"; }
+
 # run_gate -Dkey=value...: the cheapest step comes first.
 run_gate() {
-  install_tools_for "$(test_files | xargs grep -L '^@Tag("long")')"
   in_idle_time 10 .ci/build-last-release
-  ./dev check quick
+  in_idle_time 5 ./dev gate-scripts
+  maven -q -Pbench,conformance,coverage spotless:check "-DspotlessFiles=$(files_to_check quick)" package -DskipTests
   await_idle_work
+  install_gate_tools # They are installed by now. This sets the PATH, and notes what is missing.
+  export TEST_CLASS_ARCHIVE=$root/it/target/class-archive
+  rm -rf "$TEST_CLASS_ARCHIVE"
+  in_idle_time 0 .ci/create-class-archive "$TEST_CLASS_ARCHIVE"
   in_idle_time 10 ./dev lint quick
   in_idle_time 19 sh -c './dev --built test tag=simulated "$@" && ./dev --built test-rules quick "$@"' sh \
     $untimed -Dtest.fork.timeout.seconds=3600 "$@"
+  (use_last_build check; run_tagged check -q -Pbench)
   run_tests_quietly -Pbench -DexcludedGroups=long,check,simulated "$@"
   JAVA_HOME=$users_java_home ./dev --built test-newest quick
   if conformance/loopback-only true 2>/dev/null; then

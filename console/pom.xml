@@ -11,10 +11,6 @@
   <artifactId>tidelog-console</artifactId>
   <name>Tidelog console</name>
   <description>The web console, its JSON API, metrics and health checks</description>
-  <properties>
-    <!-- One JVM, so that all browser tests share one Chromium. -->
-    <forkCount>1</forkCount>
-  </properties>
   <dependencies>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-broker</artifactId></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-storage</artifactId></dependency>

@@ -61,6 +61,16 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
+          <!-- For .ci/create-class-archive. -->
+          <execution>
+            <id>jars</id>
+            <phase>package</phase>
+            <goals><goal>build-classpath</goal></goals>
+            <configuration>
+              <skip>${maven.test.skip}</skip>
+              <outputFile>${project.build.directory}/jars.classpath</outputFile>
+            </configuration>
+          </execution>
           <execution>
             <id>java-clients</id>
             <phase>pre-integration-test</phase>

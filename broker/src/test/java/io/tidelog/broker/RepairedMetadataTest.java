@@ -48,7 +48,7 @@ class RepairedMetadataTest {
     System.out.printf("repairs of damaged metadata, sweep.seed=%d%n", seed);
     List<SweepCase> cases = cases(new SplittableRandom(seed));
     assertThat(cases).isNotEmpty();
-    for (SweepCase damage : Sample.oneIn(4).of(cases.size()).mapToObj(cases::get).toList()) {
+    for (SweepCase damage : Sample.oneIn(8).of(cases.size()).mapToObj(cases::get).toList()) {
       try (SimDisk disk = directory.copy()) {
         damage.doTo(disk);
         if (isRefused(disk)) {

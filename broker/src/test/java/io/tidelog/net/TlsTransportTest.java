@@ -52,7 +52,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * The JDK's blocking TLS client against the broker's records, handshake and client certificates.
  */
-@Tag("jdk")
 class TlsTransportTest {
   private static final Map<String, String> REQUIRED = Map.of("ssl.client.auth", "required");
 
@@ -60,6 +59,7 @@ class TlsTransportTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
+  @Tag("jdk")
   void a_slow_reader_gets_every_byte_while_others_use_the_loop(String version) throws Exception {
     byte[] contents = new byte[1 << 20];
     Random random = new Random(1);
@@ -99,6 +99,7 @@ class TlsTransportTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
+  @Tag("jdk")
   void requests_of_all_sizes_arrive_whole_however_they_are_split_into_records(String version)
       throws Exception {
     RequestHandler hash =
@@ -314,6 +315,7 @@ class TlsTransportTest {
   }
 
   @Test
+  @Tag("jdk")
   void a_key_update_works_and_renegotiation_is_rejected() throws Exception {
     try (SecureServer server = new SecureServer(SSL, Map.of());
         RawClient current = server.connectWithoutTls(0).startTls(anonymous(), "TLSv1.3");
@@ -333,6 +335,7 @@ class TlsTransportTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
+  @Tag("jdk")
   void a_resumed_session_keeps_its_principal(String version) throws Exception {
     SSLContext context = AUTHORITY.clientContext(AUTHORITY.issue("CN=alice"));
     List<Long> created = new ArrayList<>();

@@ -96,11 +96,12 @@ class CliDocTest {
 
   @Test
   void every_example_parses() {
-    for (CommandSpec command : commands(program())) {
+    CommandLine program = program();
+    for (CommandSpec command : commands(program)) {
       for (String example : examples(command)) {
         String[] args =
             example.replaceFirst("^.*?\\btidelog ", "").replaceFirst(" +[#|>].*", "").split(" +");
-        assertThatCode(() -> program().parseArgs(args)).as(example).doesNotThrowAnyException();
+        assertThatCode(() -> program.parseArgs(args)).as(example).doesNotThrowAnyException();
       }
     }
   }

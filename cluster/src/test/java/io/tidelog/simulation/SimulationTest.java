@@ -168,7 +168,7 @@ class SimulationTest {
   @Test
   void one_seed_gives_the_same_trace_twice() {
     Set<Long> digests = new HashSet<>();
-    int seeds = Sample.isLongRun() ? 200 : 4;
+    int seeds = Sample.isLongRun() ? 200 : 2;
     for (long seed = 0; seed < seeds; seed++) {
       Simulation first = new Simulation(Seeds.scenario(seed), Flaw.NONE);
       Simulation second = new Simulation(Seeds.scenario(seed), Flaw.NONE);

@@ -73,7 +73,8 @@ public final class BrokerProcess implements AutoCloseable {
     command.add(ChildJvm.java().toString());
     command.addAll(options.jvm());
     command.addAll(Sample.isLongRun() ? List.of("-XX:+UseSerialGC") : ChildJvm.QUICK_STARTUP);
-    command.addAll(List.of("-cp", classPath, "io.tidelog.cli.Tidelog"));
+    command.addAll(ChildJvm.classPathOptions(classPath));
+    command.add("io.tidelog.cli.Tidelog");
     command.addAll(List.of(arguments));
     command.addAll(List.of("--data", options.data().toString()));
     for (String setting : options.settings()) {

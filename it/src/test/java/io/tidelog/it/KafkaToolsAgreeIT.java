@@ -14,10 +14,12 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kafka's own tool reads the files that the broker left and finds nothing wrong with them. */
+@Tag("long")
 class KafkaToolsAgreeIT {
   private static final String DUMP = "org.apache.kafka.tools.DumpLogSegments";
   private static final int RECORDS_PER_CODEC = 5_000;

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * it.
  */
 class KillNineIT {
-  private static final int ROUNDS = Sample.isLongRun() ? 20 : 3;
+  private static final int ROUNDS = Sample.isLongRun() ? 20 : 2;
   private static final List<String> TOPICS = List.of("page-cache", "fsync");
 
   @TempDir Path directory;

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
+import io.tidelog.testkit.Sample;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,6 +53,11 @@ record Release(String commit) {
   /** This release and the later ones. */
   List<Release> andLater() {
     return all().subList(all().indexOf(this), all().size());
+  }
+
+  /** This release and the latest. A long run also has those between them. */
+  List<Release> andLatest() {
+    return Sample.isLongRun() ? andLater() : List.of(this, latest());
   }
 
   static Release latest() {

@@ -114,7 +114,7 @@ class ReleasedFeaturesIT {
   }
 
   static List<Release> releases() {
-    return Release.BF7BE024.andLater();
+    return Release.BF7BE024.andLatest();
   }
 
   static List<Release> sampledReleases() {

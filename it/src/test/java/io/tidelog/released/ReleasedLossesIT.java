@@ -5,10 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** What a release has recorded about lost records keeps its meaning. */
@@ -23,15 +24,16 @@ class ReleasedLossesIT {
     return Release.V0_5.andLater();
   }
 
+  static Stream<Arguments> losses() {
+    return Release.CFA99913.andLatest().stream()
+        .flatMap(
+            release ->
+                Stream.of(
+                    Arguments.of(release, "losses"), Arguments.of(release, "losses-with-backup")));
+  }
+
   @ParameterizedTest
-  @CsvSource({
-    "cfa99913, losses",
-    "cfa99913, losses-with-backup",
-    "88343cd8, losses",
-    "88343cd8, losses-with-backup",
-    "c7d0fa0f, losses",
-    "c7d0fa0f, losses-with-backup"
-  })
+  @MethodSource("losses")
   void the_same_losses_are_reported_and_the_same_records_served_also_after_a_restart(
       Release release, String name) throws Exception {
     DamagedNode files = new DamagedNode(release.extract(name + ".zip", directory));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.clients.admin.Admin;
@@ -17,8 +18,12 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ReleasedSecuredNodeIT {
   @TempDir Path directory;
 
+  static List<Release> releases() {
+    return Release.E6884C6C.andLatest();
+  }
+
   @ParameterizedTest
-  @MethodSource("io.tidelog.released.Release#withConsole")
+  @MethodSource("releases")
   void records_users_acls_quotas_and_the_token_are_kept_and_enforced(Release release)
       throws Exception {
     try (Node node = SecuredNode.start(release.extract("secured.zip", directory))) {

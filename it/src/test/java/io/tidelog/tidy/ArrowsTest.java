@@ -332,6 +332,8 @@ class ArrowsTest {
         .and()
         .doNotHaveFullyQualifiedName("io.tidelog.testkit.kafka.OldKafka") // It runs other programs.
         .and()
+        .doNotHaveFullyQualifiedName("io.tidelog.testkit.ChildJvm") // So does this class.
+        .and()
         // Kafka's Raft client opens the metadata log of a cluster itself.
         .doNotHaveFullyQualifiedName("io.tidelog.cluster.raft.RaftNode")
         .and()

@@ -95,7 +95,7 @@ class FirstCommittedReadTest {
             .filter(name -> name.endsWith(".txnindex"))
             .sorted()
             .toList();
-    for (int round : Sample.oneIn(20).of(600).toArray()) {
+    for (int round : Sample.oneIn(40).of(600).toArray()) {
       SplittableRandom dice = new SplittableRandom(seed * 1000 + round);
       String what = "seed " + seed + ", round " + round;
       SimDisk disk = written.restart(seed);

@@ -1,12 +1,15 @@
 package io.tidelog.testkit;
 
+import java.io.File;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Builds the command line of a JVM that a test starts, with options that favor fast startup. */
 public final class ChildJvm {
@@ -32,10 +35,39 @@ public final class ChildJvm {
 
   /** As {@link #command}, on another class path. The caller may add to the list. */
   public static List<String> commandOn(String classPath, String... arguments) {
-    List<String> command = new ArrayList<>(List.of(java().toString(), "-cp", classPath));
+    List<String> command = new ArrayList<>(List.of(java().toString()));
+    command.addAll(classPathOptions(classPath));
     command.addAll(QUICK_STARTUP);
     command.addAll(List.of(arguments));
     return command;
+  }
+
+  /**
+   * The options for a class path. For this test's own, they add the gate's class archive, which
+   * halves the cost of a broker's startup. The JVM requires that the archived jars come first.
+   */
+  public static List<String> classPathOptions(String classPath) {
+    String archive = System.getenv("TEST_CLASS_ARCHIVE");
+    if (archive != null
+        && classPath.equals(System.getProperty("java.class.path"))
+        && Files.exists(Path.of(archive, "jars"))) {
+      try {
+        List<String> entries = List.of(classPath.split(File.pathSeparator));
+        List<String> jars =
+            List.of(Files.readString(Path.of(archive, "jars")).split(File.pathSeparator));
+        if (entries.containsAll(jars)) {
+          List<String> ordered = Stream.concat(jars.stream(), entries.stream()).distinct().toList();
+          return List.of(
+              "-XX:SharedArchiveFile=" + Path.of(archive, "classes.jsa"),
+              "-Xlog:cds*=off",
+              "-cp",
+              String.join(File.pathSeparator, ordered));
+        }
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+    return List.of("-cp", classPath);
   }
 
   /**

@@ -83,7 +83,7 @@ public record KafkaNode(Path java, String classPath, Map<String, String> setting
     List<String> command = new ArrayList<>();
     command.add(java.toString());
     command.addAll(jvmOptions);
-    command.addAll(List.of("-cp", classPath));
+    command.addAll(ChildJvm.classPathOptions(classPath));
     command.addAll(mainAndArguments);
     return new ProcessBuilder(command);
   }

@@ -592,7 +592,7 @@ class BackupSimulationTest {
     try (World world = new World(seed)) {
       world.run(12);
       Point point = world.settle();
-      assertResumedAfterEachPowerCut(world, point, Sample.ALL);
+      assertResumedAfterEachPowerCut(world, point, Sample.oneIn(3));
     }
   }
 

@@ -55,7 +55,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Kafka's Java client against one broker with all four protocols and all five mechanisms. Only the
  * user alice may do anything, so a request that succeeds also proves the principal.
  */
-@Tag("jdk")
 class JavaClientLoginTest {
   private static final List<String> PROTOCOLS =
       List.of("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL");
@@ -136,6 +135,7 @@ class JavaClientLoginTest {
     "SASL_SSL, OAUTHBEARER",
     "SASL_SSL, GSSAPI",
   })
+  @Tag("jdk")
   void a_client_logs_in_and_reads_what_it_wrote(String protocol, String mechanism)
       throws Exception {
     Map<String, Object> config = client(protocol, mechanism, "alice", "alice-secret");

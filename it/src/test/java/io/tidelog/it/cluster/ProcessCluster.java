@@ -131,7 +131,8 @@ public class ProcessCluster extends ClusterHarness implements AutoCloseable {
               "kafka.Kafka",
               properties.toString()));
     } else {
-      command.addAll(List.of(ChildJvm.java().toString(), "-cp", program.classPath()));
+      command.add(ChildJvm.java().toString());
+      command.addAll(ChildJvm.classPathOptions(program.classPath()));
       command.addAll(jvmOptions(program, id));
       command.addAll(List.of("io.tidelog.cli.Tidelog", "serve", properties.toString()));
     }

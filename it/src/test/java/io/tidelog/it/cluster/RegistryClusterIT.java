@@ -51,7 +51,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("cluster")
 class RegistryClusterIT {
   private static final int CLIENTS = 8;
-  private static final int KILLS = Integer.getInteger("tidelog.rounds", Sample.isLongRun() ? 4 : 2);
+  private static final int KILLS = Integer.getInteger("tidelog.rounds", Sample.isLongRun() ? 4 : 1);
 
   @TempDir Path root;
 

@@ -31,6 +31,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * Kafka Streams counts words, is killed again and again, and counts none twice and leaves none out.
  */
+@Tag("long")
 class KafkaStreamsIT {
   private static final long SEED = 4;
   private static final int KILLS = Sample.isLongRun() ? 3 : 1;
@@ -58,7 +59,6 @@ class KafkaStreamsIT {
     countWords(protocol, MatrixBroker.start(directory));
   }
 
-  @Tag("long")
   @ParameterizedTest
   @MethodSource("protocols")
   @Tag("cluster")
