@@ -276,7 +276,8 @@ public final class PartitionDirectory {
     return states;
   }
 
-  private List<AbortedTransaction> abortedIn(long baseOffset) throws IOException {
+  /** The entries of a segment's transaction index; none if it is missing or corrupt. */
+  public List<AbortedTransaction> abortedIn(long baseOffset) throws IOException {
     try {
       return TxnIndex.at(disk(), path(baseOffset, SegmentFiles.TXN_INDEX)).sound(baseOffset);
     } catch (CorruptLogException reportedElsewhere) {

@@ -58,11 +58,26 @@ public final class SegmentInspector {
    * @param index null if there is none
    */
   public SegmentInspector(DiskFile file, LogPart whole, IndexView index) {
+    this(file, whole, index, BatchWalk.scan(file, 0, whole.to()));
+  }
+
+  private SegmentInspector(DiskFile file, LogPart whole, IndexView index, BatchWalk walk) {
     this.file = file;
     this.whole = whole;
     this.index = index;
-    this.walk = BatchWalk.scan(file, 0, whole.to());
+    this.walk = walk;
     this.expected = whole.firstOffset();
+  }
+
+  /**
+   * The rest of a segment from where {@link #seekOffset} continues. It allocates no large buffer.
+   */
+  public static LogPart restFrom(long offset, DiskFile file, LogPart whole, IndexView index)
+      throws IOException {
+    SegmentInspector segment =
+        new SegmentInspector(file, whole, index, BatchWalk.oneHeader(file, 0, whole.to()));
+    segment.seekOffset(offset);
+    return whole.rest(segment.cursor, segment.expected);
   }
 
   /** Whether a batch that fits an entry of the offset index starts where the entry says. */

@@ -103,7 +103,8 @@ public final class SoundWalk {
   }
 
   /** Creates a walk in a borrowed window, which starts with small reads. */
-  static SoundWalk in(WalkWindow window, DiskFile file, Reading reading) {
+  @Internal
+  public static SoundWalk in(WalkWindow window, DiskFile file, Reading reading) {
     return in(window, file, reading, 0);
   }
 

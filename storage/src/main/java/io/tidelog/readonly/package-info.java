@@ -1,0 +1,12 @@
+/**
+ * Job: reads the batches of a partition directory as it was at one moment. It takes no lock and
+ * writes nothing, so a broker may be running on the files, or may have crashed.
+ *
+ * <p>Start reading at: {@link io.tidelog.readonly.ReadOnlyPartition}, then {@link
+ * io.tidelog.readonly.BatchCursor}.
+ *
+ * <p>Uses: recovery, log, segment, producer, checkpoint, record, disk.
+ *
+ * <p>Threads: any thread may use a partition. A cursor belongs to one thread at a time.
+ */
+package io.tidelog.readonly;
