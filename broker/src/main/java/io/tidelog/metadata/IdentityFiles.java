@@ -1,6 +1,7 @@
 package io.tidelog.metadata;
 
 import io.tidelog.checkpoint.MetaProperties;
+import io.tidelog.checkpoint.SnapshotMarker;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.disk.Disk;
 import io.tidelog.metadata.RejectedDirectoryException.Reason;
@@ -46,6 +47,7 @@ public final class IdentityFiles {
   public static Optional<NodeIdentity> read(
       Disk disk, List<Path> directories, OptionalInt configuredNodeId) throws IOException {
     for (Path directory : directories) {
+      new SnapshotMarker(disk, directory).requireAbsent();
       if (MetaProperties.isBeingRestored(disk, directory)) {
         throw new RejectedDirectoryException(
             Reason.MISSING_META_PROPERTIES,

@@ -109,7 +109,8 @@ public final class StoredCursors {
     replace(offsets);
   }
 
-  private synchronized void replace(SortedMap<String, Long> offsets) throws IOException {
+  /** Durably replaces all cursors. */
+  public synchronized void replace(SortedMap<String, Long> offsets) throws IOException {
     hasDurableName = false;
     if (offsets.isEmpty()) {
       file.remove();

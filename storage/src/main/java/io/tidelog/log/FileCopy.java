@@ -2,12 +2,29 @@ package io.tidelog.log;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
+import io.tidelog.segment.SegmentFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** Copies a file unchanged. */
+/** Copies the files of a log unchanged. */
 final class FileCopy {
+  static final Set<String> NOT_AS_THEY_ARE =
+      Stream.concat(
+              SegmentFiles.OWN_SUFFIXES.stream(),
+              Stream.of(
+                  SegmentFiles.SNAPSHOT,
+                  SegmentFiles.DELETED,
+                  "leader-epoch-checkpoint",
+                  ".cleaned",
+                  ".swap",
+                  ".tmp",
+                  ".new"))
+          .collect(Collectors.toUnmodifiableSet());
+
   private FileCopy() {}
 
   /** On return the contents are durable. The name is durable after a sync of the directory. */
@@ -21,6 +38,17 @@ final class FileCopy {
         position += bytes;
       }
       target.sync();
+    }
+  }
+
+  /** Copies the topic id and the files that recovery has saved for the operator. */
+  static void copyOtherFiles(Disk disk, Path directory, Path copy, ByteBuffer buffer)
+      throws IOException {
+    for (String name : disk.list(directory)) {
+      Path file = directory.resolve(name);
+      if (NOT_AS_THEY_ARE.stream().noneMatch(name::endsWith) && !disk.isDirectory(file)) {
+        copy(disk, file, copy.resolve(name), buffer);
+      }
     }
   }
 

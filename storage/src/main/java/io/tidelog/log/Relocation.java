@@ -18,7 +18,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Moves a log to another directory while appends and reads continue.
@@ -36,19 +35,6 @@ public final class Relocation implements Closeable {
 
   /** When no more than this remains, appends may block while it is copied. */
   private static final int HELD_BYTES = 1 << 20;
-
-  private static final Set<String> NOT_AS_THEY_ARE =
-      Stream.concat(
-              SegmentFiles.OWN_SUFFIXES.stream(),
-              Stream.of(
-                  SegmentFiles.SNAPSHOT,
-                  SegmentFiles.DELETED,
-                  "leader-epoch-checkpoint",
-                  ".cleaned",
-                  ".swap",
-                  ".tmp",
-                  ".new"))
-          .collect(Collectors.toUnmodifiableSet());
 
   private final PartitionLog log;
   private final LogState state;
@@ -102,19 +88,9 @@ public final class Relocation implements Closeable {
       throws IOException {
     around.disk().createDirectories(copy);
     Relocation relocation = new Relocation(log, around, copy);
-    relocation.copyOtherFiles();
+    FileCopy.copyOtherFiles(around.disk(), log.directory(), copy, relocation.buffer);
     around.disk().syncDirectory(copy.getParent());
     return relocation;
-  }
-
-  /** Copies the topic id and the files that recovery has saved for the operator. */
-  private void copyOtherFiles() throws IOException {
-    for (String name : disk.list(log.directory())) {
-      Path file = log.directory().resolve(name);
-      if (NOT_AS_THEY_ARE.stream().noneMatch(name::endsWith) && !disk.isDirectory(file)) {
-        FileCopy.copy(disk, file, copy.resolve(name), buffer);
-      }
-    }
   }
 
   /** Returns the progress. Any thread may call this. */
@@ -279,7 +255,7 @@ public final class Relocation implements Closeable {
             .map(Segment::baseOffset)
             .collect(Collectors.toUnmodifiableSet());
     for (String name : disk.list(copy)) {
-      for (String suffix : NOT_AS_THEY_ARE) {
+      for (String suffix : FileCopy.NOT_AS_THEY_ARE) {
         OptionalLong base = SegmentFiles.baseOffset(name, suffix);
         if (base.isPresent() && !bases.contains(base.getAsLong())) {
           disk.delete(copy.resolve(name));

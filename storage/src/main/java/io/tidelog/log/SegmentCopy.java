@@ -83,7 +83,7 @@ final class SegmentCopy implements Closeable {
     return true;
   }
 
-  private static void copySideFiles(Disk disk, Segment segment, Path folder, ByteBuffer buffer)
+  static void copySideFiles(Disk disk, Segment segment, Path folder, ByteBuffer buffer)
       throws IOException {
     for (String suffix : SIDE_FILES) {
       Path from = segment.path(suffix);

@@ -5,6 +5,7 @@ import io.tidelog.checkpoint.MalformedFileException;
 import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
 import io.tidelog.checkpoint.PartitionFolder;
+import io.tidelog.checkpoint.SnapshotMarker;
 import io.tidelog.checkpoint.SyncedDecisions;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
@@ -116,6 +117,7 @@ final class DataDirectory implements Closeable {
       Map<TopicPartition, PartitionLog> served)
       throws IOException {
     NewDirectory.createDurably(around.disk(), path);
+    new SnapshotMarker(around.disk(), path).requireAbsent();
     DiskLock lock = around.disk().lock(path.resolve(LOCK));
     try {
       return new DataDirectory(around, health, path, lock, served);

@@ -1,0 +1,35 @@
+package io.tidelog.checkpoint;
+
+import io.tidelog.disk.Disk;
+import io.tidelog.disk.Internal;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.jspecify.annotations.NullMarked;
+
+/** The empty file that a data directory has for as long as it is an unfinished snapshot. */
+@Internal
+@NullMarked
+public record SnapshotMarker(Disk disk, Path dataDirectory) {
+  public static final String FILE_NAME = "snapshot-in-progress";
+
+  /** Durably creates it. Fails if another snapshot has done so. */
+  public void create() throws IOException {
+    disk.create(dataDirectory.resolve(FILE_NAME)).close();
+    disk.syncDirectory(dataDirectory);
+  }
+
+  /** Durably removes it, after the other names in the directory are durable. */
+  public void remove() throws IOException {
+    disk.syncDirectory(dataDirectory);
+    disk.delete(dataDirectory.resolve(FILE_NAME));
+    disk.syncDirectory(dataDirectory);
+  }
+
+  public void requireAbsent() throws IOException {
+    if (disk.exists(dataDirectory.resolve(FILE_NAME))) {
+      throw new IOException(
+          dataDirectory
+              + " is an unfinished snapshot, which may lack records. Delete it, and take another.");
+    }
+  }
+}
