@@ -4,6 +4,8 @@ import io.tidelog.disk.DiskFile;
 import io.tidelog.record.RecordBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Queue;
+import java.util.concurrent.ArrayBlockingQueue;
 import java.util.zip.Checksum;
 
 /**
@@ -15,6 +17,9 @@ public final class WalkWindow implements AutoCloseable {
   private static final int FIRST_BYTES = 4096;
   private static final int MOST_KEPT_BYTES = 256 << 10;
   private static final ThreadLocal<WalkWindow> IDLE = new ThreadLocal<>();
+
+  /** Virtual threads are too many, and too short-lived, to keep a direct buffer each. */
+  private static final Queue<WalkWindow> SHARED = new ArrayBlockingQueue<>(64);
 
   private ByteBuffer bytes;
   private DiskFile file;
@@ -38,6 +43,10 @@ public final class WalkWindow implements AutoCloseable {
 
   /** Borrows the thread's window, which is empty, until it is closed. */
   public static WalkWindow borrow() {
+    if (isVirtualThread()) {
+      WalkWindow shared = SHARED.poll();
+      return shared != null ? shared : direct(FIRST_BYTES);
+    }
     WalkWindow idle = IDLE.get();
     if (idle == null) {
       return direct(FIRST_BYTES);
@@ -50,9 +59,19 @@ public final class WalkWindow implements AutoCloseable {
   @Override
   public void close() {
     forget();
-    if (bytes.capacity() <= MOST_KEPT_BYTES) {
+    if (bytes.capacity() > MOST_KEPT_BYTES) {
+      return;
+    }
+    if (isVirtualThread()) {
+      SHARED.offer(this);
+    } else {
       IDLE.set(this);
     }
+  }
+
+  /** Java 17 has no {@code Thread.isVirtual}. */
+  private static boolean isVirtualThread() {
+    return Thread.currentThread().getClass().getName().equals("java.lang.VirtualThread");
   }
 
   /** Empties the window. */
