@@ -82,6 +82,7 @@ class DirectoryRoundTripIT {
         .containsEntry("open-0", "0 to 1")
         .containsEntry("open-0 stable", "to 0");
     DirectoryConsole.assertShows(data, left, GROUPS);
+    ReadOnlyLibrary.assertReadsWithoutChange(data, left, TIMES_MS);
 
     Served byTidelog;
     try (BrokerProcess tidelog = tidelog(data)) {
@@ -104,6 +105,7 @@ class DirectoryRoundTripIT {
       Transactions.endTwo(kafka.bootstrap());
       Transactions.leaveOneOpen(kafka.bootstrap());
       byTidelog = served(kafka.bootstrap());
+      ReadOnlyLibrary.assertReads(data, byTidelog, TIMES_MS);
       kafka.stop();
     }
     assertThat(files(data, "-stray")).isEmpty();

@@ -85,7 +85,8 @@ class LibraryIT {
   }
 
   @Test
-  void the_library_and_kafka_clients_read_each_others_records() throws Exception {
+  void the_library_and_kafka_clients_read_each_others_records(@TempDir Path snapshot)
+      throws Exception {
     try (LogDirectory directory = LogDirectory.open(work)) {
       directory.log("orders").append(NewRecord.of("k", "library").withHeader("source", "shop"));
     }
@@ -126,13 +127,17 @@ class LibraryIT {
           .extracting(LogRecord::valueAsString)
           .containsExactlyElementsOf(expected);
       directory.log("later").append("k", "new log");
+      directory.snapshot(snapshot);
     }
     assertVerified();
 
-    try (Broker broker = Broker.start(BrokerSettings.embedded(work))) {
-      assertThat(values(address(broker), "orders")).isEqualTo(expected);
-      assertThat(values(address(broker), "later")).containsExactly("new log");
-      assertKeepsAllRecords(address(broker), "later");
+    assertThat(Told.by(snapshot, "--deep")).noneMatch(Told::isHarmful);
+    for (Path data : List.of(work, snapshot)) {
+      try (Broker broker = Broker.start(BrokerSettings.embedded(data))) {
+        assertThat(values(address(broker), "orders")).isEqualTo(expected);
+        assertThat(values(address(broker), "later")).containsExactly("new log");
+        assertKeepsAllRecords(address(broker), "later");
+      }
     }
     assertVerified();
   }

@@ -217,7 +217,7 @@ record Served(
             headers);
   }
 
-  private static String text(byte[] bytes) {
+  static String text(byte[] bytes) {
     return bytes == null ? null : new String(bytes, StandardCharsets.ISO_8859_1);
   }
 

@@ -4,17 +4,20 @@ import io.tidelog.record.Codecs;
 import io.tidelog.record.Packing;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.record.RecordBatchWriter;
+import io.tidelog.record.RecordCursor;
+import io.tidelog.record.UnpackLimits;
 import io.tidelog.record.compress.KafkaCodecs;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ArrayBlockingQueue;
 
-/** The buffers and codecs that the appends of a directory share. Thread-safe. */
+/** The buffers and codecs that the appends and reads of a directory share. Thread-safe. */
 final class Encoders implements AutoCloseable {
   private static final int MAX_IDLE = 16;
   private static final int MAX_KEPT_BYTES = 1 << 20;
 
   private final Queue<Encoder> idle = new ArrayBlockingQueue<>(MAX_IDLE);
+  private volatile boolean isClosed;
 
   /** Closing the encoder returns it. */
   Encoder borrow() {
@@ -25,15 +28,33 @@ final class Encoders implements AutoCloseable {
   /** Frees the native memory of the idle ones. */
   @Override
   public void close() {
+    isClosed = true;
     for (Encoder encoder = idle.poll(); encoder != null; encoder = idle.poll()) {
       encoder.codecs.close();
     }
   }
 
-  /** Builds batches that need no further validation. For one thread at a time. */
+  /**
+   * Builds batches that need no further validation, and decodes others. For one thread at a time.
+   */
   final class Encoder implements AutoCloseable {
     private final Codecs codecs = KafkaCodecs.create();
     private final RecordBatchWriter writer = new RecordBatchWriter(codecs);
+    private final RecordCursor cursor = new RecordCursor(codecs);
+
+    /** The buffers for decoding have grown to about this size. */
+    private int heldBytes;
+
+    /** The cursor is valid until this encoder is closed. */
+    RecordCursor decode(RecordBatch batch) {
+      hasHeld(batch.sizeBytes());
+      cursor.open(batch, UnpackLimits.DEFAULT);
+      return cursor;
+    }
+
+    void hasHeld(int bytes) {
+      heldBytes = Math.max(heldBytes, bytes);
+    }
 
     /**
      * The batch is valid until this encoder is closed.
@@ -82,8 +103,10 @@ final class Encoders implements AutoCloseable {
 
     @Override
     public void close() {
-      if (writer.unpackedBytes() > MAX_KEPT_BYTES || !idle.offer(this)) {
+      if (Math.max(writer.unpackedBytes(), heldBytes) > MAX_KEPT_BYTES || !idle.offer(this)) {
         codecs.close();
+      } else if (isClosed) {
+        Encoders.this.close();
       }
     }
   }

@@ -5,6 +5,7 @@ import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.checkpoint.PendingTopics;
+import io.tidelog.checkpoint.SnapshotMarker;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
@@ -33,6 +34,7 @@ final class Handover {
     if (!disk.isDirectory(directory)) {
       return new TreeMap<>();
     }
+    new SnapshotMarker(disk, directory).requireAbsent();
     DiskLock lock = disk.lock(directory.resolve(".lock"));
     try (lock) {
       PendingTopics pending = new PendingTopics(disk, directory);

@@ -1,21 +1,20 @@
 package io.tidelog.library;
 
-import io.tidelog.checkpoint.StoredOptions.Option;
-import io.tidelog.checkpoint.TieredMarker;
 import io.tidelog.log.LogClosedException;
-import io.tidelog.log.OffsetAtTime;
 import io.tidelog.log.PartitionLog;
-import io.tidelog.log.ReadUpTo;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /**
  * An append-only sequence of records, each at its own offset. Thread-safe. After its directory is
- * closed, appends and reads throw {@link IllegalStateException}.
+ * closed, appends and reads throw {@link IllegalStateException}. So does every write, and every use
+ * of cursors, in a {@linkplain LogDirectory#openReadOnly(java.nio.file.Path) read-only} directory.
  */
 public final class Log {
   /** The largest encoded size of the records of one append: 64 MiB. */
@@ -24,46 +23,47 @@ public final class Log {
   /** The most asynchronous appends of one log that wait for their sync. */
   public static final int MAX_PENDING_APPENDS = 100_000;
 
-  private final PartitionLog log;
-  private final Shared shared;
-  private final OffsetWaiter waiter;
-  private final Cursors offsets;
-  private final Trimmer trimmer;
-  private final LogWriter writer;
+  private final Source source;
 
-  Log(PartitionLog log, Shared shared, Policy policy) throws IOException {
-    this.log = log;
-    this.shared = shared;
-    this.waiter = new OffsetWaiter(log);
-    this.offsets = Cursors.open(log, shared);
-    this.trimmer = new Trimmer(log, shared, offsets, policy.options().has(Option.DELETE_WHEN_READ));
-    this.writer = new LogWriter(log, shared, waiter, trimmer, policy);
-    log.addListener(waiter);
+  /** Throws if the directory is read-only. */
+  private final Supplier<WritableLog> writable;
+
+  Log(Source source, Supplier<WritableLog> writable) {
+    this.source = source;
+    this.writable = writable;
   }
 
   /** The name, which is the topic's name for a broker. */
   public String name() {
-    return log.topicPartition().topic();
+    return source.name().topic();
   }
 
   /** The partition: 0 for a log that the library created. */
   public int partition() {
-    return log.topicPartition().partition();
+    return source.name().partition();
   }
 
   /** The lowest offset that can be read. */
   public long startOffset() {
-    return log.view().localStart();
+    return source.startOffset();
   }
 
   /** The offset after the last record that can be read. */
   public long endOffset() {
-    return log.view().stable();
+    return endOffset(source);
+  }
+
+  static long endOffset(Source source) {
+    try {
+      return source.endOffset();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e.getMessage(), e);
+    }
   }
 
   /** The size of the segments, which a size cap limits. It includes deleted records among them. */
   public long sizeBytes() {
-    return log.sizeBytes();
+    return source.sizeBytes();
   }
 
   /**
@@ -72,11 +72,8 @@ public final class Log {
    * @throws IOException if their file is corrupt. The log then keeps every record.
    */
   public LogOptions options() throws IOException {
-    Policy policy = writer.policy();
-    if (policy.origin() instanceof Policy.Corrupt corrupt) {
-      throw corrupt.damage();
-    }
-    return new LogOptions(policy.options());
+    return new LogOptions(
+        source instanceof FileSource files ? files.options() : writable().options());
   }
 
   /** Appends a record with a key and a value in UTF-8, which may be null. Returns its offset. */
@@ -107,7 +104,7 @@ public final class Log {
    *     fsync. The records may then be in the log, unless the interrupt came before the call.
    */
   public long appendAll(List<NewRecord> records) throws IOException {
-    return writer.append(records, OptionalLong.empty());
+    return writable().writer().append(records, OptionalLong.empty());
   }
 
   /**
@@ -118,12 +115,12 @@ public final class Log {
    */
   public long appendAt(long offset, List<NewRecord> records) throws IOException {
     checkOffset(offset, Long.MAX_VALUE);
-    return writer.append(records, OptionalLong.of(offset));
+    return writable().writer().append(records, OptionalLong.of(offset));
   }
 
   /** Like {@link #appendAllAsync} with one record. */
   public CompletableFuture<Long> appendAsync(NewRecord record) throws IOException {
-    return writer.appendAsync(List.of(record));
+    return writable().writer().appendAsync(List.of(record));
   }
 
   /**
@@ -135,7 +132,7 @@ public final class Log {
    *     futures of a log in order, so a callback must not wait for a later one.
    */
   public CompletableFuture<Long> appendAllAsync(List<NewRecord> records) throws IOException {
-    return writer.appendAsync(records);
+    return writable().writer().appendAsync(records);
   }
 
   /**
@@ -145,11 +142,8 @@ public final class Log {
    * @throws IllegalArgumentException if the offset is negative
    */
   public Optional<LogRecord> read(long offset) throws IOException {
-    requireOpen(log);
-    if (offset >= endOffset()) {
-      return Optional.empty();
-    }
-    return readFrom(offset).readFirstBatch().filter(record -> record.offset() == offset);
+    RecordReader reader = readRange(offset, offset == Long.MAX_VALUE ? offset : offset + 1);
+    return reader.fill() ? Optional.of(reader.remove()) : Optional.empty();
   }
 
   /**
@@ -162,8 +156,19 @@ public final class Log {
   }
 
   RecordReader readFrom(long offset, RecordReader.Missed missed) {
-    checkOffset(offset, log.view().end());
-    return new RecordReader(log, waiter, offset, missed);
+    checkOffset(offset, source.logEndOffset());
+    return new RecordReader(source, offset, Long.MAX_VALUE, missed);
+  }
+
+  /**
+   * Returns a reader of the records from one offset up to another, which it excludes. Both may be
+   * beyond the end.
+   *
+   * @throws IllegalArgumentException if {@code from} is negative or above {@code to}
+   */
+  public RecordReader readRange(long from, long to) {
+    checkOffset(from, from < 0 ? Long.MAX_VALUE : to);
+    return new RecordReader(source, from, to, RecordReader.Missed.IGNORED);
   }
 
   /**
@@ -171,13 +176,7 @@ public final class Log {
    * {@link #endOffset} if there is none.
    */
   public RecordReader readFrom(Instant time) throws IOException {
-    long end = endOffset();
-    try {
-      OffsetAtTime found = log.offsetAtTime(epochMs(time), ReadUpTo.LAST_STABLE_OFFSET);
-      return readFrom(found.offset() < 0 ? end : found.offset());
-    } catch (LogClosedException e) {
-      throw failure(e);
-    }
+    return readFrom(source.offsetAt(epochMs(time)));
   }
 
   /** Saturates, so that Instant.MIN and Instant.MAX work. */
@@ -198,11 +197,7 @@ public final class Log {
    * @throws IOException if the log has 1,000 cursors, or their file is corrupt
    */
   public Cursor cursor(String name) throws IOException {
-    try {
-      return open(offsets.getOrCreate(name));
-    } catch (LogClosedException e) {
-      throw failure(e);
-    }
+    return writable().cursor(name);
   }
 
   /**
@@ -211,28 +206,17 @@ public final class Log {
    * @throws IOException if their file is corrupt
    */
   public List<Cursor> cursors() throws IOException {
-    return offsets.all().stream().map(this::open).toList();
-  }
-
-  private Cursor open(CursorState state) {
-    return new Cursor(state, this, offsets, trimmer, shared);
+    return writable().cursors();
   }
 
   /** Durably deletes a cursor, and returns whether it existed. */
   public boolean deleteCursor(String name) throws IOException {
-    boolean existed = offsets.delete(name);
-    trimmer.cursorsMoved();
-    return existed;
+    return writable().deleteCursor(name);
   }
 
   /** Makes all records and commits so far durable. A log that syncs each append needs no flush. */
   public void flush() throws IOException {
-    try {
-      log.flush();
-      offsets.flush();
-    } catch (LogClosedException e) {
-      throw failure(e);
-    }
+    writable().flush();
   }
 
   /**
@@ -243,13 +227,7 @@ public final class Log {
    */
   public void deleteBefore(long offset) throws IOException {
     checkOffset(offset, endOffset());
-    try {
-      log.planStart(offset);
-      log.advancePlannedStart(offset);
-    } catch (LogClosedException e) {
-      throw failure(e);
-    }
-    shared.store().enforceRetention(log);
+    writable().deleteBefore(offset);
   }
 
   /**
@@ -259,61 +237,11 @@ public final class Log {
    * @throws IllegalStateException unless the log is {@linkplain LogOptions#compacted compacted}
    */
   public void compact() throws IOException, InterruptedException {
-    if (!log.settings().compacts()) {
-      throw new IllegalStateException(
-          "Cannot compact " + this + ": open it with LogOptions.compacted() first.");
-    }
-    try {
-      log.rollIfNotEmpty();
-      writer.commitAll();
-      shared.store().compactor().compactAndWait(log);
-    } catch (LogClosedException e) {
-      throw failure(e);
-    }
+    writable().compact();
   }
 
-  Policy policy() {
-    return writer.policy();
-  }
-
-  void apply(Policy policy) throws IOException {
-    requireOpen(log);
-    if (new TieredMarker(shared.disk(), log.directory()).exists()) {
-      throw new IllegalArgumentException(
-          this + " has records in a remote store, so only the broker can set its configs.");
-    }
-    try {
-      writer.apply(policy);
-    } catch (LogClosedException e) {
-      throw failure(e);
-    }
-  }
-
-  void delete() throws IOException {
-    offsets.excluding(() -> shared.store().delete(log.topicPartition()));
-  }
-
-  /** Deletes what it may, for an append to any log that has found the disk full. */
-  void freeSpace() {
-    trimmer.trimNow();
-  }
-
-  /** The futures of its asynchronous appends. */
-  PendingAppends pending() {
-    return writer.pending();
-  }
-
-  /** Ends the appends, and syncs those that are pending, before the store closes the log. */
-  void prepareClose() throws IOException {
-    try {
-      if (!log.isClosed()) {
-        writer.close();
-        offsets.flush();
-        trimmer.trimSealed(); // A short program would never reach the periodic retention.
-      }
-    } catch (LogClosedException failedMeanwhile) {
-      // Closing the store reports it.
-    }
+  WritableLog writable() {
+    return writable.get();
   }
 
   private void checkOffset(long offset, long end) {
@@ -342,11 +270,6 @@ public final class Log {
 
   @Override
   public String toString() {
-    return log.topicPartition().toString();
-  }
-
-  /** Whether a reader waits for a record, or an append for its fsync. */
-  boolean hasWaiter() {
-    return waiter.hasWaiter();
+    return source.name().toString();
   }
 }

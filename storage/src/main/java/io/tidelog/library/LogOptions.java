@@ -4,6 +4,8 @@ import io.tidelog.checkpoint.StoredOptions;
 import io.tidelog.checkpoint.StoredOptions.Option;
 import java.time.Duration;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
@@ -95,6 +97,54 @@ public final class LogOptions {
    */
   public LogOptions fsync(boolean eachAppend) {
     return with(Option.FSYNC, eachAppend);
+  }
+
+  /** The age of {@link #keepFor}, if it is set. */
+  public Optional<Duration> keptFor() {
+    return value(Option.KEEP_MS).map(ms -> Duration.ofMillis(Long.parseLong(ms)));
+  }
+
+  /** The size of {@link #dropAbove}, if it is set. */
+  public OptionalLong dropAboveBytes() {
+    return number(Option.DROP_ABOVE_BYTES);
+  }
+
+  /** The size of {@link #rejectAbove}, if it is set. */
+  public OptionalLong rejectAboveBytes() {
+    return number(Option.REJECT_ABOVE_BYTES);
+  }
+
+  /** Whether {@link #deleteWhenRead} is set. */
+  public boolean deletesWhenRead() {
+    return stored.has(Option.DELETE_WHEN_READ);
+  }
+
+  /** Whether {@link #compacted} is set. */
+  public boolean isCompacted() {
+    return stored.has(Option.COMPACTED);
+  }
+
+  /** The codec of {@link #compression}, if it is set. */
+  public Optional<Codec> codec() {
+    return value(Option.COMPRESSION).map(name -> Codec.valueOf(name.toUpperCase(Locale.ROOT)));
+  }
+
+  /** The size of {@link #segmentBytes}, or its default with these options. */
+  public long maxSegmentBytes() {
+    return stored.segmentBytes();
+  }
+
+  /** The choice of {@link #fsync}; empty if the directory's durability applies. */
+  public Optional<Boolean> syncsEachAppend() {
+    return value(Option.FSYNC).map(Boolean::valueOf);
+  }
+
+  private Optional<String> value(Option option) {
+    return Optional.ofNullable(stored.values().get(option));
+  }
+
+  private OptionalLong number(Option option) {
+    return value(option).stream().mapToLong(Long::parseLong).findAny();
   }
 
   private LogOptions with(Option option, Object value) {

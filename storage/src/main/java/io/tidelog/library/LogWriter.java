@@ -212,7 +212,12 @@ final class LogWriter {
 
   /** Apache Kafka's compaction would delete a record that has no key. */
   private void requireKeys() throws IOException {
-    RecordReader reader = new RecordReader(log, waiter, 0, RecordReader.Missed.IGNORED);
+    RecordReader reader =
+        new RecordReader(
+            new EngineSource(log, waiter, shared.encoders()),
+            0,
+            Long.MAX_VALUE,
+            RecordReader.Missed.IGNORED);
     while (reader.fill()) {
       LogRecord record = reader.remove();
       if (record.key() == null) {

@@ -1,35 +1,28 @@
 package io.tidelog.library;
 
 import io.tidelog.log.Filler;
-import io.tidelog.log.LogClosedException;
-import io.tidelog.log.LogSlice;
-import io.tidelog.log.OffsetOutOfRangeException;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.log.ReadUpTo;
-import io.tidelog.record.Codecs;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.record.RecordCursor;
-import io.tidelog.record.UnpackLimits;
-import io.tidelog.record.compress.KafkaCodecs;
-import io.tidelog.segment.AbortedTransaction;
 import io.tidelog.segment.LostOffsetsException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Iterator;
-import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Spliterator;
+import java.util.Spliterators;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 
 /**
  * A position in a log that moves forward with each record read. A {@code for} loop reads up to the
- * current end of the log, and a later loop continues from there. {@link #poll} and {@link #take}
- * wait for new records.
+ * end that the log has when the loop begins, and a later loop continues from there. {@link #poll}
+ * and {@link #take} wait for new records.
  *
  * <p>It returns what a {@code read_committed} consumer gets, so offsets can have gaps. It holds no
  * file and needs no closing. For one thread at a time.
@@ -43,11 +36,14 @@ public final class RecordReader implements Iterable<LogRecord> {
   /** Bounds the heap that a highly compressed batch can take. */
   private static final int MAX_BUFFERED_BYTES = 16 << 20;
 
-  private final PartitionLog log;
-  private final OffsetWaiter waiter;
+  private final Source source;
+  private final Source.Batches batches;
+
+  /** No record at or above this offset is returned. */
+  private final long limit;
+
   private final Missed missed;
   private final Queue<LogRecord> buffered = new ArrayDeque<>();
-  private long bufferedBytes;
 
   /** The offset after the buffered records. */
   private long readTo;
@@ -77,10 +73,11 @@ public final class RecordReader implements Iterable<LogRecord> {
     }
   }
 
-  RecordReader(PartitionLog log, OffsetWaiter waiter, long offset, Missed missed) {
+  RecordReader(Source source, long offset, long limit, Missed missed) {
+    this.source = source;
+    this.batches = source.batches();
+    this.limit = limit;
     this.missed = missed;
-    this.log = log;
-    this.waiter = waiter;
     this.readTo = offset;
   }
 
@@ -92,11 +89,12 @@ public final class RecordReader implements Iterable<LogRecord> {
   /** Iterates without waiting. A disk error or corruption throws {@link UncheckedIOException}. */
   @Override
   public Iterator<LogRecord> iterator() {
+    long end = Log.endOffset(source);
     return new Iterator<>() {
       @Override
       public boolean hasNext() {
         try {
-          return fill();
+          return fillBelow(end);
         } catch (IOException e) {
           throw new UncheckedIOException(e.getMessage(), e);
         }
@@ -105,36 +103,57 @@ public final class RecordReader implements Iterable<LogRecord> {
       @Override
       public LogRecord next() {
         if (!hasNext()) {
-          throw new NoSuchElementException("No record at or after offset " + readTo);
+          throw noRecord();
         }
         return buffered.remove();
       }
     };
   }
 
+  /** The records of {@link #iterator}, which it reads as they are needed. */
+  public Stream<LogRecord> stream() {
+    return StreamSupport.stream(spliterator(), false);
+  }
+
+  @Override
+  public Spliterator<LogRecord> spliterator() {
+    return Spliterators.spliteratorUnknownSize(
+        iterator(), Spliterator.ORDERED | Spliterator.NONNULL);
+  }
+
   /**
-   * Returns the next record, or empty if none is appended in time.
+   * Returns the next record, or empty if none is appended in time. It does not wait at the end of a
+   * range or of a read-only log.
    *
+   * @throws InterruptedException if the thread is interrupted, even if a record is there
    * @throws IllegalStateException if the directory is closed, also during the wait
    */
   public Optional<LogRecord> poll(Duration timeout) throws IOException, InterruptedException {
+    if (Thread.interrupted()) {
+      throw new InterruptedException("Interrupted before a poll of " + source.name());
+    }
     long timeoutNs = Math.max(0, TimeUnit.NANOSECONDS.convert(timeout));
     long startNs = System.nanoTime();
-    try {
-      while (!fill()) {
-        if (!waiter.awaitBeyond(readTo, timeoutNs - (System.nanoTime() - startNs))) {
-          return Optional.empty();
-        }
+    while (!fill()) {
+      if (position() >= limit
+          || !source.awaitBeyond(readTo, timeoutNs - (System.nanoTime() - startNs))) {
+        return Optional.empty();
       }
-    } catch (LogClosedException e) {
-      throw Log.failure(e);
     }
     return Optional.of(buffered.remove());
   }
 
-  /** Like {@link #poll}, without a timeout. */
+  /**
+   * Like {@link #poll}, without a timeout.
+   *
+   * @throws NoSuchElementException at the end of a range or of a read-only log
+   */
   public LogRecord take() throws IOException, InterruptedException {
-    return poll(Duration.ofNanos(Long.MAX_VALUE)).orElseThrow();
+    return poll(Duration.ofNanos(Long.MAX_VALUE)).orElseThrow(this::noRecord);
+  }
+
+  private NoSuchElementException noRecord() {
+    return new NoSuchElementException("No record at or after offset " + position());
   }
 
   /**
@@ -149,7 +168,7 @@ public final class RecordReader implements Iterable<LogRecord> {
       fill();
       return 0;
     } catch (LostOffsetsException lost) {
-      next = Math.min(lost.stretch().part().endOffset(), log.view().stable());
+      next = Math.min(lost.stretch().part().endOffset(), source.endOffset());
     } catch (InvalidBatch invalid) {
       next = invalid.nextOffset;
     }
@@ -163,132 +182,98 @@ public final class RecordReader implements Iterable<LogRecord> {
     return buffered.remove();
   }
 
-  /** For a new reader: its first record, if the first batch has one. */
-  Optional<LogRecord> readFirstBatch() throws IOException {
-    read();
-    return Optional.ofNullable(buffered.poll());
-  }
-
   /** Reads until a record is buffered. Returns false at the end of the log. */
   boolean fill() throws IOException {
+    return fillBelow(limit);
+  }
+
+  private boolean fillBelow(long offset) throws IOException {
+    long bound = Math.min(offset, limit);
     while (buffered.isEmpty()) {
-      if (!read()) {
+      source.requireOpen();
+      long start = source.startOffset();
+      if (readTo < start) {
+        missed.passed(readTo, start);
+        readTo = start;
+      }
+      if (readTo >= Math.min(bound, source.endOffset())) {
         return false;
       }
+      read();
     }
-    return true;
+    return position() < bound;
   }
 
-  /** Returns false at the end of the log. */
-  private boolean read() throws IOException {
-    long start = log.view().localStart();
-    if (readTo < start) {
-      missed.passed(readTo, start);
-      readTo = start;
-    }
-    long stable = log.view().stable();
-    LogSlice slice;
-    try {
-      slice = log.read(readTo, isFirstRead ? 1 : readBytes, ReadUpTo.LAST_STABLE_OFFSET);
-    } catch (OffsetOutOfRangeException e) {
-      if (readTo < log.view().localStart()) {
-        return true; // The records were deleted meanwhile.
+  private void read() throws IOException {
+    try (Encoders.Encoder encoder = source.encoders().borrow()) {
+      batches.read(readTo, isFirstRead ? 1 : readBytes, new Decoding(encoder));
+    } catch (IOException e) {
+      // The records before an unreadable one come first. The next read meets it again.
+      if (buffered.isEmpty()) {
+        throw e;
       }
-      throw e;
-    } catch (LogClosedException e) {
-      throw Log.failure(e);
     }
-    ByteBuffer batches;
-    try {
-      batches = ByteBuffer.allocate(slice.sizeBytes());
-      slice.read(batches, 0);
-    } finally {
-      slice.release();
-    }
-    if (!batches.flip().hasRemaining()) {
-      passGap(stable); // Compaction may have removed the last offsets.
-      return false;
-    }
-    decode(batches, slice.aborted());
     readBytes = isFirstRead ? readBytes : Math.min(MAX_READ_BYTES, 4 * readBytes);
     isFirstRead = false;
-    return true;
-  }
-
-  private void decode(ByteBuffer batches, List<AbortedTransaction> aborted) throws IOException {
-    bufferedBytes = 0;
-    try (Codecs codecs = KafkaCodecs.create()) {
-      RecordCursor cursor = new RecordCursor(codecs);
-      for (int position = 0; position < batches.limit(); ) {
-        RecordBatch batch = RecordBatch.at(batches, position);
-        passGap(batch.baseOffset());
-        if (Filler.is(batch)) {
-          missed.passed(readTo, batch.nextOffset());
-        }
-        if (!batch.isControl() && !isAborted(batch, aborted) && !tryBuffer(batch, cursor)) {
-          return;
-        }
-        readTo = Math.max(readTo, batch.nextOffset());
-        position += batch.sizeBytes();
-      }
-    }
-  }
-
-  private void passGap(long to) {
-    if (readTo < to) {
-      log.losses().inGap(readTo, to).forEach(lost -> missed.passed(lost.start(), lost.end()));
-      readTo = to;
-    }
-  }
-
-  /** The records before an unreadable one come first. The next read meets it again. */
-  private boolean tryBuffer(RecordBatch batch, RecordCursor cursor) throws IOException {
-    try {
-      return buffer(batch, cursor);
-    } catch (InvalidBatchException e) {
-      if (buffered.isEmpty()) {
-        String message = cannotRead(e.getMessage()) + " Run tidelog verify.";
-        throw new InvalidBatch(message, e, batch.nextOffset());
-      }
-    } catch (LinkageError e) {
-      if (buffered.isEmpty()) {
-        throw new IOException(cannotRead(Encoders.missingCodec(e)), e);
-      }
-    }
-    return false;
   }
 
   private String cannotRead(String reason) {
-    return "Cannot read %s at offset %d: %s.".formatted(log.directory(), readTo, reason);
+    return "Cannot read %s at offset %d: %s.".formatted(source.directory(), readTo, reason);
   }
 
-  /** Returns false if the buffer is full before the end of the batch. */
-  private boolean buffer(RecordBatch batch, RecordCursor cursor) {
-    cursor.open(batch, UnpackLimits.DEFAULT);
-    while (cursor.next()) {
-      if (cursor.offset() >= readTo) {
-        if (bufferedBytes >= (isFirstRead ? 1 : MAX_BUFFERED_BYTES)) {
+  /** Buffers the records of one read. */
+  private final class Decoding implements Source.Sink {
+    private final Encoders.Encoder encoder;
+    private long bufferedBytes;
+
+    Decoding(Encoders.Encoder encoder) {
+      this.encoder = encoder;
+    }
+
+    @Override
+    public boolean take(RecordBatch batch, boolean isAborted) throws IOException {
+      passGap(batch.baseOffset());
+      if (Filler.is(batch)) {
+        missed.passed(readTo, batch.nextOffset());
+      }
+      try {
+        if (!batch.isControl() && !isAborted && !buffer(batch)) {
           return false;
         }
-        LogRecord record = LogRecord.copyOf(cursor);
-        buffered.add(record);
-        bufferedBytes += record.heapBytes();
-        readTo = cursor.offset() + 1;
+      } catch (InvalidBatchException e) {
+        String message = cannotRead(e.getMessage()) + " Run tidelog verify.";
+        throw new InvalidBatch(message, e, batch.nextOffset());
+      } catch (LinkageError e) {
+        throw new IOException(cannotRead(Encoders.missingCodec(e)), e);
+      }
+      readTo = Math.max(readTo, batch.nextOffset());
+      return readTo < limit;
+    }
+
+    @Override
+    public void passGap(long to) {
+      if (readTo < to) {
+        source.lostIn(readTo, to).forEach(lost -> missed.passed(lost.start(), lost.end()));
+        readTo = to;
       }
     }
-    return true;
-  }
 
-  private static boolean isAborted(RecordBatch batch, List<AbortedTransaction> aborted) {
-    if (batch.isTransactional()) {
-      for (AbortedTransaction transaction : aborted) {
-        if (transaction.producerId() == batch.producerId()
-            && transaction.firstOffset() <= batch.lastOffset()
-            && batch.baseOffset() <= transaction.lastOffset()) {
-          return true;
+    /** Returns false if the buffer is full before the end of the batch. */
+    private boolean buffer(RecordBatch batch) {
+      RecordCursor cursor = encoder.decode(batch);
+      while (cursor.next()) {
+        if (cursor.offset() >= readTo) {
+          if (bufferedBytes >= (isFirstRead ? 1 : MAX_BUFFERED_BYTES)) {
+            return false;
+          }
+          LogRecord record = LogRecord.copyOf(cursor);
+          encoder.hasHeld(cursor.sizeBytes());
+          buffered.add(record);
+          bufferedBytes += record.heapBytes();
+          readTo = cursor.offset() + 1;
         }
       }
+      return true;
     }
-    return false;
   }
 }

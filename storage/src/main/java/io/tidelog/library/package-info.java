@@ -5,7 +5,8 @@
  * <p>Start reading at: {@link io.tidelog.library.LogDirectory}, then {@link
  * io.tidelog.library.Log}.
  *
- * <p>Uses: checkpoint, compaction, disk, log, producer, record, record.compress, segment, store.
+ * <p>Uses: checkpoint, compaction, disk, log, producer, readonly, record, record.compress,
+ * recovery, segment, store.
  *
  * <p>Threads: any thread may use a directory and its logs. A reader belongs to one thread at a
  * time, and so does a cursor. A lone writer syncs on its own thread. The store's daemon threads do

@@ -31,7 +31,8 @@ class LibraryCrashTest {
   @ValueSource(ints = {2 + 8 + 16, 1 + 2 + 4 + 8 + 16, 4 + 8, 1 + 8})
   void a_power_cut_at_any_moment_skips_no_record_and_deletes_none_unasked(int options)
       throws Exception {
-    Set<Kind> without = EnumSet.of(Kind.POWER_CUT, Kind.KILL, Kind.OPTIONS, Kind.DELETE_BEFORE);
+    Set<Kind> without =
+        EnumSet.of(Kind.POWER_CUT, Kind.KILL, Kind.SNAPSHOT, Kind.OPTIONS, Kind.DELETE_BEFORE);
     SplittableRandom random = new SplittableRandom(options);
     List<Operation> operations = new ArrayList<>(List.of(new Operation(Kind.OPTIONS, options)));
     Stream.generate(() -> Operation.random(random))

@@ -1,10 +1,12 @@
 package io.tidelog.library;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.tidelog.checkpoint.StoredOptions.Option;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -12,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
@@ -38,6 +41,7 @@ final class LibraryModel {
     BACKGROUND(4),
     WAIT(2),
     REOPEN(1),
+    SNAPSHOT(1),
     KILL(1),
     POWER_CUT(2);
 
@@ -80,6 +84,7 @@ final class LibraryModel {
   private final Set<LogOptions> options = new HashSet<>(Set.of(LogOptions.defaults()));
   private Log log;
   private int appends;
+  private int snapshots;
   private long durableEnd;
   private long minStart;
   private long maxStart;
@@ -138,6 +143,7 @@ final class LibraryModel {
         log.flush();
         isFlushed();
       }
+      case SNAPSHOT -> snapshot(number);
       case BACKGROUND -> library.background.runDue();
       case WAIT -> library.background.advanceMs(31_000);
       case REOPEN -> {
@@ -160,6 +166,45 @@ final class LibraryModel {
     }
   }
 
+  /** Other operations run between the files of the copy. */
+  private void snapshot(int number) throws IOException {
+    Path target = Path.of("/snapshot" + snapshots++);
+    long endBefore = written.size();
+    Map<String, Long> commits = new TreeMap<>();
+    log.cursors().forEach(cursor -> commits.put(cursor.name(), cursor.committed()));
+    SplittableRandom random = new SplittableRandom(number);
+    List<Kind> meanwhile = List.of(Kind.APPEND, Kind.APPEND, Kind.WAIT, Kind.POLL, Kind.COMMIT);
+    library.beforeSync =
+        file -> {
+          if (file.startsWith(target) && random.nextInt(4) == 0) {
+            assertThatCode(
+                    () ->
+                        apply(
+                            meanwhile.get(random.nextInt(meanwhile.size())),
+                            random.nextInt(1 << 20)))
+                .doesNotThrowAnyException();
+          }
+        };
+    library.directory.snapshot(target);
+    library.beforeSync = file -> {};
+    try (SimLibrary other = new SimLibrary(library.disk)) {
+      Log copy = other.open(target).log("log");
+      assertThat(copy.startOffset()).isBetween(minStart, log.startOffset());
+      assertThat(copy.endOffset()).isBetween(endBefore, (long) written.size());
+      assertThat(copy.options()).isEqualTo(log.options());
+      checkRecords(copy, copy.endOffset());
+      assertThat(copy.cursors())
+          .hasSize(commits.size())
+          .allSatisfy(
+              cursor ->
+                  assertThat(cursor.committed())
+                      .isBetween(
+                          commits.get(cursor.name()),
+                          Math.max(commits.get(cursor.name()), copy.startOffset())));
+      assertThat(other.warnings).allMatch(warning -> warning.contains("index"));
+    }
+  }
+
   private boolean mayHave(Option option) {
     return options.stream().anyMatch(each -> each.stored().has(option));
   }
@@ -176,7 +221,7 @@ final class LibraryModel {
   }
 
   private void append(int number) throws IOException {
-    library.syncsAtOnce = log.policy().syncs();
+    library.syncsAtOnce = log.writable().policy().syncs();
     List<NewRecord> records = new ArrayList<>();
     int offset = written.size();
     for (int i = 0; i <= number % 4; i++) {
@@ -188,7 +233,7 @@ final class LibraryModel {
     try {
       assertThat(log.appendAt(offset, records)).isEqualTo(offset);
       assertThat(!mayHave(Option.REJECT_ABOVE_BYTES) || log.sizeBytes() <= CAP_BYTES).isTrue();
-      durableEnd = log.policy().syncs() ? written.size() : durableEnd;
+      durableEnd = log.writable().policy().syncs() ? written.size() : durableEnd;
     } catch (LogFullException full) {
       assertThat(mayHave(Option.REJECT_ABOVE_BYTES)).isTrue();
       assertThat(log.sizeBytes()).isGreaterThan(CAP_BYTES - SEGMENT_BYTES);
@@ -239,7 +284,7 @@ final class LibraryModel {
     cursor.commit();
     if (reader.committed != before) {
       durableEnd = Math.max(durableEnd, reader.committed);
-      if (log.policy().syncs() || reader.committed < before) {
+      if (log.writable().policy().syncs() || reader.committed < before) {
         reader.isDurable();
       }
     }
@@ -337,14 +382,25 @@ final class LibraryModel {
     minStart = start;
   }
 
-  private void checkRecords() {
+  private void checkRecords() throws IOException {
+    checkRecords(log, written.size());
+    try (LogDirectory files =
+        LogDirectory.openReadOnly(library.disk, SimLibrary.DATA, Isolation.READ_COMMITTED)) {
+      assertThat(SimLibrary.offsets(files.log("log").readFrom(0)))
+          .isEqualTo(SimLibrary.offsets(log.readFrom(0)));
+    }
+  }
+
+  private void checkRecords(Log log, long end) {
     Set<Long> found = new HashSet<>();
     for (LogRecord record : log.readFrom(0)) {
       checkRecord(record);
       found.add(record.offset());
     }
-    for (long offset = log.startOffset(); offset < written.size(); offset++) {
-      assertThat(found.contains(offset) || isReplaced(offset)).as("offset %d", offset).isTrue();
+    for (long offset = log.startOffset(); offset < end; offset++) {
+      assertThat(found.contains(offset) || isReplaced(offset, end))
+          .as("offset %d", offset)
+          .isTrue();
     }
   }
 
@@ -354,7 +410,12 @@ final class LibraryModel {
   }
 
   private boolean isReplaced(long offset) {
+    return isReplaced(offset, written.size());
+  }
+
+  private boolean isReplaced(long offset, long end) {
     String key = written.get((int) offset).key;
-    return wasCompacted && written.stream().skip(offset + 1).anyMatch(r -> r.key.equals(key));
+    return wasCompacted
+        && written.stream().limit(end).skip(offset + 1).anyMatch(r -> r.key.equals(key));
   }
 }

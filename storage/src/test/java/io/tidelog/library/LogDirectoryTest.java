@@ -49,7 +49,7 @@ class LogDirectoryTest {
   private static <T> FutureTask<T> blocked(Log log, Callable<T> call) {
     FutureTask<T> task = new FutureTask<>(call);
     new Thread(task).start();
-    while (!log.hasWaiter() && !task.isDone()) {
+    while (!log.writable().hasWaiter() && !task.isDone()) {
       Thread.onSpinWait();
     }
     assertThat(task).isNotDone();

@@ -15,10 +15,13 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -135,7 +138,7 @@ class LogOptionsTest {
     log.append("k", "v".repeat(3000));
     FutureTask<LogRecord> reader = new FutureTask<>(log.readFrom(1)::take);
     new Thread(reader).start();
-    while (!log.hasWaiter()) {
+    while (!log.writable().hasWaiter()) {
       Thread.yield();
     }
     failing.disk.failWhen(call -> call.kind() == DiskCall.Kind.SYNC);
@@ -342,5 +345,47 @@ class LogOptionsTest {
     assertThat(log.options()).isEqualTo(NONE);
     assertThat(log.cursors()).isEmpty();
     assertThat(library.disk.list(DATA)).noneMatch(name -> name.endsWith("-delete"));
+  }
+
+  @Test
+  void the_getters_return_what_was_set() {
+    Function<LogOptions, List<Object>> all =
+        o ->
+            List.of(
+                o.keptFor(),
+                o.dropAboveBytes(),
+                o.rejectAboveBytes(),
+                o.deletesWhenRead(),
+                o.isCompacted(),
+                o.codec(),
+                o.maxSegmentBytes(),
+                o.syncsEachAppend());
+    LogOptions none = LogOptions.defaults();
+    assertThat(
+            all.apply(none.keepFor(Duration.ofDays(2)).dropAbove(1 << 20).compacted().fsync(false)))
+        .containsExactly(
+            Optional.of(Duration.ofDays(2)),
+            OptionalLong.of(1 << 20),
+            OptionalLong.empty(),
+            false,
+            true,
+            Optional.empty(),
+            128L << 10,
+            Optional.of(false));
+    assertThat(
+            all.apply(
+                none.rejectAbove(1 << 20)
+                    .deleteWhenRead()
+                    .compression(Codec.LZ4)
+                    .segmentBytes(5000)))
+        .containsExactly(
+            Optional.empty(),
+            OptionalLong.empty(),
+            OptionalLong.of(1 << 20),
+            true,
+            false,
+            Optional.of(Codec.LZ4),
+            5000L,
+            Optional.empty());
   }
 }

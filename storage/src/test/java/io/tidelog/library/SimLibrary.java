@@ -43,6 +43,10 @@ final class SimLibrary implements AutoCloseable {
   }
 
   LogDirectory open() throws IOException {
+    return open(DATA);
+  }
+
+  LogDirectory open(Path path) throws IOException {
     background = new ManualScheduler(clock);
     StoreEvents events =
         (kind, message) -> {
@@ -62,7 +66,7 @@ final class SimLibrary implements AutoCloseable {
             new SplittableRandom(disk.changes()),
             new Lanes(background),
             events);
-    directory = LogDirectory.open(DATA, Durability.FSYNC, around);
+    directory = LogDirectory.open(path, Durability.FSYNC, around);
     return directory;
   }
 

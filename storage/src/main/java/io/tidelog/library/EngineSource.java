@@ -1,0 +1,131 @@
+package io.tidelog.library;
+
+import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.log.LogClosedException;
+import io.tidelog.log.LogSlice;
+import io.tidelog.log.OffsetAtTime;
+import io.tidelog.log.OffsetOutOfRangeException;
+import io.tidelog.log.PartitionLog;
+import io.tidelog.log.ReadUpTo;
+import io.tidelog.producer.OffsetRange;
+import io.tidelog.record.RecordBatch;
+import io.tidelog.segment.AbortedTransaction;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.NullMarked;
+
+/** The committed records of an open log. */
+@NullMarked
+record EngineSource(PartitionLog log, OffsetWaiter waiter, Encoders encoders) implements Source {
+  @Override
+  public TopicPartition name() {
+    return log.topicPartition();
+  }
+
+  @Override
+  public Path directory() {
+    return log.directory();
+  }
+
+  @Override
+  public long startOffset() {
+    return log.view().localStart();
+  }
+
+  @Override
+  public long endOffset() {
+    return log.view().stable();
+  }
+
+  @Override
+  public long logEndOffset() {
+    return log.view().end();
+  }
+
+  @Override
+  public long sizeBytes() {
+    return log.sizeBytes();
+  }
+
+  @Override
+  public Batches batches() {
+    return this::read;
+  }
+
+  private void read(long offset, int maxBytes, Sink sink) throws IOException {
+    long end = endOffset();
+    LogSlice slice;
+    try {
+      slice = log.read(offset, maxBytes, ReadUpTo.LAST_STABLE_OFFSET);
+    } catch (OffsetOutOfRangeException e) {
+      if (offset < startOffset()) {
+        return; // The records were deleted meanwhile.
+      }
+      throw e;
+    } catch (LogClosedException e) {
+      throw Log.failure(e);
+    }
+    ByteBuffer batches;
+    try {
+      batches = ByteBuffer.allocate(slice.sizeBytes());
+      slice.read(batches, 0);
+    } finally {
+      slice.release();
+    }
+    if (!batches.flip().hasRemaining()) {
+      sink.passGap(end); // Compaction may have removed the last offsets.
+    }
+    for (int position = 0; position < batches.limit(); ) {
+      RecordBatch batch = RecordBatch.at(batches, position);
+      if (!sink.take(batch, isAborted(batch, slice.aborted()))) {
+        return;
+      }
+      position += batch.sizeBytes();
+    }
+  }
+
+  private static boolean isAborted(RecordBatch batch, List<AbortedTransaction> aborted) {
+    if (batch.isTransactional()) {
+      for (AbortedTransaction transaction : aborted) {
+        if (transaction.producerId() == batch.producerId()
+            && transaction.firstOffset() <= batch.lastOffset()
+            && batch.baseOffset() <= transaction.lastOffset()) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  @Override
+  public long offsetAt(long timestampMs) throws IOException {
+    long end = endOffset();
+    try {
+      OffsetAtTime found = log.offsetAtTime(timestampMs, ReadUpTo.LAST_STABLE_OFFSET);
+      return found.offset() < 0 ? end : found.offset();
+    } catch (LogClosedException e) {
+      throw Log.failure(e);
+    }
+  }
+
+  @Override
+  public List<OffsetRange> lostIn(long from, long to) {
+    return log.losses().inGap(from, to);
+  }
+
+  @Override
+  public boolean awaitBeyond(long offset, long timeoutNs) throws IOException, InterruptedException {
+    try {
+      return waiter.awaitBeyond(offset, timeoutNs);
+    } catch (LogClosedException e) {
+      throw Log.failure(e);
+    }
+  }
+
+  @Override
+  public void requireOpen() throws IOException {
+    Log.requireOpen(log);
+  }
+}

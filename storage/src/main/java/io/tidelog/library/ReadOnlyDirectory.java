@@ -1,0 +1,100 @@
+package io.tidelog.library;
+
+import io.tidelog.checkpoint.PartitionFolder;
+import io.tidelog.checkpoint.SnapshotMarker;
+import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.disk.Disk;
+import io.tidelog.disk.ReadOnlyDisk;
+import io.tidelog.readonly.ReadOnlyPartition;
+import io.tidelog.recovery.SavedOffsets;
+import io.tidelog.segment.SegmentFiles;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.NullMarked;
+
+/** A {@link LogDirectory} as it was at one moment, without a lock or a thread. Thread-safe. */
+@NullMarked
+final class ReadOnlyDirectory implements Directory {
+  private final Path path;
+  private final String why;
+  private final SortedMap<TopicPartition, Log> logs = new TreeMap<>();
+  private final Encoders encoders = new Encoders();
+  private volatile boolean isClosed;
+
+  /**
+   * @param why a sentence fragment for those who try to write
+   */
+  ReadOnlyDirectory(Disk anyDisk, Path path, Isolation isolation, String why) throws IOException {
+    this.path = path;
+    this.why = why;
+    Disk disk = new ReadOnlyDisk(anyDisk);
+    new SnapshotMarker(disk, path).requireAbsent();
+    if (!SegmentFiles.baseOffsets(disk.list(path), SegmentFiles.LOG).isEmpty()) {
+      throw new IOException(
+          path + " is the directory of one partition. Open the directory above it.");
+    }
+    // The leader epochs also have the log start offsets.
+    SavedOffsets saved = SavedOffsets.read(disk, path, (kind, unreadable) -> {});
+    for (Map.Entry<TopicPartition, Path> entry : PartitionFolder.live(disk, path).entrySet()) {
+      TopicPartition name = entry.getKey();
+      if (!name.equals(TopicPartition.METADATA)) {
+        ReadOnlyPartition.list(disk, entry.getValue(), name, saved.of(name))
+            .map(partition -> new FileSource(partition, isolation, this))
+            .ifPresent(source -> logs.put(name, new Log(source, this::rejectWrite)));
+      }
+    }
+  }
+
+  @Override
+  public Optional<Log> find(String name, int partition) {
+    requireOpen();
+    return Optional.ofNullable(logs.get(new TopicPartition(name, partition)));
+  }
+
+  @Override
+  public List<Log> logs() {
+    requireOpen();
+    return logs.values().stream().filter(log -> !log.name().startsWith(INTERNAL_PREFIX)).toList();
+  }
+
+  @Override
+  public Log create(TopicPartition name) throws IOException {
+    throw new IOException(
+        "%s has no partition %s, and cannot create it: %s.".formatted(path, name, why));
+  }
+
+  @Override
+  public WritableDirectory writable() {
+    throw readOnly();
+  }
+
+  private WritableLog rejectWrite() {
+    throw readOnly();
+  }
+
+  private IllegalStateException readOnly() {
+    return new IllegalStateException(
+        "Cannot write, use cursors or take a snapshot in %s: %s.".formatted(path, why));
+  }
+
+  Encoders encoders() {
+    return encoders;
+  }
+
+  void requireOpen() {
+    if (isClosed) {
+      throw new IllegalStateException(path + " is closed.");
+    }
+  }
+
+  @Override
+  public void close() {
+    isClosed = true;
+    encoders.close();
+  }
+}

@@ -1,0 +1,137 @@
+package io.tidelog.library;
+
+import io.tidelog.checkpoint.MetaProperties;
+import io.tidelog.checkpoint.OffsetCheckpoint;
+import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
+import io.tidelog.checkpoint.PartitionFolder;
+import io.tidelog.checkpoint.PendingTopics;
+import io.tidelog.checkpoint.SnapshotMarker;
+import io.tidelog.checkpoint.StoredCursors;
+import io.tidelog.checkpoint.TopicId;
+import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.disk.Disk;
+import io.tidelog.disk.NewDirectory;
+import io.tidelog.log.BrokenInvariant;
+import io.tidelog.log.LogClosedException;
+import io.tidelog.log.LogSnapshot;
+import io.tidelog.log.LogView;
+import io.tidelog.log.PartitionLog;
+import io.tidelog.store.LogStore;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * One copy of an open directory. The invariants:
+ *
+ * <ul>
+ *   <li>The target has its {@link SnapshotMarker} until everything else is durable.
+ *   <li>All cursors are read before any log. So none is ahead of its log, or of the records that
+ *       its reader wrote to another log before the commit.
+ * </ul>
+ */
+@NullMarked
+final class Snapshot {
+  private static final int BUFFER_BYTES = 256 << 10;
+
+  private final LogStore store;
+  private final Disk disk;
+  private final Predicate<TopicPartition> isDeleted;
+  private final List<PartitionLog> partitions;
+  private final SortedMap<TopicPartition, TopicId> pending;
+  private final Map<TopicPartition, List<Commit>> commits = new HashMap<>();
+  private final Map<TopicPartition, Long> starts = new TreeMap<>();
+  private final Map<TopicPartition, Long> ends = new TreeMap<>();
+
+  private record Commit(Cursor cursor, long offset) {}
+
+  /** Call it while no log is created or deleted. */
+  Snapshot(
+      LogStore store, Map<TopicPartition, Log> logs, SortedMap<TopicPartition, TopicId> pending)
+      throws IOException {
+    this.store = store;
+    this.disk = store.surroundings().disk();
+    this.partitions = List.copyOf(store.partitions());
+    Map<TopicPartition, Log> listed = Map.copyOf(logs);
+    this.isDeleted = name -> !Objects.equals(listed.get(name), logs.get(name));
+    this.pending = new TreeMap<>(pending);
+    for (Map.Entry<TopicPartition, Log> log : logs.entrySet()) {
+      commits.put(
+          log.getKey(),
+          log.getValue().cursors().stream().map(one -> new Commit(one, one.committed())).toList());
+    }
+  }
+
+  void writeTo(Path target) throws IOException {
+    NewDirectory.createDurably(disk, target);
+    if (!disk.list(target).stream().allMatch("lost+found"::equals)) {
+      throw new IOException("Cannot take a snapshot into " + target + ": it is not empty.");
+    }
+    SnapshotMarker marker = new SnapshotMarker(disk, target);
+    marker.create();
+    ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
+    for (PartitionLog log : partitions) {
+      copyUnlessDeleted(log, target.resolve(log.topicPartition().folderName()), buffer);
+    }
+    writeCheckpoints(store.directories().get(0), target);
+    marker.remove();
+  }
+
+  private void copyUnlessDeleted(PartitionLog log, Path copy, ByteBuffer buffer)
+      throws IOException {
+    PartitionFolder.create(disk, copy);
+    try {
+      LogView.Offsets offsets = LogSnapshot.copy(log, copy, buffer);
+      log.requireOpen(); // Otherwise the options may be those of a new log with its name.
+      writeCursors(log.topicPartition(), copy, offsets);
+      starts.put(log.topicPartition(), offsets.start());
+      ends.put(log.topicPartition(), offsets.end());
+    } catch (LogClosedException | NoSuchFileException e) {
+      if (!isDeleted.test(log.topicPartition())) {
+        Log.requireOpen(log);
+        throw e;
+      }
+      for (String name : disk.list(copy)) {
+        disk.delete(copy.resolve(name));
+      }
+      disk.delete(copy);
+    }
+  }
+
+  private void writeCursors(TopicPartition name, Path copy, LogView.Offsets log)
+      throws IOException {
+    SortedMap<String, Long> offsets = new TreeMap<>();
+    for (Commit commit : commits.getOrDefault(name, List.of())) {
+      // It has not missed the records that it has committed since, and that were then deleted.
+      long offset = Math.max(commit.offset, Math.min(commit.cursor.committed(), log.start()));
+      BrokenInvariant.check(offset <= log.end(), "cursor <= end offset", offset, log.end());
+      offsets.put(commit.cursor.name(), offset);
+    }
+    new StoredCursors(disk, copy).replace(offsets);
+  }
+
+  private void writeCheckpoints(Path source, Path target) throws IOException {
+    new OffsetCheckpoint(disk, target, Kind.LOG_START).write(starts);
+    new OffsetCheckpoint(disk, target, Kind.RECOVERY_POINT).write(ends);
+    new OffsetCheckpoint(disk, target, Kind.HIGH_WATERMARK).write(ends);
+    // An entry explains the gaps of a log. Compaction may have gone on since the log was copied.
+    Map<TopicPartition, Long> cleaned = new TreeMap<>(starts);
+    cleaned.keySet().retainAll(new OffsetCheckpoint(disk, source, Kind.CLEANER).read().keySet());
+    new OffsetCheckpoint(disk, target, Kind.CLEANER).write(cleaned);
+    new PendingTopics(disk, target).write(pending);
+    Optional<MetaProperties> identity = MetaProperties.read(disk, source);
+    if (identity.isPresent()) {
+      identity.get().write(disk, target);
+    }
+  }
+}

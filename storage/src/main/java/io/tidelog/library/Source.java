@@ -1,0 +1,59 @@
+package io.tidelog.library;
+
+import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.producer.OffsetRange;
+import io.tidelog.record.RecordBatch;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.NullMarked;
+
+/** What the readers of a log read from: the engine, or the files of a read-only directory. */
+@NullMarked
+sealed interface Source permits EngineSource, FileSource {
+  /** The batches for one reader. */
+  @FunctionalInterface
+  interface Batches {
+    /**
+     * Passes on whole batches from the one with an offset: about this many bytes, and at least one.
+     */
+    void read(long offset, int maxBytes, Sink sink) throws IOException;
+  }
+
+  /** Receives batches and gaps in offset order. */
+  interface Sink {
+    /** Returns whether it wants more. The batch is valid only during the call. */
+    boolean take(RecordBatch batch, boolean isAborted) throws IOException;
+
+    void passGap(long to);
+  }
+
+  TopicPartition name();
+
+  Path directory();
+
+  long startOffset();
+
+  /** The offset after the last record that can be read. */
+  long endOffset() throws IOException;
+
+  /** Also counts the records that cannot be read yet. */
+  long logEndOffset();
+
+  long sizeBytes();
+
+  Batches batches();
+
+  /** The first record whose timestamp is at or after a time; else the end offset. */
+  long offsetAt(long timestampMs) throws IOException;
+
+  /** The offsets within a gap that are known to be lost. */
+  List<OffsetRange> lostIn(long from, long to);
+
+  /** Waits until the end offset is above an offset. Returns false if it will not be in time. */
+  boolean awaitBeyond(long offset, long timeoutNs) throws IOException, InterruptedException;
+
+  void requireOpen() throws IOException;
+
+  Encoders encoders();
+}

@@ -1,0 +1,265 @@
+package io.tidelog.library;
+
+import static io.tidelog.library.SimLibrary.DATA;
+import static io.tidelog.library.SimLibrary.offsets;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tidelog.disk.Disk;
+import io.tidelog.log.PartitionLog;
+import io.tidelog.producer.EndTransactionMarker.Outcome;
+import io.tidelog.producer.TransactionProtocol;
+import io.tidelog.segment.SegmentFiles;
+import io.tidelog.store.CommittedReader;
+import io.tidelog.store.Damage;
+import io.tidelog.store.Lab;
+import io.tidelog.store.Writers;
+import io.tidelog.testkit.CrashSweep;
+import io.tidelog.testkit.Sample;
+import io.tidelog.testkit.SimClock;
+import io.tidelog.testkit.SimDisk;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NoSuchElementException;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ReadOnlyTest {
+  private static final Path ORDERS = DATA.resolve("orders-0");
+  private static final Path FIRST = SegmentFiles.path(ORDERS, 0, SegmentFiles.LOG);
+
+  private final SimDisk disk = new SimDisk(1);
+  private final Set<Long> markers = new HashSet<>();
+  private final Damage damage = new Damage(disk);
+  private final SimLibrary library = new SimLibrary(disk);
+
+  private Log read() throws IOException {
+    return read(disk, Isolation.READ_COMMITTED);
+  }
+
+  private static Log read(Disk from, Isolation isolation) throws IOException {
+    return LogDirectory.openReadOnly(from, DATA, isolation).log("orders");
+  }
+
+  private Log write(int count, LogOptions options) throws IOException {
+    Log log = library.open().log("orders", options);
+    for (int i = 0; i < count; i++) {
+      log.append("k", "v".repeat(1000));
+    }
+    return log;
+  }
+
+  private static Map<Long, String> values(RecordReader reader) {
+    return reader.stream().collect(Collectors.toMap(LogRecord::offset, LogRecord::valueAsString));
+  }
+
+  /** Overlapping transactions with unordered timestamps; some are still open. */
+  private void writeTransactions(PartitionLog log, int seed) throws IOException {
+    SplittableRandom random = new SplittableRandom(seed);
+    Writers writers = new Writers();
+    for (int i = 0; i < 200; i++) {
+      long timeMs = SimClock.START_MS + i + random.nextInt(20);
+      switch (random.nextInt(4)) {
+        case 0 -> writers.plain(2, timeMs).to(log, 0);
+        case 1 ->
+            markers.add(
+                log.appendMarker(
+                        writers.end(
+                            random.nextInt(3),
+                            random.nextBoolean() ? Outcome.ABORT : Outcome.COMMIT,
+                            TransactionProtocol.V1),
+                        0)
+                    .baseOffset());
+        default -> writers.transactional(random.nextInt(3), 2, timeMs).to(log, 0);
+      }
+    }
+    log.advanceStart(7);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"none", ".txnindex", ".index", ".timeindex", ".snapshot"})
+  void it_returns_what_the_engine_does_whichever_side_files_are_corrupt_or_missing(String suffix)
+      throws IOException {
+    disk.createDirectories(DATA);
+    try (Lab lab =
+        Lab.open(disk, DATA, Map.of("segment.bytes", "2000", "index.interval.bytes", "200"))
+            .harmed()) {
+      PartitionLog engine = lab.orders();
+      writeTransactions(engine, suffix.length());
+      TreeMap<Long, String> committed = new TreeMap<>(CommittedReader.all(engine));
+      List<Lab.Entry> all =
+          Lab.entries(engine, 1000).stream()
+              .filter(entry -> !markers.contains(entry.offset()))
+              .toList();
+      engine.flush();
+      SplittableRandom random = new SplittableRandom(1);
+      for (String name : disk.list(ORDERS)) {
+        Path file = ORDERS.resolve(name);
+        if (name.endsWith(suffix) && disk.sizeBytes(file) > 0) {
+          damage.invert(file, random.nextInt((int) disk.sizeBytes(file)));
+          if (random.nextInt(3) == 0) {
+            disk.delete(file);
+          }
+        }
+      }
+      long changes = disk.changes();
+
+      Log log = read();
+      Log uncommitted = read(disk, Isolation.READ_UNCOMMITTED);
+      assertThat(log.endOffset()).isEqualTo(engine.view().stable());
+      assertThat(offsets(uncommitted.readFrom(0)))
+          .isEqualTo(all.stream().map(Lab.Entry::offset).toList());
+      for (long from = 0; from < engine.view().end(); from += 3) {
+        assertThat(values(log.readRange(from, from + 50)))
+            .isEqualTo(committed.subMap(from, from + 50));
+        long timeMs = SimClock.START_MS + from;
+        assertThat(
+                uncommitted.readFrom(Instant.ofEpochMilli(timeMs)).stream()
+                    .findFirst()
+                    .map(LogRecord::offset))
+            .isEqualTo(
+                all.stream()
+                    .filter(entry -> entry.timestampMs() >= timeMs)
+                    .findFirst()
+                    .map(Lab.Entry::offset));
+      }
+      assertThat(disk.changes()).isEqualTo(changes);
+    }
+  }
+
+  @Test
+  void a_marker_that_a_crash_has_corrupted_exposes_no_aborted_record() throws IOException {
+    disk.createDirectories(DATA);
+    PartitionLog engine = Lab.open(disk, DATA, Map.of()).orders();
+    Writers writers = new Writers();
+    for (Outcome outcome : List.of(Outcome.ABORT, Outcome.COMMIT)) {
+      writers.transactional(1, 1, SimClock.START_MS).to(engine, 0);
+      engine.appendMarker(writers.end(1, outcome, TransactionProtocol.V1), 0);
+    }
+    damage.invert(FIRST, (int) engine.sizeBytes() / 2 - 5);
+    disk.delete(SegmentFiles.path(ORDERS, 0, SegmentFiles.TXN_INDEX));
+
+    RecordReader reader = read().readFrom(0);
+    assertThatThrownBy(reader::take).hasMessageContaining("may have lost its marker");
+    assertThat(reader.skipCorrupt() + reader.skipCorrupt()).isEqualTo(2);
+    assertThat(offsets(reader)).containsExactly(2L);
+  }
+
+  @Test
+  void an_old_copy_keeps_its_records_and_rejects_writes() throws IOException {
+    LogOptions options = LogOptions.defaults().keepFor(Duration.ofHours(1));
+    write(2, options);
+    library.close();
+    long changes = disk.changes();
+
+    LogDirectory directory = LogDirectory.openReadOnly(disk, DATA, Isolation.READ_COMMITTED);
+    Log log = directory.log("orders");
+    assertThat(log.options()).isEqualTo(options);
+    assertThat(offsets(log.readFrom(0))).containsExactly(0L, 1L);
+    assertThatThrownBy(() -> log.append("k", "v")).hasMessageContaining("opened read-only");
+    assertThatThrownBy(() -> log.deleteBefore(1)).hasMessageContaining("opened read-only");
+    assertThatThrownBy(() -> directory.delete("orders")).hasMessageContaining("opened read-only");
+    assertThatThrownBy(() -> directory.log("odrers")).hasMessageContaining("no partition odrers-0");
+    directory.close();
+
+    assertThatThrownBy(() -> log.read(0)).hasMessageContaining("is closed");
+    assertThat(disk.changes()).isEqualTo(changes);
+  }
+
+  @Test
+  void it_ignores_later_appends_and_names_a_segment_that_was_deleted() throws IOException {
+    Log live = write(5, LogOptions.defaults().segmentBytes(4096));
+    Log log = read();
+    live.append("k", "later");
+    live.deleteBefore(3);
+
+    assertThat(offsets(log.readFrom(3))).containsExactly(3L, 4L);
+    assertThatThrownBy(() -> log.read(0))
+        .isInstanceOf(NoSuchFileException.class)
+        .hasMessageContainingAll(FIRST.toString(), "Open the directory again");
+    assertThatThrownBy(log.readFrom(5)::take).isInstanceOf(NoSuchElementException.class);
+  }
+
+  @Test
+  void it_does_not_continue_in_a_segment_that_compaction_has_replaced(@TempDir Path data)
+      throws Exception {
+    try (LogDirectory directory = LogDirectory.open(data)) {
+      Log live = directory.log("orders", LogOptions.defaults().compacted());
+      live.append("k", "old");
+      try (LogDirectory files = LogDirectory.openReadOnly(data)) {
+        Log log = files.log("orders");
+        assertThat(log.read(0)).isPresent();
+        for (String value : List.of("new", "newer", "newest")) {
+          live.append("k", value);
+          live.compact();
+          assertThatThrownBy(() -> log.read(0)).hasMessageContaining("compacted");
+        }
+      }
+    }
+  }
+
+  @Test
+  void a_torn_tail_ends_the_read() throws IOException {
+    write(3, LogOptions.defaults());
+    damage.cut(FIRST, disk.sizeBytes(FIRST) - 1);
+    assertThat(offsets(read().readFrom(0))).containsExactly(0L, 1L);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2})
+  void a_corrupt_batch_is_reported_with_its_offset(int offset) throws Exception {
+    write(3, LogOptions.defaults());
+    library.close();
+    damage.invert(FIRST, 1100 * offset + 500);
+
+    RecordReader reader = read().readFrom(0);
+    assertThat(reader.stream().limit(offset).toList()).hasSize(offset);
+    assertThatThrownBy(reader::take)
+        .hasMessageContaining("offsets %d to %d cannot be read", offset, offset);
+    assertThat(reader.skipCorrupt()).isEqualTo(1);
+    assertThat(offsets(reader)).hasSize(2 - offset);
+  }
+
+  @Test
+  void a_crash_during_compaction_hides_no_key() throws Exception {
+    CrashSweep.<String>of(
+            (files, acknowledge) -> {
+              SimLibrary writer = new SimLibrary(files);
+              Log log =
+                  writer.open().log("orders", LogOptions.defaults().compacted().segmentBytes(4096));
+              for (int i = 0; i < 18; i++) {
+                log.append("k" + i, "v");
+                acknowledge.accept("k" + i);
+                log.append("same", "v".repeat(1000));
+                writer.background.advanceMs(i % 6 == 5 ? 16_000 : 0);
+              }
+              assertThat(log.read(1)).as("compacted").isEmpty();
+              writer.close();
+            })
+        .seeds(2)
+        .sample(Sample.oneIn(2))
+        .afterEachCut(
+            (files, keys) -> {
+              if (!keys.isEmpty()) {
+                assertThat(
+                        read(files, Isolation.READ_COMMITTED).readFrom(0).stream()
+                            .map(LogRecord::keyAsString)
+                            .filter(keys::contains)
+                            .toList())
+                    .isEqualTo(keys);
+              }
+            });
+  }
+}

@@ -1,0 +1,123 @@
+package io.tidelog.library;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tidelog.checkpoint.SnapshotMarker;
+import io.tidelog.store.Lab;
+import io.tidelog.testkit.CrashSweep;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** {@link LibraryModel} also takes snapshots, during other operations. */
+class SnapshotTest {
+  private static final Path COPY = Path.of("/copy");
+
+  private static Log fill(SimLibrary library, int records) throws IOException {
+    Log log = library.directory.log("log", LogOptions.defaults().compacted().segmentBytes(4096));
+    for (int i = 0; i < records; i++) {
+      log.append("k" + i, "v".repeat(1500));
+    }
+    log.cursor("reader");
+    return log;
+  }
+
+  @Test
+  void a_power_cut_leaves_a_whole_snapshot_or_one_that_does_not_open() throws Exception {
+    CrashSweep.<Boolean>of(
+            (disk, acknowledge) -> {
+              SimLibrary library = new SimLibrary(disk);
+              library.open();
+              fill(library, 3);
+              library.directory.snapshot(COPY);
+              acknowledge.accept(true);
+              library.close();
+            })
+        .seeds(2)
+        .afterEachCut(
+            (disk, finished) -> {
+              if (!disk.exists(COPY) || disk.list(COPY).isEmpty()) {
+                assertThat(finished).isEmpty();
+              } else if (disk.exists(COPY.resolve(SnapshotMarker.FILE_NAME))) {
+                assertThat(finished).isEmpty();
+                assertThatThrownBy(() -> new SimLibrary(disk).open(COPY))
+                    .hasMessageContaining("unfinished snapshot");
+                assertThatThrownBy(() -> Lab.open(disk, COPY, Map.of()))
+                    .hasMessageContaining("unfinished snapshot");
+                assertThatThrownBy(
+                        () -> LogDirectory.openReadOnly(disk, COPY, Isolation.READ_COMMITTED))
+                    .hasMessageContaining("unfinished snapshot");
+              } else {
+                try (SimLibrary copy = new SimLibrary(disk)) {
+                  Log log = copy.open(COPY).log("log");
+                  assertThat(SimLibrary.offsets(log.readFrom(0))).containsExactly(0L, 1L, 2L);
+                  assertThat(log.cursors()).hasSize(1);
+                  assertThat(log.options().isCompacted()).isTrue();
+                  assertThat(copy.warnings).isEmpty();
+                }
+              }
+            });
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {10, 100})
+  void every_key_is_there_although_all_are_replaced_and_compacted_meanwhile(int keys)
+      throws IOException {
+    try (SimLibrary library = SimLibrary.opened()) {
+      Log log = fill(library, keys);
+      library.beforeSync =
+          file -> {
+            if (file.startsWith(COPY)
+                && file.toString().endsWith(".log")
+                && log.endOffset() == keys) {
+              assertThatCode(() -> fill(library, keys)).doesNotThrowAnyException();
+              library.background.advanceMs(31_000);
+            }
+          };
+      library.directory.snapshot(COPY);
+
+      assertThat(log.read(4)).as("compacted").isEmpty();
+      try (SimLibrary copy = new SimLibrary(library.disk)) {
+        assertThat(
+                copy.open(COPY).log("log").readFrom(0).stream()
+                    .map(LogRecord::keyAsString)
+                    .distinct())
+            .hasSize(keys);
+      }
+    }
+  }
+
+  @Test
+  void a_log_that_is_deleted_meanwhile_is_left_out() throws IOException {
+    try (SimLibrary library = SimLibrary.opened()) {
+      fill(library, 5);
+      library.directory.log("other").append("k", "v");
+      library.beforeSync =
+          file -> {
+            if (file.startsWith(COPY.resolve("log-0"))) {
+              assertThatCode(() -> library.directory.delete("log")).doesNotThrowAnyException();
+            }
+          };
+      library.directory.snapshot(COPY);
+
+      try (SimLibrary copy = new SimLibrary(library.disk)) {
+        assertThat(copy.open(COPY).logs()).extracting(Log::name).containsExactly("other");
+        assertThat(copy.warnings).isEmpty();
+      }
+    }
+  }
+
+  @Test
+  void a_target_that_is_not_empty_stays_as_it_is() throws IOException {
+    try (SimLibrary library = SimLibrary.opened()) {
+      library.disk.createDirectories(COPY.resolve("mine"));
+      assertThatThrownBy(() -> library.directory.snapshot(COPY)).hasMessageContaining("not empty");
+      assertThat(library.disk.list(COPY)).containsExactly("mine");
+    }
+  }
+}
