@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Makes a coordinator serve the partitions that this broker leads. Each leader epoch gets a load of
+ * Makes a coordinator serve the partitions that this broker leads. Each leadership gets a load of
  * its own, because the log may have been truncated since the last one. A load that failed at a lost
  * range is repeated within its epoch.
  *
@@ -41,6 +41,10 @@ final class Elections {
       return;
     }
     for (Led led : List.copyOf(held.values())) {
+      Partition current = wanted.get(led.partition().index());
+      if (current != null && !coordinator.loadsInEachEpoch()) {
+        led.continueIn(current);
+      }
       if (led.settled().isDone() && (led.needsReload().isDone() || !isWanted(led.partition()))) {
         held.remove(led.partition().index());
         coordinator.resign(led.partition().index());

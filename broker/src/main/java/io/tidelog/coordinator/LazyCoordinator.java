@@ -44,6 +44,11 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
     /** Called when it becomes the running coordinator, before it receives any metadata change. */
     default void isCurrent() {}
 
+    /** Whether a new leader epoch needs a new load even if the leader has stayed. */
+    default boolean loadsInEachEpoch() {
+      return false;
+    }
+
     /** Loads a partition and serves it. */
     LedPartitions.Led lead(Partition partition);
 

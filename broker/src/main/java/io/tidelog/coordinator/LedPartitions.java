@@ -15,14 +15,42 @@ public final class LedPartitions {
   /** How long the first requests wait for loading before they get COORDINATOR_LOAD_IN_PROGRESS. */
   private static final long LOAD_TIMEOUT_MS = 1_000;
 
-  /**
-   * @param settled completes when the partition is loaded, or its load has failed or is abandoned
-   * @param needsReload completes when a load that has failed is worth repeating
-   */
-  public record Led(
-      Partition partition, CompletableFuture<Void> settled, CompletableFuture<Void> needsReload) {
+  /** One load of a partition, and the time in which its state is served. */
+  public static final class Led {
+    private final CompletableFuture<Void> settled = new CompletableFuture<>();
+    private final CompletableFuture<Void> needsReload = new CompletableFuture<>();
+    private volatile Partition partition;
+    private volatile boolean isLoaded;
+
     Led(Partition partition) {
-      this(partition, new CompletableFuture<>(), new CompletableFuture<>());
+      this.partition = partition;
+    }
+
+    /** In the leader epoch in which the state is written. */
+    public Partition partition() {
+      return partition;
+    }
+
+    /** Completes when the partition is loaded, or its load has failed or is abandoned. */
+    public CompletableFuture<Void> settled() {
+      return settled;
+    }
+
+    /** Completes when a load that has failed is worth repeating. */
+    public CompletableFuture<Void> needsReload() {
+      return needsReload;
+    }
+
+    void markLoaded() {
+      isLoaded = true;
+      settled.complete(null);
+    }
+
+    /** Moves a loaded state on to a later epoch, unless somebody else can have changed the log. */
+    void continueIn(Partition later) {
+      if (isLoaded && partition.isSameReplica(later) && partition.hasStayedLeader()) {
+        partition = later;
+      }
     }
   }
 
@@ -79,8 +107,11 @@ public final class LedPartitions {
    * @throws NotLeaderOrFollowerException if this broker does not lead it
    */
   public Partition require(TopicPartition partition) {
+    return requireLed(partition).partition();
+  }
+
+  Led requireLed(TopicPartition partition) {
     return find(partition)
-        .map(Led::partition)
         .orElseThrow(
             () ->
                 new NotLeaderOrFollowerException("This broker is not the leader of " + partition));

@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
  * <p>The coordinator predicts the end offset of each append and reloads the partition if it is
  * wrong. The prediction holds because clients may not produce to this topic.
  *
- * <p>Appends and the high watermark are bound to the leader epoch in which the state was loaded.
+ * <p>Appends and the high watermark are bound to the leader epoch of {@link Led#partition}.
  */
 public final class StateWriter implements PartitionWriter {
   private static final Logger LOG = LoggerFactory.getLogger(StateWriter.class);
@@ -102,12 +102,12 @@ public final class StateWriter implements PartitionWriter {
   /** The coordinator calls this once it has loaded the partition. */
   @Override
   public void registerListener(TopicPartition partition, Listener listener) {
-    Partition source = led.require(partition);
+    Led source = led.requireLed(partition);
     HighWatermarkWatch watch = new HighWatermarkWatch(partition, source, listener);
     watches.put(listener, watch);
-    source.addListener(watch);
+    source.partition().addListener(watch);
     watch.changed();
-    led.find(partition).ifPresent(loaded -> loaded.settled().complete(null));
+    source.markLoaded();
   }
 
   @Override
@@ -259,11 +259,11 @@ public final class StateWriter implements PartitionWriter {
   /** Reports each increase of the high watermark once and in order, although the callers race. */
   private static final class HighWatermarkWatch implements PartitionListener {
     private final TopicPartition partition;
-    private final Partition source;
+    private final Led source;
     private final Listener listener;
     private long reported = 0;
 
-    HighWatermarkWatch(TopicPartition partition, Partition source, Listener listener) {
+    HighWatermarkWatch(TopicPartition partition, Led source, Listener listener) {
       this.partition = partition;
       this.source = source;
       this.listener = listener;
@@ -271,7 +271,7 @@ public final class StateWriter implements PartitionWriter {
 
     /** Nothing is reported after this returns. */
     void stop() {
-      source.removeListener(this);
+      source.partition().removeListener(this);
       synchronized (this) {
         reported = Long.MAX_VALUE;
       }
@@ -279,9 +279,9 @@ public final class StateWriter implements PartitionWriter {
 
     @Override
     public synchronized void changed() {
-      long highWatermark = source.offsets().highWatermark();
+      long highWatermark = source.partition().offsets().highWatermark();
       // After the epoch has ended, these offsets may hold the records of another leader.
-      if (highWatermark > reported && source.isCommitted(highWatermark)) {
+      if (highWatermark > reported && source.partition().isCommitted(highWatermark)) {
         reported = highWatermark;
         listener.onHighWatermarkUpdated(partition, highWatermark);
       }

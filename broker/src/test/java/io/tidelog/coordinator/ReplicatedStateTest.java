@@ -11,6 +11,7 @@ import io.tidelog.log.AppendSource;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.replica.LeaderReplica;
+import io.tidelog.replica.Partition;
 import io.tidelog.replication.Leader;
 import io.tidelog.replication.LeaderHost;
 import io.tidelog.segment.LostOffsetsException;
@@ -85,6 +86,10 @@ class ReplicatedStateTest {
     if (leader != null) {
       leader.close();
     }
+    return led.add(begin(epoch, replicas, isr));
+  }
+
+  private Partition begin(int epoch, int[] replicas, int[] isr) {
     PartitionRegistration state =
         new PartitionRegistration.Builder()
             .setReplicas(replicas)
@@ -96,7 +101,7 @@ class ReplicatedStateTest {
             .setPartitionEpoch(epoch)
             .build();
     leader = Leader.begin(log, SELF, state, isr.length, new Host());
-    return led.add(new LeaderReplica(0, state, log, leader));
+    return new LeaderReplica(0, state, log, leader);
   }
 
   private Led electWithUncommittedRecords() throws IOException {
@@ -158,6 +163,28 @@ class ReplicatedStateTest {
     replicate();
     assertThat(log.view().highWatermark()).isEqualTo(2);
     assertThat(heard).containsExactly(1L);
+  }
+
+  @Test
+  void a_loaded_state_continues_for_as_long_as_no_other_broker_can_have_led() {
+    Coordinator coordinator = new Coordinator();
+    Elections elections = new Elections(coordinator);
+    int[] both = {SELF, FOLLOWER};
+    elections.follow(List.of(begin(1, both, both)));
+    append();
+    Leader first = leader;
+    Partition next = begin(2, both, both);
+    first.close();
+    elections.follow(List.of(next));
+
+    append();
+    replicate();
+    assertThat(coordinator.loadedEpochs).containsExactly(1);
+    assertThat(coordinator.commits).containsExactly(2L);
+    assertThat(log.epochAt(1)).isEqualTo(2);
+
+    elections.follow(List.of(begin(4, both, both)));
+    assertThat(coordinator.loadedEpochs).containsExactly(1, 4);
   }
 
   /** Three commits, of which the second has a wrong CRC. */
@@ -233,5 +260,36 @@ class ReplicatedStateTest {
         Uuid topicId, AlterPartitionRequestData.PartitionData proposal) {
       throw new AssertionError("The ISR should not change");
     }
+  }
+
+  private final class Coordinator implements LazyCoordinator.Hosted {
+    final List<Integer> loadedEpochs = new ArrayList<>();
+    final List<Long> commits = new ArrayList<>();
+
+    @Override
+    public Led lead(Partition partition) {
+      loadedEpochs.add(partition.leaderEpoch());
+      Led added = led.add(partition);
+      writer.registerListener(OffsetsLog.NAME, (name, offset) -> commits.add(offset));
+      return added;
+    }
+
+    @Override
+    public void resign(int partition) {
+      led.remove(partition);
+    }
+
+    @Override
+    public CompletableFuture<Void> settled() {
+      return led.allSettled();
+    }
+
+    @Override
+    public CompletableFuture<?> finish() {
+      return settled();
+    }
+
+    @Override
+    public void close() {}
   }
 }

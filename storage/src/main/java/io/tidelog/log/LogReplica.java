@@ -180,7 +180,7 @@ public final class LogReplica extends Replication {
 
   /**
    * A client's batch may have waited in a queue while the epoch rose. A coordinator's is fenced,
-   * because each epoch loads its own state.
+   * because the new epoch may load its own state.
    */
   @Override
   void admitAsLeader(Offer offer) {

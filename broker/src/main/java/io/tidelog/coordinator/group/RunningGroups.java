@@ -191,7 +191,7 @@ final class RunningGroups implements LazyCoordinator.Hosted {
         past.check(executor)
             .thenRun(
                 () -> {
-                  if (!past.isDone() && !loaded.isFenced()) {
+                  if (!past.isDone() && (loaded.hasStayedLeader() || !loaded.isFenced())) {
                     checkLater(past, loaded);
                   }
                 });

@@ -146,6 +146,12 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
         });
   }
 
+  /** Markers carry the epoch of the load as their coordinator epoch. */
+  @Override
+  public boolean loadsInEachEpoch() {
+    return true;
+  }
+
   @Override
   public LedPartitions.Led lead(Partition partition) {
     LedPartitions.Led added = led.add(partition);
