@@ -18,4 +18,9 @@ record ElectedReplica(
     AtomicBoolean isSettled,
     boolean isForced,
     RemoteLogs remote)
-    implements Partition {}
+    implements Partition {
+  @Override
+  public boolean isBecomingLeader() {
+    return !log.isClosed();
+  }
+}

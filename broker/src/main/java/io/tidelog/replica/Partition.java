@@ -81,6 +81,11 @@ public sealed interface Partition
     return false;
   }
 
+  /** Whether this broker is elected, but serves nobody until it knows where its log ends. */
+  default boolean isBecomingLeader() {
+    return false;
+  }
+
   /**
    * Whether this broker still leads in this value's epoch. If so, the log was not truncated since
    * the epoch began, so ask after a read.

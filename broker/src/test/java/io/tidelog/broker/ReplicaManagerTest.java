@@ -40,6 +40,7 @@ import org.apache.kafka.common.requests.DescribeTopicPartitionsRequest;
 import org.apache.kafka.common.requests.DescribeTopicPartitionsResponse;
 import org.apache.kafka.common.requests.MetadataRequest;
 import org.apache.kafka.common.requests.MetadataResponse;
+import org.apache.kafka.metadata.LeaderRecoveryState;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -143,6 +144,36 @@ class ReplicaManagerTest {
     assertThat(Errors.forCode(idempotent.errorCode())).isEqualTo(Errors.REQUEST_TIMED_OUT);
 
     assertThat(idempotent.baseOffset()).isEqualTo(2);
+  }
+
+  @Test
+  void an_elected_replica_that_does_not_serve_yet_reports_no_storage_error() throws IOException {
+    Topic topic = cluster.create("orders", 2, 1);
+    cluster.publish(
+        change(topic)
+            .setLeader(1)
+            .setIsr(List.of(1))
+            .setLeaderRecoveryState(LeaderRecoveryState.RECOVERING.value()));
+
+    assertThat(
+            List.of(
+                client.listOffsets(topic, 0, -1).errorCode(),
+                client.fetch(topic, 0, 0).errorCode(),
+                client.produce(topic, 0, Batches.of("a")).errorCode()))
+        .containsOnly(Errors.NOT_LEADER_OR_FOLLOWER.code());
+  }
+
+  @Test
+  void a_fetch_without_an_epoch_keeps_waiting_while_a_follower_is_removed() throws Exception {
+    Topic topic = cluster.create("orders", 1, 2);
+    SessionClient consumer = new SessionClient(cluster.connect()).waiting(60_000, 1);
+    cluster.dispatch(consumer.name(topic, 0, 0)::send);
+
+    cluster.publish(reassignment(topic, 1));
+    client.produce(topic, 0, Batches.of("a"));
+
+    assertThat(Batches.values(SessionClient.partitions(consumer.receive()).get(0)))
+        .containsExactly("a");
   }
 
   @Test

@@ -44,7 +44,7 @@ public record PartitionLookup(
       return Errors.NONE;
     }
     // The elected leader has no role if its log has failed or could not be created.
-    return partition.state().leader == cache.node().nodeId()
+    return partition.state().leader == cache.node().nodeId() && !partition.isBecomingLeader()
         ? Errors.KAFKA_STORAGE_ERROR
         : Errors.NOT_LEADER_OR_FOLLOWER;
   }
@@ -57,7 +57,9 @@ public record PartitionLookup(
   }
 
   private boolean isOnFollower() {
-    return error == Errors.NOT_LEADER_OR_FOLLOWER && partition.isLocal();
+    return error == Errors.NOT_LEADER_OR_FOLLOWER
+        && partition.isLocal()
+        && !partition.isBecomingLeader();
   }
 
   public boolean isUsable() {

@@ -338,8 +338,9 @@ final class FetchPass {
     Partition replica = found.partition();
     boolean isElected =
         replica.isLeader() || replica.state().leader == params.cache().node().nodeId();
-    boolean mayRead =
-        params.isHealing() || (isElected ? replica.isStillLeader() : params.mayReadFollower());
+    boolean acceptsAnyEpoch = clientEpoch < 0 && !params.isFromFollower();
+    boolean leads = acceptsAnyEpoch ? replica.hasStayedLeader() : replica.isStillLeader();
+    boolean mayRead = params.isHealing() || (isElected ? leads : params.mayReadFollower());
     return mayRead ? Errors.NONE : Errors.NOT_LEADER_OR_FOLLOWER;
   }
 

@@ -192,12 +192,14 @@ final class FetchedPartition {
     private final LogView seen;
 
     private final boolean wasLeader;
+    private final boolean hadStayedLeader;
 
     Watch(Partition partition, Runnable onChange, ReadUpTo bound) {
       this.partition = partition;
       this.onChange = onChange;
       this.seen = bound == ReadUpTo.LOG_END ? null : partition.offsets();
       this.wasLeader = partition.isStillLeader();
+      this.hadStayedLeader = partition.hasStayedLeader();
     }
 
     private boolean looksTheSame() {
@@ -206,6 +208,7 @@ final class FetchedPartition {
           && now.stable() == seen.stable()
           && now.start() == seen.start()
           && partition.isStillLeader() == wasLeader
+          && partition.hasStayedLeader() == hadStayedLeader
           && !partition.isClosed();
     }
 
