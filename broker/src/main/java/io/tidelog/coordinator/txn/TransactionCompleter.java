@@ -30,7 +30,9 @@ import org.slf4j.LoggerFactory;
 final class TransactionCompleter {
   private static final Logger LOG = LoggerFactory.getLogger(TransactionCompleter.class);
   private static final long FIRST_BACKOFF_MS = 50;
-  private static final long MAX_BACKOFF_MS = 1_000;
+
+  /** The producer and read_committed consumers can wait this much longer than a failover takes. */
+  private static final long MAX_BACKOFF_MS = 100;
 
   /** Starts one attempt to write a marker to each of these partitions. */
   interface Markers {

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.coordinator.transaction.TransactionMetadata;
 import org.apache.kafka.coordinator.transaction.TransactionState;
 import org.apache.kafka.server.common.TransactionVersion;
@@ -37,6 +38,7 @@ class TransactionCompleterTest {
           TransactionVersion.TV_0);
   private final Map<TopicPartition, CompletableFuture<Void>> attempt = new HashMap<>();
   private final List<TransactionMetadata> completed = new ArrayList<>();
+  private final List<Long> delaysMs = new ArrayList<>();
   private final TransactionCompleter completer =
       new TransactionCompleter(
           (partitions, marker) -> {
@@ -69,9 +71,21 @@ class TransactionCompleterTest {
     assertThat(completer.repeat(ending, QUICK, true)).as("once it has all markers").isFalse();
   }
 
-  private static final class ImmediateTimer implements Timer {
+  @Test
+  void a_marker_is_retried_promptly_even_after_a_long_failover() {
+    completer.committed(ending);
+    attempt.get(QUICK).complete(null);
+    for (int i = 0; i < 20; i++) {
+      attempt.get(SLOW).completeExceptionally(Errors.NOT_LEADER_OR_FOLLOWER.exception());
+    }
+
+    assertThat(delaysMs).hasSize(20).allMatch(delayMs -> delayMs <= 100);
+  }
+
+  private final class ImmediateTimer implements Timer {
     @Override
     public void add(TimerTask task) {
+      delaysMs.add(task.delayMs);
       task.run();
     }
 
