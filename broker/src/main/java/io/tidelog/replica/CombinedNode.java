@@ -90,6 +90,7 @@ public final class CombinedNode implements Closeable {
       replicas.close();
       throw e;
     }
+    logDirs.restartInterruptedMoves();
     return new CombinedNode(store, cache, control, logDirs, access, replicas, around);
   }
 
@@ -154,6 +155,7 @@ public final class CombinedNode implements Closeable {
       controller.close();
       throw e;
     }
+    logDirs.restartInterruptedMoves();
     return new CombinedNode(store, cache, controller, logDirs, access, null, around);
   }
 

@@ -62,6 +62,16 @@ public final class LogDirAssignments {
     store.move(partition, directory, () -> recordMove(partition));
   }
 
+  /** Call it at startup, once the throttle of moves is in effect. */
+  void restartInterruptedMoves() {
+    store.forEachInterruptedMove(
+        (partition, directory) -> {
+          if (!isCordoned(directory)) {
+            move(partition, directory);
+          }
+        });
+  }
+
   private void recordMove(TopicPartition partition) {
     store.find(partition).ifPresent(log -> LOG.info("Moved {} to {}", partition, log.directory()));
     controller

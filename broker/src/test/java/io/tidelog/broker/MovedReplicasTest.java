@@ -19,6 +19,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.DescribeReplicaLogDirsResult.ReplicaLogDirInfo;
 import org.apache.kafka.clients.admin.ReplicaInfo;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -28,6 +30,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionReplica;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.message.AlterReplicaLogDirsRequestData;
 import org.apache.kafka.common.message.AlterReplicaLogDirsRequestData.AlterReplicaLogDir;
@@ -215,6 +218,39 @@ class MovedReplicasTest {
     held.release();
     await(REPLICA, from);
     assertThat(directory("orders")).isEqualTo(from);
+  }
+
+  @Test
+  void a_move_goes_on_after_a_restart() throws Exception {
+    held.release();
+    Topic orders = broker.create("orders");
+    try (DataClient client = new DataClient(broker.connect())) {
+      client.produce(orders, 0, Batches.sized(10, 1000));
+    }
+    Path to = otherThan(directory("orders"));
+    throttle(AlterConfigOp.OpType.SET);
+    begin(REPLICA, to);
+
+    restart();
+    held.release();
+
+    assertThat(describe(REPLICA).getFutureReplicaLogDir()).isEqualTo(to.toString());
+    throttle(AlterConfigOp.OpType.DELETE);
+    await(REPLICA, to);
+    awaitRecorded("orders", to);
+    assertThat(broker.log(broker.topics().find("orders").orElseThrow(), 0).view().end())
+        .isEqualTo(10);
+  }
+
+  private void throttle(AlterConfigOp.OpType change) throws Exception {
+    ConfigEntry rate = new ConfigEntry("replica.alter.log.dirs.io.max.bytes.per.second", "1");
+    admin
+        .incrementalAlterConfigs(
+            Map.of(
+                new ConfigResource(ConfigResource.Type.BROKER, "1"),
+                List.of(new AlterConfigOp(rate, change))))
+        .all()
+        .get();
   }
 
   private ReplicaInfo replicaIn(Path directory) throws Exception {

@@ -48,6 +48,10 @@ final class DataDirectory implements Closeable {
   private final CachedCheckpoint highWatermarks;
   private final SavedOffsets saved;
   private final Set<TopicPartition> foundPartitions = ConcurrentHashMap.newKeySet();
+
+  /** The partitions that were being moved here before this startup. */
+  final Set<TopicPartition> interruptedMoves = new TreeSet<>();
+
   private final Map<TopicPartition, DataDirectory> movedFrom = new ConcurrentHashMap<>();
   private final Map<TopicPartition, PartitionLog> served;
   private final StoreEvents events;

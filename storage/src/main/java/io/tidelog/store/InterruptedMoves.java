@@ -1,6 +1,8 @@
 package io.tidelog.store;
 
 import io.tidelog.checkpoint.PartitionFolder;
+import io.tidelog.checkpoint.PartitionMetadata;
+import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -9,9 +11,9 @@ import java.util.Optional;
 
 /**
  * At startup, resolves the moves between data directories that the last shutdown interrupted. If
- * the partition is live in some directory, its copy is deleted. Otherwise, if the old directory was
- * renamed with the copy's id, the copy is complete and replaces it. Any other copy is left alone.
- * This must run before renamed directories are deleted.
+ * the partition is live in some directory, its copy is deleted, and the move can begin again.
+ * Otherwise, if the old directory was renamed with the copy's id, the copy is complete and replaces
+ * it. Any other copy is left alone. This must run before renamed directories are deleted.
  *
  * @param directories the data directories
  */
@@ -25,18 +27,24 @@ record InterruptedMoves(Surroundings around, List<DataDirectory> directories) {
         Optional<PartitionFolder> folder = PartitionFolder.parse(name);
         if (folder.isPresent() && folder.get().state() == PartitionFolder.State.FUTURE) {
           directory.found(folder.get());
-          moves.settle(directory.path().resolve(name), folder.get().partition().folderName());
+          moves.settle(directory, name, folder.get().partition());
         }
       }
     }
   }
 
-  private void settle(Path copy, String liveName) throws IOException {
+  private void settle(DataDirectory target, String name, TopicPartition partition)
+      throws IOException {
     Disk disk = around.disk();
-    String name = copy.getFileName().toString();
+    Path copy = target.path().resolve(name);
+    String liveName = partition.folderName();
     if (isInOne(liveName)) {
+      boolean isEmpty = disk.list(copy).equals(List.of(PartitionMetadata.FILE_NAME));
       DeletedFolder.remove(disk, copy);
-      tell(copy + " was deleted: it is the incomplete copy of an interrupted move");
+      target.interruptedMoves.add(partition);
+      if (!isEmpty) {
+        tell(copy + " was deleted: it is the incomplete copy of an interrupted move");
+      }
     } else if (isInOne(PartitionFolder.deletedForm(name))) {
       Path live = copy.resolveSibling(liveName);
       disk.rename(copy, live);

@@ -1,6 +1,7 @@
 package io.tidelog.store;
 
 import io.tidelog.checkpoint.PartitionFolder;
+import io.tidelog.checkpoint.PartitionMetadata;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.log.LogClosedException;
 import io.tidelog.log.LogSurroundings;
@@ -226,6 +227,25 @@ final class LogMove {
       tell("was copied to " + copy + ", but the copy could not be closed: " + e.getMessage());
     }
     if (!isCopyNeeded && around.disk().exists(copy)) {
+      DeletedFolder.removeQuietly(around, copy);
+    }
+  }
+
+  /**
+   * Ends the move at shutdown, and leaves an empty copy, from which the next startup learns the
+   * target. Kafka would trust the half-copied segments after a clean shutdown.
+   */
+  void suspend() {
+    end();
+    if (isCancelled || log.isClosed() || around.disk().exists(copy)) {
+      return;
+    }
+    try {
+      around.disk().createDirectories(copy);
+      new PartitionMetadata(around.disk(), copy).write(log.topicId());
+      around.disk().syncDirectory(target.path());
+    } catch (IOException e) {
+      tell("will not be moved to " + target.path() + " after the restart: " + e.getMessage());
       DeletedFolder.removeQuietly(around, copy);
     }
   }

@@ -62,9 +62,9 @@ final class LogMoves implements Closeable {
     return running.stream().filter(move -> !move.isCancelled()).map(LogMove::progress).toList();
   }
 
-  /** Ends all moves and deletes their copies. Background work must have stopped. */
+  /** Leaves all moves to the next startup. Background work must have stopped. */
   @Override
   public void close() {
-    running.forEach(LogMove::end);
+    running.forEach(LogMove::suspend);
   }
 }

@@ -32,6 +32,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -483,6 +484,16 @@ public final class LogStore implements Closeable {
   /** Reports the compaction state of logs and compacts them on request. */
   public Compactor compactor() {
     return compactor;
+  }
+
+  /**
+   * Passes each move that the last shutdown or crash interrupted, with its target, to an action.
+   */
+  @Internal
+  public void forEachInterruptedMove(BiConsumer<TopicPartition, Path> action) {
+    for (DataDirectory target : online()) {
+      target.interruptedMoves.forEach(partition -> action.accept(partition, target.path()));
+    }
   }
 
   /** The moves in progress. */
