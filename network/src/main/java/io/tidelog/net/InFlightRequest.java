@@ -289,7 +289,7 @@ final class InFlightRequest implements Responder, Runnable {
   /** Null if the request has no error response (acks=0), or if building one fails. */
   private ApiMessage errorResponse(Throwable error) {
     try {
-      AbstractResponse response = request.body().getErrorResponse(error);
+      AbstractResponse response = request.errorResponse(error);
       return response == null ? null : response.data();
     } catch (RuntimeException e) {
       RequestFaults.failed(request, "has an error response that cannot be built", e);

@@ -5,6 +5,8 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.DeleteTopicsRequest;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
@@ -62,6 +64,12 @@ public final class Request implements AuthorizableRequestContext {
 
   public AbstractRequest body() {
     return body;
+  }
+
+  /** The response that fails the whole request; null if it has none, as with acks=0. */
+  public AbstractResponse errorResponse(Throwable error) {
+    return (body() instanceof DeleteTopicsRequest delete ? DeletionNames.addTo(delete) : body())
+        .getErrorResponse(error);
   }
 
   /** The body as its own type, for example {@code body(ProduceRequest.class)}. */

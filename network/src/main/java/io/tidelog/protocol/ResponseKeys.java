@@ -46,7 +46,7 @@ final class ResponseKeys {
       check(describe.topics(), topic -> topic.name());
     } else if (request instanceof DeleteTopicsRequestData delete) {
       check(delete.topicNames(), name -> name);
-      check(delete.topics(), topic -> topic.name());
+      check(delete.topics(), topic -> DeletionNames.of(delete, topic.name(), topic.topicId()));
     } else if (request instanceof DeleteGroupsRequestData delete) {
       check(delete.groupsNames(), name -> name);
     } else if (request instanceof DeleteRecordsRequestData delete) {

@@ -5,6 +5,7 @@ import io.tidelog.config.FeatureSpecs;
 import io.tidelog.config.InternalTopic;
 import io.tidelog.handler.common.ApiErrors;
 import io.tidelog.handler.common.Unique;
+import io.tidelog.protocol.DeletionNames;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
@@ -99,6 +100,8 @@ record DeleteTopicsHandler(MetadataCache cache, TopicWriter writer, AccessContro
     for (DeleteTopicState state : unique.parts().keySet()) {
       results.add(mayDeleteAll ? find(state) : authorized(request, state, find(state)));
     }
+    results.forEach(
+        result -> result.setName(DeletionNames.of(requested, result.name(), result.topicId())));
     return markSecondNames(results);
   }
 

@@ -135,7 +135,7 @@ final class EnvelopeHandler implements RequestHandler {
         error = Errors.UNKNOWN_SERVER_ERROR.exception();
       }
       try {
-        complete(inner.body().getErrorResponse(error));
+        complete(inner.errorResponse(error));
       } catch (RuntimeException unbuildable) {
         outer.fail(unbuildable);
       }
