@@ -96,17 +96,17 @@ final class MeteredRequest implements Responder, RequestQuota {
     }
   }
 
-  /** A Fetch over its byte quota is still read, because the debt may be another consumer's. */
+  /** A fetch over its byte quota is still read, because the debt may be another consumer's. */
   private void admitFetch() {
     throttleMs = Math.max(usage == null ? 0 : usage.throttleMs(), timeThrottleMs());
+    if (usage != null && throttleMs > 0 && timeThrottleMs() == 0) {
+      isOverByteRate = true;
+      throttleMs = 0;
+    }
     if (usage != null && request.apiKey() == ApiKeys.SHARE_FETCH) {
       ShareFetchRequestData fetch = (ShareFetchRequestData) request.body().data();
       fetch.setMaxBytes((int) Math.min(fetch.maxBytes(), usage.allowance()));
     } else if (usage != null) {
-      if (throttleMs > 0 && timeThrottleMs() == 0) {
-        isOverByteRate = true;
-        throttleMs = 0;
-      }
       FetchRequestData fetch = request.body(FetchRequest.class).data();
       int allowedBytes = (int) usage.allowance();
       if (allowedBytes < fetch.maxBytes()) {
@@ -240,7 +240,7 @@ final class MeteredRequest implements Responder, RequestQuota {
   /** Null if the request has no error response, or if building one fails. */
   private ApiMessage errorBody(Throwable error) {
     try {
-      AbstractResponse response = request.body().getErrorResponse(error);
+      AbstractResponse response = request.errorResponse(error);
       return response == null ? null : response.data();
     } catch (RuntimeException unbuildable) {
       return null; // The connection meets the same error and logs it.

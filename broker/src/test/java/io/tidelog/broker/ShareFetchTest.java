@@ -476,6 +476,23 @@ class ShareFetchTest {
   }
 
   @Test
+  void a_member_without_a_backlog_gets_new_records_while_its_quota_is_in_debt() throws Exception {
+    ClientQuotaEntity entity = new ClientQuotaEntity(Map.of(ClientQuotaEntity.CLIENT_ID, group));
+    var rate = new ClientQuotaAlteration.Op("consumer_byte_rate", 2000.0);
+    admin.alterClientQuotas(List.of(new ClientQuotaAlteration(entity, List.of(rate)))).all().get();
+    client.produce(topic, 0, Batches.sized(1, 500_000));
+    assertThat(acquired(member(broker.connect().as(group)).fetch())).containsExactly("0-0#1");
+
+    ShareMember current = member(broker.connect().as(group));
+    current.send();
+    produce("later");
+
+    ShareFetchResponseData response = current.receive();
+    assertThat(response.throttleTimeMs()).isZero();
+    assertThat(acquired(first(response))).containsExactly("1-1#1");
+  }
+
+  @Test
   void sessions_and_their_partitions_have_limits() throws IOException {
     assertThat(openUntilRejected(broker.connect())).as("on one connection").isEqualTo(100);
     assertThat(openUntilRejected(broker.connect())).as("in all").isEqualTo(MAX_SESSIONS - 100);

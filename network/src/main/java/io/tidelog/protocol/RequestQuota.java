@@ -8,12 +8,12 @@ public interface RequestQuota {
   boolean rejectsFetch();
 
   /**
-   * Whether this Fetch found its byte quota used up, so that {@link #admitsFetched} may reject it.
+   * Whether this fetch found its byte quota used up, so that {@link #admitsFetched} may reject it.
    */
   boolean isOverByteRate();
 
   /**
-   * Whether a Fetch may return what it has read. Otherwise it must get an empty response.
+   * Whether a fetch may return what it has found. Otherwise it must get an empty response.
    *
    * @param sizeBytes about the size of the response
    * @param hasMore whether it leaves records to the next fetch

@@ -3,6 +3,7 @@ package io.tidelog.handler.share;
 import io.tidelog.handler.common.LogErrors;
 import io.tidelog.handler.common.PartitionLookup;
 import io.tidelog.protocol.EventLoop;
+import io.tidelog.protocol.RequestQuota;
 import io.tidelog.protocol.Responder;
 import io.tidelog.protocol.SliceRecords;
 import io.tidelog.share.Demand;
@@ -36,6 +37,9 @@ final class ShareFetch implements SharePartition.Waiter {
 
   /** Further partitions have their turn in later requests. */
   private static final int MAX_PARTITIONS_WITH_RECORDS = 256;
+
+  /** About the size of the fixed fields of a response. */
+  private static final int HEADER_BYTES = 100;
 
   /** What all fetches of a broker share. */
   static final class Purgatory {
@@ -157,7 +161,7 @@ final class ShareFetch implements SharePartition.Waiter {
       needsMoreBytes = !isExpired && !hasMinBytes();
     }
     boolean hasReadDisk = diskReads != null && diskReads.isDone();
-    if (!needsMoreBytes && session.isOpen()) {
+    if (!needsMoreBytes && session.isOpen() && (records > 0 || tryAdmit())) {
       acquire();
     }
     boolean isComplete = isExpired || mustRespond || results.size() == targets.size();
@@ -197,8 +201,32 @@ final class ShareFetch implements SharePartition.Waiter {
         || partitionsWithRecords == MAX_PARTITIONS_WITH_RECORDS;
   }
 
+  /**
+   * During a debt, the quota admits only a member that has no backlog. It is asked before records
+   * are acquired, because their locks would run while the connection is muted.
+   */
+  private boolean tryAdmit() {
+    RequestQuota quota = call.request().quota();
+    if (quota == null || !quota.isOverByteRate()) {
+      return true;
+    }
+    long readable = readableBytes(maxBytes);
+    if (readable == 0 && !isExpired) {
+      return false;
+    }
+    boolean isAdmitted = quota.admitsFetched(readable + HEADER_BYTES, readable >= maxBytes);
+    mustRespond |= !isAdmitted;
+    return isAdmitted;
+  }
+
   private boolean hasMinBytes() {
-    long missing = Math.min(data.minBytes(), maxBytes);
+    int minBytes = Math.min(data.minBytes(), maxBytes);
+    return readableBytes(minBytes) >= minBytes;
+  }
+
+  /** Stops counting when it has found enough. */
+  private long readableBytes(int enough) {
+    long missing = enough;
     for (int i = 0; i < targets.size() && missing > 0; i++) {
       Target target = targets.get(i);
       PartitionLookup found = open(target);
@@ -209,7 +237,7 @@ final class ShareFetch implements SharePartition.Waiter {
         fail(target, found, e);
       }
     }
-    return missing <= 0;
+    return enough - missing;
   }
 
   private void acquire() {
