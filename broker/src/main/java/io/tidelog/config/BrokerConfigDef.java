@@ -1396,6 +1396,12 @@ public final class BrokerConfigDef {
         1,
         "The controller fences a broker after this time without a heartbeat.");
     inCluster(
+        "tidelog.disk.hang.timeout.ms",
+        INT,
+        "10000",
+        0,
+        "A broker whose disk completes no write for this long hands over the partitions that other in-sync replicas can serve. 0 turns the hand-over off.");
+    inCluster(
         "controlled.shutdown.enable",
         BOOLEAN,
         "true",

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
@@ -14,6 +15,7 @@ import org.apache.kafka.common.message.AlterPartitionRequestData;
 import org.apache.kafka.common.message.AlterPartitionResponseData;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.server.common.TopicIdPartition;
 
 /**
  * The control plane of a broker whose controller is a KRaft quorum. Futures complete on a network
@@ -45,6 +47,11 @@ public interface ClusterControl extends ControlPlane {
   /** How long this node's copy of the metadata log has been waiting for its disk, by directory. */
   default Map<Path, Long> pendingSyncsMs() {
     return Map.of();
+  }
+
+  /** The replicas that must not fetch, because this broker has left their ISR for a hung disk. */
+  default Set<TopicIdPartition> handedOver() {
+    return Set.of();
   }
 
   /** The level of kraft.version, which is not in the metadata image. */

@@ -30,12 +30,12 @@ public record LeaderReplica(
 
   @Override
   public boolean isStillLeader() {
-    return log.replica().ledEpoch() == state.leaderEpoch && !log.isHeld();
+    return log.replica().ledEpoch() == state.leaderEpoch && !log.isHeld() && !isDeposed();
   }
 
   @Override
   public boolean hasStayedLeader() {
-    return log.replica().leadsSince(state.leaderEpoch) && !log.isHeld();
+    return log.replica().leadsSince(state.leaderEpoch) && !log.isHeld() && !isDeposed();
   }
 
   @Override
@@ -44,13 +44,20 @@ public record LeaderReplica(
   }
 
   @Override
-  public boolean mayBeDeposed() {
-    return state.replicas.length > 1 && leader.mayMissElection();
+  public boolean isDeposed() {
+    return leader.isDeposed();
+  }
+
+  /** The role is checked last, because the broker stops doubting it only after it has changed. */
+  @Override
+  public boolean tryAcknowledge(long lastOffset) {
+    return state.replicas.length == 1
+        || (leader.tryAcknowledge(lastOffset + 1) && hasStayedLeader());
   }
 
   @Override
   public boolean isFenced() {
-    return log.replica().ledEpoch() != state.leaderEpoch || log.isClosed();
+    return log.replica().ledEpoch() != state.leaderEpoch || log.isClosed() || isDeposed();
   }
 
   @Override
@@ -87,6 +94,9 @@ public record LeaderReplica(
   @Override
   public Errors commitResult(long lastOffset) {
     Errors result = Partition.super.commitResult(lastOffset);
+    if (result == Errors.REQUEST_TIMED_OUT && isDeposed()) {
+      return Errors.NOT_LEADER_OR_FOLLOWER;
+    }
     // The leader of an earlier epoch does not know the ISR.
     return result == Errors.NONE && leader.isUnderMinIsr() && !isFenced()
         ? Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND

@@ -236,9 +236,17 @@ public sealed interface Partition
     return false;
   }
 
-  /** Whether another broker may lead by now, although this one's metadata does not say so. */
-  default boolean mayBeDeposed() {
+  /** Whether another broker is known to lead, although this one's metadata does not say so. */
+  default boolean isDeposed() {
     return false;
+  }
+
+  /**
+   * Whether an append may be acknowledged before its commit. It may not while another broker could
+   * lead without this one knowing. The listeners are called when it is time to ask again.
+   */
+  default boolean tryAcknowledge(long lastOffset) {
+    return true;
   }
 
   /**

@@ -108,8 +108,11 @@ final class Roles implements LeaderHost {
           return new ElectedReplica(
               index, state, log, new AtomicBoolean(), isForced(old, state), cache.remote());
         }
-        return new LeaderReplica(
-            index, state, log, Leader.begin(log, nodeId, state, minIsr, this), cache.remote());
+        Leader leader =
+            old instanceof LeaderReplica led && led.log() == log
+                ? led.leader().beginNext(nodeId, state, minIsr)
+                : Leader.begin(log, nodeId, state, minIsr, this);
+        return new LeaderReplica(index, state, log, leader, cache.remote());
       }
       // One fetch would bring a closed log back into the ISR, where it would hold up every produce.
       if (state.leader >= 0 && !log.isClosed()) {

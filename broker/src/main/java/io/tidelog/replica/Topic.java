@@ -51,4 +51,12 @@ public record Topic(String name, Uuid id, List<Partition> partitions, TopicTraff
   public boolean isInternal() {
     return org.apache.kafka.common.internals.Topic.isInternal(name);
   }
+
+  /**
+   * Whether this broker knows that it would wrongly name itself as a leader. A client keeps asking
+   * the broker that it is connected to, so only a closed connection sends it to another one.
+   */
+  public boolean hasDeposedLeader() {
+    return partitions().stream().anyMatch(Partition::isDeposed);
+  }
 }

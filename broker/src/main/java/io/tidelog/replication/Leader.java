@@ -24,6 +24,7 @@ public final class Leader {
 
   private final PartitionLog log;
   private final LeaderHost host;
+  private final EarlyAcks acks;
   private final int leaderEpoch;
   private final long epochStartOffset;
 
@@ -40,8 +41,10 @@ public final class Leader {
 
   private volatile boolean isUnderMinIsr;
   private volatile boolean isClosed;
+  private volatile boolean isDeposed;
 
-  private Leader(PartitionLog log, LeaderRules.Start start, LeaderRules rules) {
+  private Leader(PartitionLog log, LeaderRules.Start start, LeaderRules rules, EarlyAcks acks) {
+    this.acks = acks;
     this.log = log;
     this.host = start.host();
     this.leaderEpoch = start.state().leaderEpoch;
@@ -59,10 +62,25 @@ public final class Leader {
    */
   public static Leader begin(
       PartitionLog log, int nodeId, PartitionRegistration state, int minIsr, LeaderHost host) {
+    return begin(log, nodeId, state, minIsr, host, new EarlyAcks(host));
+  }
+
+  /** Like {@link #begin}, for a broker that stays the leader. */
+  public Leader beginNext(int nodeId, PartitionRegistration state, int minIsr) {
+    return begin(log, nodeId, state, minIsr, host, acks);
+  }
+
+  private static Leader begin(
+      PartitionLog log,
+      int nodeId,
+      PartitionRegistration state,
+      int minIsr,
+      LeaderHost host,
+      EarlyAcks acks) {
     long startOffset = log.replica().becomeLeader(state.leaderEpoch);
     LeaderRules.Start start =
         new LeaderRules.Start(nodeId, state, minIsr, startOffset, log.view().highWatermark(), host);
-    Leader leader = new Leader(log, start, new LeaderRules(start));
+    Leader leader = new Leader(log, start, new LeaderRules(start), acks);
     log.addListener(leader.listener);
     leader.advance();
     return leader;
@@ -147,6 +165,9 @@ public final class Leader {
       rules.onTick(log.view().end());
     }
     advance();
+    if (acks.takeWaiters() || isDeposed) {
+      log.notifyListeners(); // These waits can end without a change of the log.
+    }
   }
 
   private void onLogChange() {
@@ -209,9 +230,23 @@ public final class Leader {
     advance();
   }
 
-  /** Whether an election could have happened without this node hearing of it. */
-  public boolean mayMissElection() {
-    return host.isMetadataStalled();
+  /** See {@link EarlyAcks#tryAcknowledge}. */
+  public boolean tryAcknowledge(long endOffset) {
+    return acks.tryAcknowledge(endOffset);
+  }
+
+  /** Whether a member of the ISR may lack a record that this broker has acknowledged. */
+  public boolean hasUncommittedAcks() {
+    return acks.endOffset() > log.view().highWatermark();
+  }
+
+  /** The controller has reported a successor. Unlike {@link #close}, this waits for no lock. */
+  public void depose() {
+    isDeposed = true;
+  }
+
+  public boolean isDeposed() {
+    return isDeposed;
   }
 
   /** Whether the controller is about to elect another member of the ISR. */

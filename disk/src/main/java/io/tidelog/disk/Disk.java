@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 
 /**
  * The file system operations that a log needs. What is written or renamed is durable only after the
@@ -124,6 +125,15 @@ public interface Disk {
   @Internal
   default boolean isCached(Path file, long position, int sizeBytes) {
     return false;
+  }
+
+  /**
+   * Counts the writes that a directory's device is known to have completed, for any process. The
+   * count stays at 0 if the system does not report them. Reading it does not wait for the device.
+   */
+  @Internal
+  default LongSupplier completedWrites(Path directory) {
+    return () -> 0;
   }
 
   /** Bytes that may still be written on the file system that holds this path. */

@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 
 /** Forwards every call to another disk. */
 @Internal
@@ -125,6 +126,12 @@ public abstract class ForwardingDisk implements Disk {
   @Override
   public void beforeScan(Path file) {
     disk.beforeScan(file);
+  }
+
+  @Internal
+  @Override
+  public LongSupplier completedWrites(Path directory) {
+    return disk.completedWrites(directory);
   }
 
   @Override

@@ -20,6 +20,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
@@ -243,6 +244,12 @@ public final class NioDisk implements Disk {
   @Override
   public boolean isCached(Path file, long position, int sizeBytes) {
     return PageCache.holds(file, position, sizeBytes);
+  }
+
+  @Internal
+  @Override
+  public LongSupplier completedWrites(Path directory) {
+    return DeviceCounters.completedWrites(directory);
   }
 
   @Override

@@ -26,6 +26,7 @@ public final class DirectoryHealth {
   private final Map<Path, String> failures;
   private final Set<Path> probed = ConcurrentHashMap.newKeySet();
   private final List<Consumer<Path>> listeners = new CopyOnWriteArrayList<>();
+  private final PendingWrites pendingWrites = new PendingWrites();
   private volatile boolean isWatching;
 
   /**
@@ -51,6 +52,10 @@ public final class DirectoryHealth {
   public void addListener(Consumer<Path> listener) {
     listeners.add(listener);
     directories.stream().filter(this::isOffline).forEach(listener);
+  }
+
+  public PendingWrites pendingWrites() {
+    return pendingWrites;
   }
 
   /** All configured directories, in their order. */

@@ -37,6 +37,15 @@ public final class DirectoryProbe {
     }
   }
 
+  /** Returns when the disk has completed or failed a write and a sync. */
+  public static void awaitResponse(Disk disk, Path directory) {
+    try {
+      write(disk, directory.resolve(FILE_NAME + "-stall")); // The other probe may run meanwhile.
+    } catch (IOException alsoAResponse) {
+      // Failed writes of the logs decide whether the directory is offline.
+    }
+  }
+
   static void write(Disk disk, Path probe) throws IOException {
     if (disk.exists(probe)) {
       disk.delete(probe);

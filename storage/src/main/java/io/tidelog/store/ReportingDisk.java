@@ -11,8 +11,9 @@ import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicInteger;
 
-/** Reports the writes that fail to {@link DirectoryHealth}. */
+/** Reports the writes that are pending or fail to {@link DirectoryHealth}. */
 final class ReportingDisk extends ForwardingDisk {
   private final DirectoryHealth health;
 
@@ -30,57 +31,75 @@ final class ReportingDisk extends ForwardingDisk {
 
   @Override
   public void createDirectories(Path directory) throws IOException {
+    AtomicInteger pending = health.pendingWrites().begin();
     try {
       super.createDirectories(directory);
     } catch (IOException e) {
       throw reported(directory, e);
+    } finally {
+      pending.decrementAndGet();
     }
   }
 
   @Override
   public DiskFile create(Path file) throws IOException {
+    AtomicInteger pending = health.pendingWrites().begin();
     try {
       return new ReportingFile(super.create(file));
     } catch (IOException e) {
       throw reported(file, e);
+    } finally {
+      pending.decrementAndGet();
     }
   }
 
   @Override
   public DiskFile open(Path file) throws IOException {
+    AtomicInteger pending = health.pendingWrites().begin();
     try {
       return new ReportingFile(super.open(file));
     } catch (IOException e) {
       throw reported(file, e);
+    } finally {
+      pending.decrementAndGet();
     }
   }
 
   @Override
   public void rename(Path from, Path to) throws IOException {
+    AtomicInteger pending = health.pendingWrites().begin();
     try {
       super.rename(from, to);
     } catch (IOException e) {
       throw reported(from, e);
+    } finally {
+      pending.decrementAndGet();
     }
   }
 
   @Override
   public void delete(Path path) throws IOException {
+    AtomicInteger pending = health.pendingWrites().begin();
     try {
       super.delete(path);
     } catch (NoSuchFileException | DirectoryNotEmptyException ordinary) {
       throw ordinary;
     } catch (IOException e) {
       throw reported(path, e);
+    } finally {
+      pending.decrementAndGet();
     }
   }
 
   @Override
   public void syncDirectory(Path directory) throws IOException {
+    AtomicInteger pending = health.pendingWrites().begin();
     try {
       super.syncDirectory(directory);
     } catch (IOException e) {
       throw reported(directory, e);
+    } finally {
+      pending.decrementAndGet();
     }
   }
 
@@ -91,37 +110,49 @@ final class ReportingDisk extends ForwardingDisk {
 
     @Override
     public void write(ByteBuffer source, long position) throws IOException {
+      AtomicInteger pending = health.pendingWrites().begin();
       try {
         super.write(source, position);
       } catch (IOException e) {
         throw reported(path(), e);
+      } finally {
+        pending.decrementAndGet();
       }
     }
 
     @Override
     public void write(ByteBuffer[] sources, long position) throws IOException {
+      AtomicInteger pending = health.pendingWrites().begin();
       try {
         super.write(sources, position);
       } catch (IOException e) {
         throw reported(path(), e);
+      } finally {
+        pending.decrementAndGet();
       }
     }
 
     @Override
     public void truncate(long sizeBytes) throws IOException {
+      AtomicInteger pending = health.pendingWrites().begin();
       try {
         super.truncate(sizeBytes);
       } catch (IOException e) {
         throw reported(path(), e);
+      } finally {
+        pending.decrementAndGet();
       }
     }
 
     @Override
     public void sync() throws IOException {
+      AtomicInteger pending = health.pendingWrites().begin();
       try {
         super.sync();
       } catch (IOException e) {
         throw reported(path(), e);
+      } finally {
+        pending.decrementAndGet();
       }
     }
   }

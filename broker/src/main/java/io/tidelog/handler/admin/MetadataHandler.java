@@ -66,6 +66,10 @@ final class MetadataHandler implements RequestHandler {
   public void handle(Request request, Responder responder) {
     MetadataRequest metadata = request.body(MetadataRequest.class);
     List<CompletableFuture<MetadataResponseTopic>> topics = findTopics(request, metadata);
+    if (isCluster && topics.stream().anyMatch(this::hasDeposedLeader)) {
+      responder.closeConnection();
+      return;
+    }
     responder.completeWhenDone(
         CompletableFuture.allOf(topics.toArray(CompletableFuture[]::new)),
         done -> response(request, metadata, topics));
@@ -92,6 +96,11 @@ final class MetadataHandler implements RequestHandler {
       topics.add(byName(request, name, metadata.allowAutoTopicCreation(), isBusy));
     }
     return topics;
+  }
+
+  private boolean hasDeposedLeader(CompletableFuture<MetadataResponseTopic> found) {
+    return found.isDone()
+        && cache.find(found.join().topicId()).filter(Topic::hasDeposedLeader).isPresent();
   }
 
   private static void checkTopics(MetadataRequest metadata) {

@@ -41,7 +41,7 @@ public record PartitionLookup(
       return Errors.UNKNOWN_TOPIC_OR_PARTITION;
     }
     if (partition.isLeader()) {
-      return Errors.NONE;
+      return partition.isDeposed() ? Errors.NOT_LEADER_OR_FOLLOWER : Errors.NONE;
     }
     // The elected leader has no role if its log has failed or could not be created.
     return partition.state().leader == cache.node().nodeId() && !partition.isBecomingLeader()
@@ -59,7 +59,8 @@ public record PartitionLookup(
   private boolean isOnFollower() {
     return error == Errors.NOT_LEADER_OR_FOLLOWER
         && partition.isLocal()
-        && !partition.isBecomingLeader();
+        && !partition.isBecomingLeader()
+        && !partition.isDeposed();
   }
 
   public boolean isUsable() {

@@ -1,5 +1,8 @@
 package io.tidelog.handler.group;
 
+import static org.apache.kafka.common.internals.Topic.GROUP_METADATA_TOPIC_NAME;
+import static org.apache.kafka.common.internals.Topic.TRANSACTION_STATE_TOPIC_NAME;
+
 import io.tidelog.coordinator.LazyCoordinator;
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.coordinator.txn.Transactions;
@@ -41,6 +44,8 @@ final class FindCoordinatorHandler implements RequestHandler {
   private static final int FIRST_VERSION_WITH_KEYS = 4;
   private static final int FIRST_VERSION_WITH_SHARE = 6;
   private static final int NO_NODE = -1;
+  private static final List<String> STATE_TOPICS =
+      List.of(GROUP_METADATA_TOPIC_NAME, TRANSACTION_STATE_TOPIC_NAME);
 
   private final Groups groups;
   private final Transactions transactions;
@@ -85,6 +90,13 @@ final class FindCoordinatorHandler implements RequestHandler {
     if (rejected.keySet().containsAll(keys)) {
       // A client without permission must not cause the creation of the coordinator's topic.
       responder.complete(response(request, rejected::get));
+      return;
+    }
+    if (isInCluster
+        && STATE_TOPICS.stream()
+            .flatMap(name -> cache.find(name).stream())
+            .anyMatch(Topic::hasDeposedLeader)) {
+      responder.closeConnection();
       return;
     }
     responder.completeWhenDone(

@@ -61,8 +61,16 @@ final class PartitionAppend implements Pipeline {
   /** Not null from the moment that the batch may be appended until its result is collected. */
   private Offer offer;
 
-  /** Whether the response waits for the high watermark. */
-  private boolean needsCommit;
+  /** What a response without an error says about the batch. */
+  private enum Promise {
+    NOTHING,
+    /** A broker that doubts its leadership waits for the commit, or for the end of the doubt. */
+    ON_LEADER,
+    /** Only this needs min.insync.replicas. */
+    COMMITTED
+  }
+
+  private Promise promise = Promise.NOTHING;
 
   /** The last offset of the appended batch, if the response waits for its commit. */
   private long awaitedOffset = NOT_AWAITED;
@@ -109,8 +117,8 @@ final class PartitionAppend implements Pipeline {
     }
     try {
       checkRequest(acks, version);
-      needsCommit = needsCommit(acks);
-      if (needsCommit) {
+      promise = promiseOf(acks);
+      if (promise == Promise.COMMITTED) {
         partition().requireMinIsr();
       }
       if (batch.isTransactional()) {
@@ -175,15 +183,14 @@ final class PartitionAppend implements Pipeline {
     }
   }
 
-  /**
-   * With fsync, acks=1 also promises that the batch survives a power loss and an election. A leader
-   * that may be deposed learns from its followers that it still leads.
-   */
-  private boolean needsCommit(short acks) {
-    return acks == -1
-        || (acks == 1
-            && (partition().settings().durability() == Durability.FSYNC
-                || partition().mayBeDeposed()));
+  /** With fsync, acks=1 also promises that the batch survives a power loss and an election. */
+  private Promise promiseOf(short acks) {
+    if (acks == 0) {
+      return Promise.NOTHING;
+    }
+    return acks == -1 || partition().settings().durability() == Durability.FSYNC
+        ? Promise.COMMITTED
+        : Promise.ON_LEADER;
   }
 
   private void createOffer(TransactionGuard verifiedGuard) {
@@ -236,7 +243,7 @@ final class PartitionAppend implements Pipeline {
     try {
       Appended appended = offer.outcome();
       long lastOffset = appended.lastOffset();
-      awaitedOffset = needsCommit ? lastOffset : NOT_AWAITED;
+      awaitedOffset = resultAt(lastOffset) == Errors.NONE ? NOT_AWAITED : lastOffset;
       response
           .setBaseOffset(appended.baseOffset())
           .setLogAppendTimeMs(appended.logAppendTimeMs())
@@ -251,16 +258,27 @@ final class PartitionAppend implements Pipeline {
 
   /** Whether the response must still wait for the high watermark. Any thread may ask. */
   boolean awaitsCommit() {
-    return awaitedOffset != NOT_AWAITED
-        && partition().commitResult(awaitedOffset) == Errors.REQUEST_TIMED_OUT;
+    return awaitedOffset != NOT_AWAITED && resultAt(awaitedOffset) == Errors.REQUEST_TIMED_OUT;
   }
 
-  /** Ends the wait: the response gets an error unless the batch is committed. */
+  /** REQUEST_TIMED_OUT while the promise may still be kept. */
+  private Errors resultAt(long lastOffset) {
+    if (promise == Promise.COMMITTED) {
+      return partition().commitResult(lastOffset);
+    }
+    if (promise == Promise.NOTHING || partition().tryAcknowledge(lastOffset)) {
+      return Errors.NONE;
+    }
+    Errors result = partition().commitResult(lastOffset);
+    return result == Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND ? Errors.NONE : result;
+  }
+
+  /** Ends the wait: the response gets an error unless its promise is kept. */
   void collectCommit() {
     if (awaitedOffset == NOT_AWAITED) {
       return;
     }
-    Errors error = partition().commitResult(awaitedOffset);
+    Errors error = resultAt(awaitedOffset);
     if (error != Errors.NONE) {
       response.setErrorCode(
           (error == Errors.KAFKA_STORAGE_ERROR ? errors.ofClosedLog(found) : error).code());

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.Future;
+import java.util.function.Consumer;
 import org.apache.kafka.common.Endpoint;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
@@ -56,6 +57,9 @@ final class BrokerLifecycle {
   private volatile boolean wantsUnfence;
   private volatile boolean wantsShutdown;
   private volatile long lastResponseMs;
+
+  /** Empty until the logs are open. */
+  private volatile Optional<DiskHandOver> disks = Optional.empty();
 
   /** Completes when the cordoned directories differ from those of the last heartbeat. */
   private volatile CompletableFuture<?> cordonChange = new CompletableFuture<>();
@@ -134,6 +138,19 @@ final class BrokerLifecycle {
     return error;
   }
 
+  void reportDisksWith(DiskHandOver handOver) {
+    disks = Optional.of(handOver);
+    handOver.start();
+  }
+
+  Optional<DiskHandOver> disks() {
+    return disks;
+  }
+
+  private boolean staysOut() {
+    return disks.filter(DiskHandOver::staysOut).isPresent();
+  }
+
   /** -1 before the registration. */
   long epoch() {
     return epoch;
@@ -158,6 +175,9 @@ final class BrokerLifecycle {
     }
     if (silenceMs() > sessionMs) {
       return Optional.of("The broker cannot reach the controller quorum.");
+    }
+    if (isFenced && staysOut()) {
+      return Optional.of("The broker has handed over its partitions, because a disk has hung.");
     }
     return isFenced ? Optional.of("The controller has fenced the broker.") : Optional.empty();
   }
@@ -228,12 +248,14 @@ final class BrokerLifecycle {
     cordonChange.cancel(false);
     cordonChange = feed.when(later -> !cordonedIn(later).equals(cordonedIds));
     CompletableFuture<?> unused = cordonChange.thenRun(this::hurry);
+    Optional<Consumer<BrokerHeartbeatResponseData>> report =
+        disks.map(handOver -> handOver.reportIn(request, !missesHeartbeats()));
     channel
         .send(new BrokerHeartbeatRequest.Builder(request), Math.max(ATTEMPT_MS, sessionMs / 2))
         .whenComplete(
             (response, failure) -> {
               if (failure == null) {
-                responded(((BrokerHeartbeatResponse) response).data());
+                responded(((BrokerHeartbeatResponse) response).data(), report);
               } else {
                 failed(failure.getMessage());
               }
@@ -245,7 +267,9 @@ final class BrokerLifecycle {
     return cordoned.among(ids.keySet(), image).stream().map(ids::get).toList();
   }
 
-  private synchronized void responded(BrokerHeartbeatResponseData response) {
+  private synchronized void responded(
+      BrokerHeartbeatResponseData response,
+      Optional<Consumer<BrokerHeartbeatResponseData>> report) {
     Errors error = Errors.forCode(response.errorCode());
     if (error == Errors.STALE_BROKER_EPOCH || error == Errors.BROKER_ID_NOT_REGISTERED) {
       context
@@ -260,11 +284,12 @@ final class BrokerLifecycle {
       failed("The controller responded with " + error + ".");
       return;
     }
+    report.ifPresent(reporter -> reporter.accept(response));
     if (isLost) {
       isLost = false;
       LOG.info("Broker {} reaches the controller quorum again", context.nodeId());
     }
-    if (response.isFenced() && !isFenced && !wantsShutdown) {
+    if (response.isFenced() && !isFenced && !wantsShutdown && !staysOut()) {
       LOG.warn("The controller has fenced broker {}", context.nodeId());
     }
     lastResponseMs = nowMs();
@@ -277,7 +302,8 @@ final class BrokerLifecycle {
     } else if (cordonChange.isDone()) {
       schedule(0);
     } else {
-      schedule(wantsShutdown || (wantsUnfence && isFenced) ? HURRIED_MS : intervalMs);
+      schedule(
+          wantsShutdown || (wantsUnfence && isFenced && !staysOut()) ? HURRIED_MS : intervalMs);
     }
   }
 

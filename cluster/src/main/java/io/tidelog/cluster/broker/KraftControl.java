@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
@@ -52,6 +53,7 @@ import org.apache.kafka.common.resource.ResourcePatternFilter;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.metadata.BrokerRegistration;
+import org.apache.kafka.server.common.TopicIdPartition;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -144,6 +146,8 @@ public final class KraftControl implements ClusterControl {
     feed.publishTo(replicas.orElseThrow()::publish);
     directories = new DirectoryAssignments(new Directories(), node.cache(), store);
     assigned = directories.start();
+    lifecycle.reportDisksWith(
+        new DiskHandOver(context, raft, feed, node.cache(), store.health().pendingWrites()));
     store.health().addListener(this::reportOffline);
   }
 
@@ -281,7 +285,13 @@ public final class KraftControl implements ClusterControl {
 
   @Override
   public boolean isMetadataStalled() {
-    return raft.isStalled();
+    return raft.isStalled() || lifecycle.disks().filter(DiskHandOver::mayMissElection).isPresent();
+  }
+
+  @Override
+  public Set<TopicIdPartition> handedOver() {
+    Optional<DiskHandOver> disks = lifecycle.disks();
+    return disks.isPresent() ? disks.get().handedOver() : Set.of();
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.tidelog.cluster.controller;
 import io.tidelog.cluster.net.NodeContext;
 import java.io.Closeable;
 import java.util.Collections;
+import java.util.List;
 import java.util.Locale;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -10,10 +11,12 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.apache.kafka.common.errors.NotControllerException;
 import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
+import org.apache.kafka.common.message.BrokerHeartbeatResponseData;
 import org.apache.kafka.common.message.BrokerRegistrationRequestData;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
@@ -21,9 +24,9 @@ import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.common.utils.internals.ThreadUtils;
 import org.apache.kafka.controller.ControllerRequestContext;
 import org.apache.kafka.controller.QuorumController;
-import org.apache.kafka.metadata.BrokerHeartbeatReply;
 import org.apache.kafka.metadata.BrokerRegistration;
 import org.apache.kafka.metadata.BrokerRegistrationReply;
+import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,6 +47,7 @@ final class BrokerSessions implements Closeable {
   private final Clock clock;
   private final LongSupplier ownBrokerEpoch;
   private final FailureDetector detector;
+  private final HungBrokers hung;
 
   /** At most one thread for each broker. It drops probes after shutdown. */
   private final ExecutorService probes;
@@ -59,6 +63,9 @@ final class BrokerSessions implements Closeable {
     this.controller = controller;
     this.image = image;
     this.clock = clock;
+    this.hung =
+        new HungBrokers(
+            context.time()::hiResClockMs, context.settings().number("broker.session.timeout.ms"));
     String name = context.settings().text("inter.broker.listener.name");
     PortProbe ports =
         new PortProbe(
@@ -104,9 +111,20 @@ final class BrokerSessions implements Closeable {
     return controller.registerBroker(origin, request);
   }
 
-  CompletableFuture<BrokerHeartbeatReply> heartbeat(
+  CompletableFuture<BrokerHeartbeatResponseData> heartbeat(
       ControllerRequestContext origin, BrokerHeartbeatRequestData request) {
     detector.heard(request.brokerId(), request.brokerEpoch());
+    return hung.heartbeat(request, this::write, decided -> process(origin, decided));
+  }
+
+  private CompletableFuture<?> write(
+      Function<ControllerState, List<ApiMessageAndVersion>> records) {
+    ControllerInternals internals = new ControllerInternals(controller);
+    return internals.write("handOverPartitions", () -> records.apply(internals.state()));
+  }
+
+  private CompletableFuture<BrokerHeartbeatResponseData> process(
+      ControllerRequestContext origin, BrokerHeartbeatRequestData request) {
     return controller
         .processBrokerHeartbeat(origin, request)
         .thenApply(
@@ -114,7 +132,10 @@ final class BrokerSessions implements Closeable {
               if (reply.shouldShutDown()) {
                 endSession(request.brokerId(), request.brokerEpoch());
               }
-              return reply;
+              return new BrokerHeartbeatResponseData()
+                  .setIsCaughtUp(reply.isCaughtUp())
+                  .setIsFenced(reply.isFenced())
+                  .setShouldShutDown(reply.shouldShutDown());
             });
   }
 

@@ -2,7 +2,6 @@ package io.tidelog.cluster.controller;
 
 import io.tidelog.protocol.RequestHandler;
 import java.util.Map;
-import org.apache.kafka.common.message.BrokerHeartbeatResponseData;
 import org.apache.kafka.common.message.BrokerRegistrationResponseData;
 import org.apache.kafka.common.message.ControllerRegistrationResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -30,12 +29,7 @@ final class NodeHandlers {
         (request, responder) ->
             responder.completeWhenDone(
                 sessions.heartbeat(
-                    Contexts.of(request), request.body(BrokerHeartbeatRequest.class).data()),
-                reply ->
-                    new BrokerHeartbeatResponseData()
-                        .setIsCaughtUp(reply.isCaughtUp())
-                        .setIsFenced(reply.isFenced())
-                        .setShouldShutDown(reply.shouldShutDown())),
+                    Contexts.of(request), request.body(BrokerHeartbeatRequest.class).data())),
         ApiKeys.CONTROLLER_REGISTRATION,
         (request, responder) ->
             responder.completeWhenDone(

@@ -4,9 +4,11 @@ import io.tidelog.log.LogTier.RemoteEnd;
 import io.tidelog.log.PartitionLog;
 import java.io.IOException;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.server.common.TopicIdPartition;
 
 /** What a fetcher needs from its broker. Thread-safe. */
 interface FetchHost {
@@ -51,5 +53,10 @@ interface FetchHost {
             new FetchRequestData.ReplicaState()
                 .setReplicaId(nodeId())
                 .setReplicaEpoch(brokerEpoch()));
+  }
+
+  /** The replicas that a fetch would bring back into an ISR that they have left on purpose. */
+  default Set<TopicIdPartition> handedOver() {
+    return Set.of();
   }
 }

@@ -32,6 +32,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.apache.kafka.server.common.TopicIdPartition;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,6 +52,7 @@ public final class Fetcher {
   private static final long REMOTE_CHECK_MS = 50;
   private static final long START_CHECK_MS = 100;
   private static final long POSITION_CHECK_MS = 1000;
+  private static final long RETURN_CHECK_MS = 500;
   private static final long IDLE_MS = 60_000;
   private static final Pause NO_PAUSE = new Pause(0);
 
@@ -177,6 +179,7 @@ public final class Fetcher {
           untilResumeMs(IDLE_MS)); // The session lasts, as no request has to omit them.
     }
     diskSteps.partitions().forEach(session::remove);
+    pauseHandedOver();
     if (nowMs >= checkPositionsAtMs) {
       checkPositions();
     }
@@ -187,6 +190,18 @@ public final class Fetcher {
       leader = host.endpoint(leaderId).orElse(null);
     }
     return leader == null ? failed(new IOException("It has no inter-broker listener")) : fetch();
+  }
+
+  private void pauseHandedOver() {
+    Set<TopicIdPartition> handedOver = host.handedOver();
+    if (!handedOver.isEmpty()) {
+      for (FollowedPartition partition : List.copyOf(session.members())) {
+        if (handedOver.contains(
+            new TopicIdPartition(partition.key.topicId(), partition.key.index()))) {
+          pause(partition, RETURN_CHECK_MS);
+        }
+      }
+    }
   }
 
   private void applyChanges() {

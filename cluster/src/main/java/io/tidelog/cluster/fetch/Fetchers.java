@@ -21,11 +21,13 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.image.ConfigurationsImage;
 import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.server.common.TopicIdPartition;
 
 /**
  * Gives each partition that this broker follows to a fetcher of its leader, and starts and stops
@@ -246,6 +248,11 @@ public final class Fetchers implements ReplicaListener, Closeable {
     @Override
     public long brokerEpoch() {
       return control.brokerEpoch();
+    }
+
+    @Override
+    public Set<TopicIdPartition> handedOver() {
+      return control.handedOver();
     }
 
     @Override
