@@ -16,6 +16,8 @@ final class BrokerProcess implements Scheduler, Platform, Time {
   final Machine machine;
   final EventLoop loop = new Loop();
   long pausedUntilMs;
+ long syncsHangUntilMs;
+ long writesHangUntilMs;
 
   private final Events events;
   private final NodeDisks disks;
@@ -35,6 +37,14 @@ final class BrokerProcess implements Scheduler, Platform, Time {
 
   boolean isAlive() {
     return !hasEnded && !disks.isPowerCut();
+  }
+
+  long waitsUntilMs(Events.Needs needs) {
+    return Math.max(pausedUntilMs, switch (needs) {
+      case NOTHING -> 0;
+      case WRITES -> writesHangUntilMs;
+      case SYNCS -> syncsHangUntilMs;
+    });
   }
 
   void end() {
@@ -71,8 +81,8 @@ final class BrokerProcess implements Scheduler, Platform, Time {
     afterExactly(delayMs + threadDelayMs(), work);
   }
 
-  private void afterExactly(long delayMs, Runnable work) {
-    events.after(
+  private Events.Event afterExactly(long delayMs, Runnable work) {
+ return     events.after(
         this,
         delayMs,
         () -> {
@@ -105,7 +115,7 @@ final class BrokerProcess implements Scheduler, Platform, Time {
       if (isLate) {
         events.count("late sync");
       }
-      afterExactly(events.random.nextInt(isLate ? 1500 : events.percent(20) ? 20 : 3), work);
+      afterExactly(events.random.nextInt(isLate ? 1500 : events.percent(20) ? 20 : 3), work).needs(Events.Needs.SYNCS);
     }
 
     @Override
@@ -141,12 +151,13 @@ final class BrokerProcess implements Scheduler, Platform, Time {
 
   @Override
   public Pool newPool(String name, int threads) {
-    return new SimExecutor(events, this);
+    return new SimExecutor(events, this, Events.Needs.WRITES);
   }
 
   @Override
   public ScheduledExecutorService newTimer(String name) {
-    return new SimExecutor(events, this);
+    boolean sendsHeartbeats = name.equals("tidelog-node-" + machine.id + "-timer");
+ return new SimExecutor(events, this, sendsHeartbeats ? Events.Needs.NOTHING : Events.Needs.WRITES);
   }
 
   @Override

@@ -31,18 +31,27 @@ final class Events {
   private int eventsAtThisTime;
   private Violation violation;
 
+  /** What an event needs of the disks. Any thread may write, unless it is known not to. */
+  enum Needs { NOTHING, WRITES, SYNCS }
+
   /** Work that waits for its time. */
   static final class Event implements Comparable<Event> {
     private final BrokerProcess owner;
     private final long number;
     private long dueMs;
     private Runnable work;
+    private Needs needs = Needs.WRITES;
 
     private Event(BrokerProcess owner, long dueMs, long number, Runnable work) {
       this.owner = owner;
       this.dueMs = dueMs;
       this.number = number;
       this.work = work;
+    }
+
+    Event needs(Needs what) {
+      needs = what;
+      return this;
     }
 
     void cancel() {
@@ -88,8 +97,8 @@ final class Events {
     check(eventsAtThisTime < MAX_EVENTS_AT_ONE_TIME, "Tasks start each other without end");
     clock.advanceMs(next.dueMs - nowMs);
     nowMs = next.dueMs;
-    if (next.owner != null && next.owner.pausedUntilMs > nowMs) {
-      next.dueMs = next.owner.pausedUntilMs;
+    if (next.owner != null && next.owner.waitsUntilMs(next.needs) > nowMs) {
+      next.dueMs = next.owner.waitsUntilMs(next.needs);
       queue.add(next);
       return;
     }

@@ -1,5 +1,7 @@
 package io.tidelog.simulation;
 
+import io.tidelog.cluster.controller.HungBrokers;
+import java.util.function.LongSupplier;
 import java.util.Map;
 import org.apache.kafka.common.protocol.ApiMessage;
 
@@ -15,6 +17,10 @@ interface Flaw {
   /** Whether the controller is Kafka's even while partitions grow. */
   default boolean keepsRemovedReplicasEligible() {
     return false;
+  }
+
+  default HungBrokers hungBrokers(LongSupplier clockMs) {
+    return new HungBrokers(clockMs, Scenario.SESSION_MS);
   }
 
   /** Runs after each event of a broker whose logs are open. */

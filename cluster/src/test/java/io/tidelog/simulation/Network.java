@@ -1,5 +1,6 @@
 package io.tidelog.simulation;
 
+import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
 import io.tidelog.cluster.fetch.SimulatedFetcher;
 import io.tidelog.cluster.net.Connector;
 import io.tidelog.cluster.net.NodeContext;
@@ -119,7 +120,11 @@ final class Network {
     }
 
     private void breakAfter(long delayMs) {
-      events.after(from, delayMs, () -> abandon(disconnected));
+      events.after(from, delayMs, () -> abandon(disconnected)).needs(senderNeeds());
+    }
+
+    private Events.Needs senderNeeds() {
+      return request instanceof BrokerHeartbeatRequestData ? Events.Needs.NOTHING : Events.Needs.WRITES;
     }
 
     void arrive() {
@@ -215,7 +220,7 @@ final class Network {
           () ->
               response.complete(
                   AbstractResponse.parseResponse(
-                      header.apiKey(), new ByteBufferAccessor(body), header.apiVersion())));
+                      header.apiKey(), new ByteBufferAccessor(body), header.apiVersion()))).needs(senderNeeds());
     }
 
     @Override
@@ -294,7 +299,7 @@ final class Network {
     if (from != null && !from.isAlive()) {
       return call;
     }
-    events.after(from, timeoutMs, () -> call.abandon(timedOut));
+    events.after(from, timeoutMs, () -> call.abandon(timedOut)).needs(call.senderNeeds());
     long delayMs;
     if (isCut(from, to)) {
       call.breakAfter(events.random.nextInt(500));
@@ -304,7 +309,7 @@ final class Network {
       call.breakAfter(events.random.nextInt(500));
       delayMs = events.percent(50) ? events.random.nextInt(1500) : NEVER;
     } else {
-      delayMs = latencyMs() + sim.faults.delayOf(call) + sim.flaw.delayMs(request);
+      delayMs = latencyMs() + sim.faults.delayOf(call) + sim.flaw.delayMs(request) + sim.hangs.delayMs(request);
     }
     if (connection != null) {
       delayMs = Math.max(delayMs, connection.lastArrivalMs - events.nowMs());

@@ -1,5 +1,6 @@
 package io.tidelog.simulation;
 
+import java.util.function.LongSupplier;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.disk.DiskLock;
@@ -25,6 +26,9 @@ final class NodeDisks implements Disk {
 
   private final SimDisk[] disks;
   private SimDisk shared;
+
+  /** Rises only while the disks are busy. */
+ long completedWrites;
 
   NodeDisks(Events events) {
     disks = new SimDisk[1 + DATA.size()];
@@ -146,6 +150,9 @@ final class NodeDisks implements Disk {
   public DiskLock lock(Path file) throws IOException {
     return of(file).lock(file);
   }
+
+  @Override
+ public LongSupplier completedWrites(Path directory) { return () -> completedWrites; }
 
   @Override
   public long usableBytes(Path path) throws IOException {

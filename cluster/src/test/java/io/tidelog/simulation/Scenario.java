@@ -1,5 +1,6 @@
 package io.tidelog.simulation;
 
+import java.util.stream.Stream;
 import io.tidelog.broker.BrokerSettings;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -48,6 +49,14 @@ record Scenario(
     GROWTH,
     /** A {@link Tuning}. */
     TUNED,
+    /** {@link Hangs}. */
+    HANGS,
+    /** The controller ignores what heartbeats report about disks, as Kafka and 0.6 do. */
+    OLD_CONTROLLER,
+    /** Broker 1 does not watch its disks, as Kafka and 0.6 do not. */
+    OLD_BROKER,
+    /** One replica is enough to commit. */
+    MIN_ISR_1,
     /** An {@link OrdinaryDay}. The extras below occur only with it. */
     ORDINARY_DAY,
     /** All topics have one replica, including those of the coordinators. */
@@ -203,6 +212,26 @@ record Scenario(
         extras);
   }
 
+  /** Half of these seeds have no fault but the {@link Hangs}, and so allow more checks. */
+  static Scenario hangs(long seed) {
+    SplittableRandom random = new SplittableRandom(~seed);
+    Set<Fault> faults = EnumSet.noneOf(Fault.class);
+    Set<Extra> extras = EnumSet.of(Extra.HANGS);
+    if (seed % 2 == 1) {
+      Stream.of(Fault.LOST_MESSAGES, Fault.LATE_MESSAGES, Fault.LATE_METADATA, Fault.STALLED_FETCHES, Fault.CONTROLLER_OUTAGE, Fault.ISOLATION, Fault.ELECTION, Fault.SHUTDOWN, Fault.KILL)
+        .filter(fault -> random.nextInt(3) == 0).forEach(faults::add);
+    } else if (random.nextInt(3) == 0) {
+      extras.add(Extra.MIN_ISR_1);
+    }
+    if (random.nextInt(3) == 0) {
+      extras.add(Extra.SOLE_REPLICA);
+    }
+    if (random.nextInt(8) == 0) {
+      extras.add(random.nextBoolean() ? Extra.OLD_BROKER : Extra.OLD_CONTROLLER);
+    }
+    return new Scenario(seed, 3, random.nextInt(6) == 0, 4000, false, random.nextInt(8) == 0, -1, 3000, faults, extras);
+  }
+
   boolean isOrdinaryDay() {
     return has(Extra.ORDINARY_DAY);
   }
@@ -263,6 +292,9 @@ record Scenario(
     if (hasTransactions) {
       topics.add(topic(Topic.TRANSACTION_STATE_TOPIC_NAME, 3, 1, compacted));
     }
+    if (has(Extra.MIN_ISR_1)) {
+      topics.forEach(topic -> topic.configs().put("min.insync.replicas", "1"));
+    }
     return topics;
   }
 
@@ -308,6 +340,10 @@ record Scenario(
     values.put("transaction.abort.timed.out.transaction.cleanup.interval.ms", "1000");
     if (has(Extra.TUNED)) {
       values.putAll(Tuning.settings(seed));
+    }
+    if (has(Extra.HANGS)) {
+      values.put("tidelog.disk.hang.timeout.ms", id == 1 && has(Extra.OLD_BROKER) ? "0" : Long.toString(Hangs.TIMEOUT_MS));
+      values.put("replica.lag.time.max.ms", Long.toString(3 * Hangs.TIMEOUT_MS));
     }
     return PARSED.computeIfAbsent(values, BrokerSettings::of);
   }

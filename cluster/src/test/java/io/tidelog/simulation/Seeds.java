@@ -30,6 +30,7 @@ import org.apache.kafka.common.utils.Utils;
  *   <li>{@code sim.seconds}: the time after which no further seed begins;
  *   <li>{@code sim.ordinary}: whether each seed is an {@link OrdinaryDay};
  *   <li>{@code sim.tuned}: whether each seed has a {@link Tuning};
+ *   <li>{@code sim.hangs}: whether each seed is a short one with {@link Hangs};
  *   <li>{@code sim.tiered}: whether each seed has a {@link TierWorkload};
  *   <li>{@code sim.backup}: whether each seed has a {@link BackupWorkload};
  *   <li>{@code sim.without}: faults and extras that no seed has, separated by commas.
@@ -40,6 +41,7 @@ public final class Seeds {
 
   private static final boolean IS_ORDINARY = Boolean.getBoolean("sim.ordinary");
   private static final boolean IS_TUNED = Boolean.getBoolean("sim.tuned");
+  private static final boolean HAS_HANGS = Boolean.getBoolean("sim.hangs");
   private static final int TRACE_LINES = 80;
   private static final int PROGRESS_SEEDS = 500;
 
@@ -100,6 +102,7 @@ public final class Seeds {
 
   /** Every third seed is an ordinary day, and every sixth is tuned. */
   static Scenario scenario(long seed) {
+    if (HAS_HANGS) { return filtered(Scenario.hangs(seed)); }
     if (IS_TUNED || (seed % 6 == 4 && !IS_ORDINARY)) {
       return filtered(Scenario.of(seed).tuned());
     }
@@ -208,7 +211,7 @@ public final class Seeds {
             + (sim.workload instanceof BackupWorkload ? "JAVA_TOOL_OPTIONS=-Dsim.backup=true " : "")
             + (IS_ORDINARY ? "JAVA_TOOL_OPTIONS=-Dsim.ordinary=true " : "")
             + (IS_TUNED ? "JAVA_TOOL_OPTIONS=-Dsim.tuned=true " : "")
-            + "./dev sim 1 "
+            + (sim.scenario.has(Scenario.Extra.HANGS) ? "JAVA_TOOL_OPTIONS=-Dsim.hangs=true " : "") + "./dev sim 1 "
             + sim.scenario.seed());
     return String.join("\n", lines);
   }

@@ -1,5 +1,11 @@
 package io.tidelog.simulation;
 
+import org.apache.kafka.server.common.ApiMessageAndVersion;
+import org.apache.kafka.common.message.BrokerHeartbeatResponseData;
+import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
+import io.tidelog.cluster.controller.HungBrokers;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.errors.ApiException;
 import io.tidelog.cluster.net.RaiseEpochsTag;
 import io.tidelog.cluster.raft.MetadataSource;
 import java.util.ArrayDeque;
@@ -51,6 +57,7 @@ final class SimController {
   private final Simulation sim;
   private final Events events;
   private final SteppedController kafka;
+ private final HungBrokers hung;
   private final List<Source> sources = new ArrayList<>();
   private Change last = new Change(null, MetadataImage.EMPTY);
 
@@ -77,6 +84,7 @@ final class SimController {
           }
         };
     kafka = new SteppedController(Scenario.CLUSTER_ID, time, Scenario.SESSION_MS, this::committed);
+ hung = sim.flaw.hungBrokers(events::nowMs);
   }
 
   void start() {
@@ -111,6 +119,15 @@ final class SimController {
   }
 
   ApiMessage handle(RequestHeaderData header, ApiMessage request) {
+    if (request instanceof BrokerHeartbeatRequestData heartbeat && !sim.scenario.has(Scenario.Extra.OLD_CONTROLLER)) {
+      try {
+        return hung.heartbeat(heartbeat, records -> handOver(heartbeat.brokerId(), records.apply(kafka.state())),
+          decided -> CompletableFuture.completedFuture((BrokerHeartbeatResponseData) kafka.handle(header, decided))).join();
+      } catch (ApiException e) {
+        events.count("report of a disk: " + Errors.forException(e));
+        return new BrokerHeartbeatResponseData().setErrorCode(Errors.forException(e).code());
+      }
+    }
     ApiMessage response = kafka.handle(header, request);
     if (response instanceof AlterPartitionResponseData altered) {
       RaiseEpochsTag.of(request)
@@ -127,6 +144,14 @@ final class SimController {
                               events.count("AlterPartition: " + Errors.forCode(each.errorCode()))));
     }
     return response;
+  }
+
+  private CompletableFuture<?> handOver(int brokerId, List<ApiMessageAndVersion> changes) {
+    changes.forEach(change -> sim.hangs.handsOver(brokerId, (PartitionChangeRecord) change.message()));
+    if (!changes.isEmpty()) {
+      kafka.write(changes.stream().map(ApiMessageAndVersion::message).toList());
+    }
+    return CompletableFuture.completedFuture(null);
   }
 
   void write(List<ApiMessage> records) {

@@ -18,10 +18,12 @@ final class SimExecutor extends AbstractExecutorService
     implements Platform.Pool, ScheduledExecutorService {
   private final Events events;
   private final BrokerProcess process;
+ private final Events.Needs needs;
   private final Queue<Runnable> queue = new ArrayDeque<>();
   private boolean isShutdown;
 
-  SimExecutor(Events events, BrokerProcess process) {
+  SimExecutor(Events events, BrokerProcess process, Events.Needs needs) {
+ this.needs = needs;
     this.events = events;
     this.process = process;
   }
@@ -32,7 +34,7 @@ final class SimExecutor extends AbstractExecutorService
       throw new RejectedExecutionException("The pool is shut down");
     }
     queue.add(task);
-    events.after(process, process.threadDelayMs(), this::runFirst);
+    events.after(process, process.threadDelayMs(), this::runFirst).needs(needs);
   }
 
   private void runFirst() {
@@ -52,7 +54,7 @@ final class SimExecutor extends AbstractExecutorService
             task.run();
             timed.complete(null);
           }
-        });
+        }).needs(needs);
     return timed;
   }
 

@@ -1,5 +1,7 @@
 package io.tidelog.simulation;
 
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ProduceRequestData;
 import io.tidelog.log.LogView;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.OffsetRange;
@@ -50,6 +52,7 @@ final class Simulation {
   final SimController controller;
   final Faults faults;
   final OrdinaryDay day;
+ final Hangs hangs;
   final Outcomes outcomes;
   final Health health;
   final List<Machine> machines = new ArrayList<>();
@@ -83,6 +86,7 @@ final class Simulation {
     this.health = new Health(this);
     this.operator = new Operator(this);
     this.day = new OrdinaryDay(this);
+ this.hangs = new Hangs(this);
     if (scenario.has(Scenario.Extra.SHARE_GROUP)) {
       workload = new ShareWorkload(this);
     }
@@ -103,6 +107,10 @@ final class Simulation {
       startClients();
       workload.start();
       runFaults();
+      if (scenario.has(Scenario.Extra.HANGS)) {
+        hangs.checkRecovery();
+        return;
+      }
       if (scenario.isOrdinaryDay()) {
         day.checkRecovery();
       } else {
@@ -189,6 +197,11 @@ final class Simulation {
 
   private void runFaults() {
     events.hasFaults = true;
+    long faultsMs = scenario.isOrdinaryDay() ? OrdinaryDay.FAULTS_MS : FAULTS_MS;
+    if (scenario.has(Scenario.Extra.HANGS)) {
+      faultsMs = Hangs.FAULTS_MS;
+      hangs.start();
+    }
     if (scenario.has(Scenario.Extra.TUNED)) {
       new Tuning(this).run();
     }
@@ -198,7 +211,7 @@ final class Simulation {
       events.after(events.random.nextInt(500, 2500), faults::run);
     }
     events.after(
-        scenario.isOrdinaryDay() ? OrdinaryDay.FAULTS_MS : FAULTS_MS,
+        faultsMs,
         () -> {
           events.note("---- The faults stop");
           events.hasFaults = false;
@@ -503,6 +516,9 @@ final class Simulation {
   }
 
   void responding(Network.Call call, ApiMessage body) {
+    if (scenario.has(Scenario.Extra.HANGS) && body instanceof ProduceResponseData produced) {
+      hangs.responding(machine(call.to), (ProduceRequestData) call.request, produced);
+    }
     if (Seeds.IS_VERBOSE && !(call.request instanceof FetchRequestData)) {
       events.logged("broker " + call.to + " responds to " + call.request + " with " + body);
     }
@@ -547,7 +563,7 @@ final class Simulation {
         .toList();
   }
 
-  private List<History> userPartitions() {
+  List<History> userPartitions() {
     return partitions.stream().filter(partition -> !partition.topic.isInternal()).toList();
   }
 

@@ -1,5 +1,6 @@
 package org.apache.kafka.controller;
 
+import io.tidelog.cluster.controller.ControllerState;
 import io.tidelog.cluster.controller.CorrectedRecords;
 import java.util.List;
 import java.util.Map;
@@ -192,6 +193,10 @@ public final class SteppedController {
         .setIsCaughtUp(reply.isCaughtUp())
         .setIsFenced(reply.isFenced())
         .setShouldShutDown(reply.shouldShutDown());
+  }
+
+  public ControllerState state() {
+    return new ControllerState(replication, nextOffset - 1);
   }
 
   public void fenceExpiredBrokers() {

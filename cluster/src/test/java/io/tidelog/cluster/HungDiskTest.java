@@ -1,0 +1,170 @@
+package io.tidelog.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import java.time.Duration;
+import io.tidelog.disk.ForwardingFile;
+import java.nio.ByteBuffer;
+import java.util.List;
+import io.tidelog.disk.DiskFile;
+import java.util.function.Predicate;
+import io.tidelog.disk.NioDisk;
+import io.tidelog.disk.ForwardingDisk;
+import org.junit.jupiter.api.io.TempDir;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import java.io.IOException;
+import io.tidelog.testkit.kafka.RawClient;
+import java.util.concurrent.FutureTask;
+import io.tidelog.disk.Disk;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.image.MetadataImage;
+import io.tidelog.testkit.WatchedSyncs;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import java.util.function.LongSupplier;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.kafka.common.protocol.Errors;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.metadata.PartitionRegistration;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.compress.Compression;
+import static io.tidelog.cluster.Clients.eventually;
+
+/** The data disk of the active controller's node hangs, and real threads wait in it. */
+class HungDiskTest {
+  private static final Map<String, String> SETTINGS = Map.of("tidelog.disk.hang.timeout.ms", "500", "broker.heartbeat.interval.ms", "100", "replica.lag.time.max.ms", "600000");
+
+  @TempDir Path root;
+
+  private final CompletableFuture<Void> released = new CompletableFuture<>();
+  private volatile int hung;
+  private volatile Predicate<Path> holdsWritesOf = file -> false;
+
+  @Test
+  void a_blocked_append_is_not_acknowledged_and_the_node_rejoins() throws Exception {
+    try (TestCluster cluster = new TestCluster(root, 3, SETTINGS)) {
+      int node = start(cluster);
+      try (RawClient client = RawClient.connect("127.0.0.1:" + cluster.broker(node).port())) {
+        FutureTask<AbstractResponse> blocked = new FutureTask<>(() -> client.call(produce(), 12));
+        CompletableFuture<Void> reached = new CompletableFuture<>();
+        try {
+          holdsWritesOf = file -> file.toString().endsWith(".log") && reached.complete(null);
+          new Thread(blocked).start();
+          reached.get();
+          hung = node;
+
+          eventually().until(() -> image(cluster, node).cluster().broker(node).fenced());
+          assertThat(state(cluster, node).isr).hasSize(2).contains(state(cluster, node).leader);
+        } finally {
+          released.complete(null);
+        }
+        assertThat(blocked.get().errorCounts()).containsOnlyKeys(Errors.NOT_LEADER_OR_FOLLOWER);
+      }
+      eventually().until(() -> state(cluster, node).isr.length == 3);
+      assertThat(Clients.values(cluster.bootstrap(), new TopicPartition("t", 0))).containsExactly("before");
+    }
+  }
+
+  @Test
+  void clients_leave_a_node_whose_metadata_still_names_it_as_the_leader() throws Exception {
+    try (TestCluster cluster = new TestCluster(root, 3, SETTINGS)) {
+      int node = start(cluster);
+      String address = "127.0.0.1:" + cluster.broker(node).port();
+      try (KafkaProducer<String, String> producer = Clients.producer(address, Map.of());
+          KafkaConsumer<String, String> consumer = new KafkaConsumer<>(Map.of("bootstrap.servers", address, "auto.offset.reset", "earliest"), new StringDeserializer(), new StringDeserializer())) {
+        producer.send(new ProducerRecord<>("t", "connected")).get();
+        consumer.assign(List.of(new TopicPartition("t", 0)));
+        readTo(consumer, 2);
+        try {
+          hung = node;
+          cluster.admin().createTopics(List.of(new NewTopic("blocks-the-metadata", 3, (short) 3)));
+          eventually().until(() -> image(cluster, node).cluster().broker(node).fenced());
+
+          producer.send(new ProducerRecord<>("t", "during")).get();
+
+          readTo(consumer, 3);
+        } finally {
+          released.complete(null);
+        }
+      }
+    }
+  }
+
+  private static void readTo(KafkaConsumer<String, String> consumer, long offset) {
+    while (consumer.position(new TopicPartition("t", 0)) < offset) {
+      consumer.poll(Duration.ofMillis(50));
+    }
+  }
+
+  /** Returns the active controller, which also leads the topic. */
+  private int start(TestCluster cluster) throws Exception {
+    for (int node = 1; node <= 3; node++) {
+      cluster.useDisk(node, diskOf(node));
+    }
+    cluster.start(1, 2, 3);
+    int active = cluster.admin().describeMetadataQuorum().quorumInfo().get().leaderId();
+    List<Integer> replicas = List.of(active, active % 3 + 1, (active + 1) % 3 + 1);
+    cluster.admin().createTopics(List.of(new NewTopic("t", Map.of(0, replicas)))).all().get();
+    try (KafkaProducer<String, String> producer = Clients.producer(cluster.bootstrap(), Map.of())) {
+      producer.send(new ProducerRecord<>("t", "before")).get();
+    }
+    return active;
+  }
+
+  private Disk diskOf(int node) {
+    return new ForwardingDisk(new WatchedSyncs(new NioDisk(), file -> holdIf(hung == node))) {
+      private final AtomicLong writes = new AtomicLong();
+
+      @Override
+      public LongSupplier completedWrites(Path directory) {
+        return () -> hung == node && !released.isDone() ? writes.get() : writes.incrementAndGet();
+      }
+
+      @Override
+      public DiskFile create(Path file) throws IOException { return holding(super.create(file)); }
+
+      @Override
+      public DiskFile open(Path file) throws IOException { return holding(super.open(file)); }
+    };
+  }
+
+  private DiskFile holding(DiskFile file) {
+    return new ForwardingFile(file) {
+      @Override
+      public void write(ByteBuffer source, long position) throws IOException {
+        holdIf(holdsWritesOf.test(path()));
+        super.write(source, position);
+      }
+    };
+  }
+
+  private void holdIf(boolean hangs) {
+    if (hangs) {
+      released.join();
+    }
+  }
+
+  private static MetadataImage image(TestCluster cluster, int hungNode) {
+    return cluster.broker(hungNode % 3 + 1).internals().node().cache().image();
+  }
+
+  private static PartitionRegistration state(TestCluster cluster, int hungNode) {
+    return image(cluster, hungNode).topics().getTopic("t").partitions().get(0);
+  }
+
+  private static ProduceRequestData produce() {
+    var partition = new PartitionProduceData().setRecords(MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(new byte[1])));
+    ProduceRequestData produce = new ProduceRequestData().setAcks((short) 1).setTimeoutMs(60_000);
+    produce.topicData().add(new TopicProduceData().setName("t").setPartitionData(List.of(partition)));
+    return produce;
+  }
+}
