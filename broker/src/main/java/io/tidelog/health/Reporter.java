@@ -219,7 +219,7 @@ public final class Reporter {
                 Kind.SYNC_STALLED,
                 "",
                 "a sync in %s has been pending for %d s".formatted(directory, waitMs / 1000),
-                "The disk hangs or is saturated. Check the kernel's log and the limits of the volume. What waits for the sync continues when it ends. If it does not end, stop this broker so that other replicas take over; its process may stay until the disk responds."));
+                "The disk hangs or is saturated. Check the kernel's log and the limits of the volume. What waits for the sync continues when it ends. In a cluster, a broker whose disk hangs hands over what other in-sync replicas can serve. Stopping it moves the other replicated partitions too, but can lose records of acks=1."));
   }
 
   private static Optional<Problem> slowSyncs(Path directory, long usualMs) {

@@ -1,47 +1,55 @@
 package io.tidelog.cluster;
 
+import static io.tidelog.cluster.Clients.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
-import java.time.Duration;
-import io.tidelog.disk.ForwardingFile;
-import java.nio.ByteBuffer;
-import java.util.List;
-import io.tidelog.disk.DiskFile;
-import java.util.function.Predicate;
-import io.tidelog.disk.NioDisk;
-import io.tidelog.disk.ForwardingDisk;
-import org.junit.jupiter.api.io.TempDir;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.record.internal.SimpleRecord;
-import java.io.IOException;
-import io.tidelog.testkit.kafka.RawClient;
-import java.util.concurrent.FutureTask;
+
 import io.tidelog.disk.Disk;
-import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.image.MetadataImage;
+import io.tidelog.disk.DiskFile;
+import io.tidelog.disk.ForwardingDisk;
+import io.tidelog.disk.ForwardingFile;
+import io.tidelog.disk.NioDisk;
 import io.tidelog.testkit.WatchedSyncs;
-import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
-import org.apache.kafka.clients.producer.ProducerRecord;
-import java.util.function.LongSupplier;
-import java.util.concurrent.atomic.AtomicLong;
-import org.apache.kafka.common.protocol.Errors;
-import java.util.concurrent.CompletableFuture;
-import org.apache.kafka.metadata.PartitionRegistration;
-import org.apache.kafka.common.record.internal.MemoryRecords;
+import io.tidelog.testkit.kafka.RawClient;
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Test;
-import org.apache.kafka.common.message.ProduceRequestData;
-import org.apache.kafka.common.requests.AbstractResponse;
-import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.compress.Compression;
-import static io.tidelog.cluster.Clients.eventually;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.metadata.PartitionRegistration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The data disk of the active controller's node hangs, and real threads wait in it. */
 class HungDiskTest {
-  private static final Map<String, String> SETTINGS = Map.of("tidelog.disk.hang.timeout.ms", "500", "broker.heartbeat.interval.ms", "100", "replica.lag.time.max.ms", "600000");
+  private static final Map<String, String> SETTINGS =
+      Map.of(
+          "tidelog.disk.hang.timeout.ms",
+          "500",
+          "broker.heartbeat.interval.ms",
+          "100",
+          "replica.lag.time.max.ms",
+          "600000");
 
   @TempDir Path root;
 
@@ -70,7 +78,8 @@ class HungDiskTest {
         assertThat(blocked.get().errorCounts()).containsOnlyKeys(Errors.NOT_LEADER_OR_FOLLOWER);
       }
       eventually().until(() -> state(cluster, node).isr.length == 3);
-      assertThat(Clients.values(cluster.bootstrap(), new TopicPartition("t", 0))).containsExactly("before");
+      assertThat(Clients.values(cluster.bootstrap(), new TopicPartition("t", 0)))
+          .containsExactly("before");
     }
   }
 
@@ -80,7 +89,11 @@ class HungDiskTest {
       int node = start(cluster);
       String address = "127.0.0.1:" + cluster.broker(node).port();
       try (KafkaProducer<String, String> producer = Clients.producer(address, Map.of());
-          KafkaConsumer<String, String> consumer = new KafkaConsumer<>(Map.of("bootstrap.servers", address, "auto.offset.reset", "earliest"), new StringDeserializer(), new StringDeserializer())) {
+          KafkaConsumer<String, String> consumer =
+              new KafkaConsumer<>(
+                  Map.of("bootstrap.servers", address, "auto.offset.reset", "earliest"),
+                  new StringDeserializer(),
+                  new StringDeserializer())) {
         producer.send(new ProducerRecord<>("t", "connected")).get();
         consumer.assign(List.of(new TopicPartition("t", 0)));
         readTo(consumer, 2);
@@ -130,10 +143,14 @@ class HungDiskTest {
       }
 
       @Override
-      public DiskFile create(Path file) throws IOException { return holding(super.create(file)); }
+      public DiskFile create(Path file) throws IOException {
+        return holding(super.create(file));
+      }
 
       @Override
-      public DiskFile open(Path file) throws IOException { return holding(super.open(file)); }
+      public DiskFile open(Path file) throws IOException {
+        return holding(super.open(file));
+      }
     };
   }
 
@@ -162,9 +179,13 @@ class HungDiskTest {
   }
 
   private static ProduceRequestData produce() {
-    var partition = new PartitionProduceData().setRecords(MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(new byte[1])));
+    var partition =
+        new PartitionProduceData()
+            .setRecords(MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(new byte[1])));
     ProduceRequestData produce = new ProduceRequestData().setAcks((short) 1).setTimeoutMs(60_000);
-    produce.topicData().add(new TopicProduceData().setName("t").setPartitionData(List.of(partition)));
+    produce
+        .topicData()
+        .add(new TopicProduceData().setName("t").setPartitionData(List.of(partition)));
     return produce;
   }
 }

@@ -16,8 +16,8 @@ final class BrokerProcess implements Scheduler, Platform, Time {
   final Machine machine;
   final EventLoop loop = new Loop();
   long pausedUntilMs;
- long syncsHangUntilMs;
- long writesHangUntilMs;
+  long syncsHangUntilMs;
+  long writesHangUntilMs;
 
   private final Events events;
   private final NodeDisks disks;
@@ -40,11 +40,13 @@ final class BrokerProcess implements Scheduler, Platform, Time {
   }
 
   long waitsUntilMs(Events.Needs needs) {
-    return Math.max(pausedUntilMs, switch (needs) {
-      case NOTHING -> 0;
-      case WRITES -> writesHangUntilMs;
-      case SYNCS -> syncsHangUntilMs;
-    });
+    return Math.max(
+        pausedUntilMs,
+        switch (needs) {
+          case NOTHING -> 0;
+          case WRITES -> writesHangUntilMs;
+          case SYNCS -> syncsHangUntilMs;
+        });
   }
 
   void end() {
@@ -82,7 +84,7 @@ final class BrokerProcess implements Scheduler, Platform, Time {
   }
 
   private Events.Event afterExactly(long delayMs, Runnable work) {
- return     events.after(
+    return events.after(
         this,
         delayMs,
         () -> {
@@ -115,7 +117,8 @@ final class BrokerProcess implements Scheduler, Platform, Time {
       if (isLate) {
         events.count("late sync");
       }
-      afterExactly(events.random.nextInt(isLate ? 1500 : events.percent(20) ? 20 : 3), work).needs(Events.Needs.SYNCS);
+      afterExactly(events.random.nextInt(isLate ? 1500 : events.percent(20) ? 20 : 3), work)
+          .needs(Events.Needs.SYNCS);
     }
 
     @Override
@@ -157,7 +160,8 @@ final class BrokerProcess implements Scheduler, Platform, Time {
   @Override
   public ScheduledExecutorService newTimer(String name) {
     boolean sendsHeartbeats = name.equals("tidelog-node-" + machine.id + "-timer");
- return new SimExecutor(events, this, sendsHeartbeats ? Events.Needs.NOTHING : Events.Needs.WRITES);
+    return new SimExecutor(
+        events, this, sendsHeartbeats ? Events.Needs.NOTHING : Events.Needs.WRITES);
   }
 
   @Override

@@ -32,7 +32,11 @@ final class Events {
   private Violation violation;
 
   /** What an event needs of the disks. Any thread may write, unless it is known not to. */
-  enum Needs { NOTHING, WRITES, SYNCS }
+  enum Needs {
+    NOTHING,
+    WRITES,
+    SYNCS
+  }
 
   /** Work that waits for its time. */
   static final class Event implements Comparable<Event> {

@@ -1,8 +1,8 @@
 package io.tidelog.simulation;
 
 import io.tidelog.cluster.controller.HungBrokers;
-import java.util.function.LongSupplier;
 import java.util.Map;
+import java.util.function.LongSupplier;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /** A broker that lacks one rule. The simulation must fail with each of them. */

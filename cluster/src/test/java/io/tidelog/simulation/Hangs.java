@@ -1,24 +1,24 @@
 package io.tidelog.simulation;
 
-import org.apache.kafka.common.protocol.ApiMessage;
-import java.util.List;
-import org.apache.kafka.common.message.ProduceResponseData;
+import io.tidelog.cluster.net.DiskTags;
 import io.tidelog.log.PartitionLog;
-import java.util.stream.Stream;
-import org.apache.kafka.common.metadata.PartitionChangeRecord;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
-import org.apache.kafka.common.utils.Utils;
-import io.tidelog.cluster.net.DiskTags;
-import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.metadata.PartitionRegistration;
-import org.apache.kafka.common.record.internal.MemoryRecords;
+import java.util.List;
 import java.util.Map;
-import org.apache.kafka.common.message.ProduceRequestData;
-import java.util.ArrayList;
 import java.util.Set;
+import java.util.stream.Stream;
+import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.metadata.PartitionChangeRecord;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.utils.Utils;
+import org.apache.kafka.metadata.PartitionRegistration;
 
 /**
  * Disks that hang. Syncs wait first. Writes usually follow, and then only the heartbeats of that
@@ -94,7 +94,8 @@ final class Hangs {
     BrokerProcess process = machine.process;
     process.syncsHangUntilMs = hang.untilMs;
     // One thread cannot stay inside a call to the disk.
-    events.after(forMs, machine.components.store().health().pendingWrites().begin()::decrementAndGet);
+    events.after(
+        forMs, machine.components.store().health().pendingWrites().begin()::decrementAndGet);
     if (isOnlyBusy) {
       events.count("busy disk");
       for (long ms = 0; ms < forMs; ms += 200) {
@@ -103,7 +104,8 @@ final class Hangs {
       return;
     }
     if (events.percent(70)) { // The metadata log is on that disk, and catches up later.
-      machine.deafUntilMs = Math.max(machine.deafUntilMs, hang.untilMs + events.random.nextInt(1000));
+      machine.deafUntilMs =
+          Math.max(machine.deafUntilMs, hang.untilMs + events.random.nextInt(1000));
     }
     if (!isOnlyFault() && events.percent(20)) { // The node was the active controller.
       sim.network.controllerDownUntilMs = events.nowMs() + events.random.nextInt(200, 600);
@@ -120,8 +122,12 @@ final class Hangs {
 
   /** Some requests to leave arrive after the broker has returned. */
   long delayMs(ApiMessage request) {
-    return sim.scenario.has(Fault.LATE_MESSAGES) && request instanceof BrokerHeartbeatRequestData heartbeat
-        && DiskTags.Report.of(heartbeat).stage() == DiskTags.Stage.LEAVING && events.percent(25) ? events.random.nextInt(2000, 4000) : 0;
+    return sim.scenario.has(Fault.LATE_MESSAGES)
+            && request instanceof BrokerHeartbeatRequestData heartbeat
+            && DiskTags.Report.of(heartbeat).stage() == DiskTags.Stage.LEAVING
+            && events.percent(25)
+        ? events.random.nextInt(2000, 4000)
+        : 0;
   }
 
   private void checkHasLeft(Hang hang) {
@@ -134,13 +140,26 @@ final class Hangs {
     for (History partition : sim.partitionsOf(hang.machine)) {
       PartitionRegistration state = sim.controller.state(partition);
       // A response that waits in a blocked loop counts for the broker, but has not been seen here.
-      boolean mayHaveLastCopy = state.leader == id && hang.machine.process.writesHangUntilMs > events.nowMs()
-          && hang.machine.log(partition).view().end() > partition.end();
+      boolean mayHaveLastCopy =
+          state.leader == id
+              && hang.machine.process.writesHangUntilMs > events.nowMs()
+              && hang.machine.log(partition).view().end() > partition.end();
       isNeeded |= state.leader == id;
-      events.check(state.leader != id || partition.isSole() || mayHaveLastCopy, "Broker %d still leads %s", id, partition);
-      events.check(state.leader == id || left.contains(partition), "Broker %d has not left the ISR of %s", id, partition);
+      events.check(
+          state.leader != id || partition.isSole() || mayHaveLastCopy,
+          "Broker %d still leads %s",
+          id,
+          partition);
+      events.check(
+          state.leader == id || left.contains(partition),
+          "Broker %d has not left the ISR of %s",
+          id,
+          partition);
     }
-    events.check(isNeeded != sim.controller.image().cluster().broker(id).fenced(), "Broker %d must be fenced exactly if it leads nothing", id);
+    events.check(
+        isNeeded != sim.controller.image().cluster().broker(id).fenced(),
+        "Broker %d must be fenced exactly if it leads nothing",
+        id);
   }
 
   /** The controller is about to write this change. */
@@ -151,12 +170,33 @@ final class Hangs {
     events.note("broker " + brokerId + " hands over " + partition);
     events.count(state.leader == brokerId ? "hand-over of a leader" : "hand-over of a follower");
     left.add(partition);
-    events.check(hangsOf(brokerId).anyMatch(hang -> nowMs - hang.fromMs >= TIMEOUT_MS), "Broker %d hands over %s without a hung disk", brokerId, partition);
-    events.check(!change.isr().isEmpty(), "Broker %d hands over the last replica of %s", brokerId, partition);
-    long healthy = change.isr().stream().filter(id -> !isOnlyFault() || !watches(sim.machine(id))
-         || hangsOf(id).noneMatch(hang -> hang.fromMs + NOTICE_MS < nowMs && nowMs < hang.untilMs)).count();
-    events.check(healthy >= Integer.parseInt(partition.topic.configs().get("min.insync.replicas")), "Broker %d leaves %s too few healthy replicas", brokerId, partition);
-    PartitionLog successor = state.leader == brokerId ? sim.machine(change.leader()).log(partition) : null;
+    events.check(
+        hangsOf(brokerId).anyMatch(hang -> nowMs - hang.fromMs >= TIMEOUT_MS),
+        "Broker %d hands over %s without a hung disk",
+        brokerId,
+        partition);
+    events.check(
+        !change.isr().isEmpty(),
+        "Broker %d hands over the last replica of %s",
+        brokerId,
+        partition);
+    long healthy =
+        change.isr().stream()
+            .filter(
+                id ->
+                    !isOnlyFault()
+                        || !watches(sim.machine(id))
+                        || hangsOf(id)
+                            .noneMatch(
+                                hang -> hang.fromMs + NOTICE_MS < nowMs && nowMs < hang.untilMs))
+            .count();
+    events.check(
+        healthy >= Integer.parseInt(partition.topic.configs().get("min.insync.replicas")),
+        "Broker %d leaves %s too few healthy replicas",
+        brokerId,
+        partition);
+    PartitionLog successor =
+        state.leader == brokerId ? sim.machine(change.leader()).log(partition) : null;
     if (successor != null) {
       Term term = new Term(partition, state.leaderEpoch);
       successorEnds.put(term, successor.view().end());
@@ -176,7 +216,11 @@ final class Hangs {
     var result = response.responses().iterator().next().partitionResponses().get(0);
     History partition = sim.partition(topic.topicId(), result.index());
     Errors error = Errors.forCode(result.errorCode());
-    events.check(error != Errors.NOT_ENOUGH_REPLICAS && error != Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND, "%s rejects acks=1 with %s", partition, error);
+    events.check(
+        error != Errors.NOT_ENOUGH_REPLICAS && error != Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND,
+        "%s rejects acks=1 with %s",
+        partition,
+        error);
     if (error != Errors.NONE || machine.log(partition) == null) {
       return;
     }
@@ -184,7 +228,9 @@ final class Hangs {
     for (Record record : ((MemoryRecords) topic.partitionData().get(0).records()).records()) {
       long offset = result.baseOffset() + record.offset();
       acknowledgedEnds.merge(term, offset + 1, Math::max);
-      finalChecks.add(() -> partition.acknowledged(offset, Utils.utf8(record.key()), Utils.utf8(record.value())));
+      finalChecks.add(
+          () ->
+              partition.acknowledged(offset, Utils.utf8(record.key()), Utils.utf8(record.value())));
     }
     checkNoLoss(term);
     Long untilMs = blockAfterAck.remove(machine.process);
@@ -194,14 +240,31 @@ final class Hangs {
   }
 
   private void checkNoLoss(Term term) {
-    events.check(acknowledgedEnds.getOrDefault(term, 0L) <= successorEnds.getOrDefault(term, Long.MAX_VALUE), "The hand-over of %s has lost an acknowledged record", term);
+    events.check(
+        acknowledgedEnds.getOrDefault(term, 0L) <= successorEnds.getOrDefault(term, Long.MAX_VALUE),
+        "The hand-over of %s has lost an acknowledged record",
+        term);
   }
 
   void checkRecovery() {
-    sim.await("the disks to respond", () -> hangs.stream().allMatch(hang -> hang.untilMs < events.nowMs()));
+    sim.await(
+        "the disks to respond",
+        () -> hangs.stream().allMatch(hang -> hang.untilMs < events.nowMs()));
     sim.awaitClients();
-    sim.await("every broker to return", () -> sim.partitions.stream().allMatch(sim::isInSync) && sim.machines.stream().allMatch(machine ->
-        machine.isServing() && !machine.components.node().cluster().orElseThrow().isMetadataStalled()));
+    sim.await(
+        "every broker to return",
+        () ->
+            sim.partitions.stream().allMatch(sim::isInSync)
+                && sim.machines.stream()
+                    .allMatch(
+                        machine ->
+                            machine.isServing()
+                                && !machine
+                                    .components
+                                    .node()
+                                    .cluster()
+                                    .orElseThrow()
+                                    .isMetadataStalled()));
     sim.writeTo(sim.userPartitions());
     if (isOnlyFault()) {
       finalChecks.forEach(Runnable::run);

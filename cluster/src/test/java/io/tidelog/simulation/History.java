@@ -282,8 +282,11 @@ final class History {
   /** Takes what has come below the high watermark of a replica. */
   void observe(int brokerId, PartitionLog log, PartitionRegistration state) {
     long highWatermark = log.view().highWatermark();
-    // Only the one replica of a partition commits alone, until an added one joins the ISR.
-    if (state.replicas.length - state.addingReplicas.length == 1 && state.isr.length <= 1) {
+    // The one replica of a partition commits alone, until an added one joins the ISR.
+    boolean mayCommitAlone =
+        state.replicas.length - state.addingReplicas.length == 1
+            || "1".equals(topic.configs().get("min.insync.replicas"));
+    if (mayCommitAlone && state.isr.length <= 1) {
       ReplicaFiles.from(machines.get(brokerId - 1), this, end())
           .batches
           .forEach(stored -> learn(stored.batch()));

@@ -1,6 +1,5 @@
 package io.tidelog.simulation;
 
-import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
 import io.tidelog.cluster.fetch.SimulatedFetcher;
 import io.tidelog.cluster.net.Connector;
 import io.tidelog.cluster.net.NodeContext;
@@ -27,6 +26,7 @@ import org.apache.kafka.common.Node;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.NetworkException;
 import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
@@ -124,7 +124,9 @@ final class Network {
     }
 
     private Events.Needs senderNeeds() {
-      return request instanceof BrokerHeartbeatRequestData ? Events.Needs.NOTHING : Events.Needs.WRITES;
+      return request instanceof BrokerHeartbeatRequestData
+          ? Events.Needs.NOTHING
+          : Events.Needs.WRITES;
     }
 
     void arrive() {
@@ -214,13 +216,15 @@ final class Network {
         breakAfter(events.random.nextInt(500));
         return;
       }
-      events.after(
-          from,
-          latencyMs(),
-          () ->
-              response.complete(
-                  AbstractResponse.parseResponse(
-                      header.apiKey(), new ByteBufferAccessor(body), header.apiVersion()))).needs(senderNeeds());
+      events
+          .after(
+              from,
+              latencyMs(),
+              () ->
+                  response.complete(
+                      AbstractResponse.parseResponse(
+                          header.apiKey(), new ByteBufferAccessor(body), header.apiVersion())))
+          .needs(senderNeeds());
     }
 
     @Override
@@ -309,7 +313,11 @@ final class Network {
       call.breakAfter(events.random.nextInt(500));
       delayMs = events.percent(50) ? events.random.nextInt(1500) : NEVER;
     } else {
-      delayMs = latencyMs() + sim.faults.delayOf(call) + sim.flaw.delayMs(request) + sim.hangs.delayMs(request);
+      delayMs =
+          latencyMs()
+              + sim.faults.delayOf(call)
+              + sim.flaw.delayMs(request)
+              + sim.hangs.delayMs(request);
     }
     if (connection != null) {
       delayMs = Math.max(delayMs, connection.lastArrivalMs - events.nowMs());

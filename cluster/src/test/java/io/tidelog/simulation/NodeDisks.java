@@ -1,6 +1,5 @@
 package io.tidelog.simulation;
 
-import java.util.function.LongSupplier;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.disk.DiskLock;
@@ -9,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 
 /**
@@ -28,7 +28,7 @@ final class NodeDisks implements Disk {
   private SimDisk shared;
 
   /** Rises only while the disks are busy. */
- long completedWrites;
+  long completedWrites;
 
   NodeDisks(Events events) {
     disks = new SimDisk[1 + DATA.size()];
@@ -152,7 +152,9 @@ final class NodeDisks implements Disk {
   }
 
   @Override
- public LongSupplier completedWrites(Path directory) { return () -> completedWrites; }
+  public LongSupplier completedWrites(Path directory) {
+    return () -> completedWrites;
+  }
 
   @Override
   public long usableBytes(Path path) throws IOException {

@@ -1,6 +1,5 @@
 package io.tidelog.simulation;
 
-import java.util.stream.Stream;
 import io.tidelog.broker.BrokerSettings;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -10,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.internals.Topic;
 
@@ -218,8 +218,18 @@ record Scenario(
     Set<Fault> faults = EnumSet.noneOf(Fault.class);
     Set<Extra> extras = EnumSet.of(Extra.HANGS);
     if (seed % 2 == 1) {
-      Stream.of(Fault.LOST_MESSAGES, Fault.LATE_MESSAGES, Fault.LATE_METADATA, Fault.STALLED_FETCHES, Fault.CONTROLLER_OUTAGE, Fault.ISOLATION, Fault.ELECTION, Fault.SHUTDOWN, Fault.KILL)
-        .filter(fault -> random.nextInt(3) == 0).forEach(faults::add);
+      Stream.of(
+              Fault.LOST_MESSAGES,
+              Fault.LATE_MESSAGES,
+              Fault.LATE_METADATA,
+              Fault.STALLED_FETCHES,
+              Fault.CONTROLLER_OUTAGE,
+              Fault.ISOLATION,
+              Fault.ELECTION,
+              Fault.SHUTDOWN,
+              Fault.KILL)
+          .filter(fault -> random.nextInt(3) == 0)
+          .forEach(faults::add);
     } else if (random.nextInt(3) == 0) {
       extras.add(Extra.MIN_ISR_1);
     }
@@ -229,7 +239,17 @@ record Scenario(
     if (random.nextInt(8) == 0) {
       extras.add(random.nextBoolean() ? Extra.OLD_BROKER : Extra.OLD_CONTROLLER);
     }
-    return new Scenario(seed, 3, random.nextInt(6) == 0, 4000, false, random.nextInt(8) == 0, -1, 3000, faults, extras);
+    return new Scenario(
+        seed,
+        3,
+        random.nextInt(6) == 0,
+        4000,
+        false,
+        random.nextInt(8) == 0,
+        -1,
+        3000,
+        faults,
+        extras);
   }
 
   boolean isOrdinaryDay() {
@@ -342,7 +362,9 @@ record Scenario(
       values.putAll(Tuning.settings(seed));
     }
     if (has(Extra.HANGS)) {
-      values.put("tidelog.disk.hang.timeout.ms", id == 1 && has(Extra.OLD_BROKER) ? "0" : Long.toString(Hangs.TIMEOUT_MS));
+      values.put(
+          "tidelog.disk.hang.timeout.ms",
+          id == 1 && has(Extra.OLD_BROKER) ? "0" : Long.toString(Hangs.TIMEOUT_MS));
       values.put("replica.lag.time.max.ms", Long.toString(3 * Hangs.TIMEOUT_MS));
     }
     return PARSED.computeIfAbsent(values, BrokerSettings::of);

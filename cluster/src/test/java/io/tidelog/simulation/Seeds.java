@@ -102,7 +102,9 @@ public final class Seeds {
 
   /** Every third seed is an ordinary day, and every sixth is tuned. */
   static Scenario scenario(long seed) {
-    if (HAS_HANGS) { return filtered(Scenario.hangs(seed)); }
+    if (HAS_HANGS) {
+      return filtered(Scenario.hangs(seed));
+    }
     if (IS_TUNED || (seed % 6 == 4 && !IS_ORDINARY)) {
       return filtered(Scenario.of(seed).tuned());
     }
@@ -211,7 +213,8 @@ public final class Seeds {
             + (sim.workload instanceof BackupWorkload ? "JAVA_TOOL_OPTIONS=-Dsim.backup=true " : "")
             + (IS_ORDINARY ? "JAVA_TOOL_OPTIONS=-Dsim.ordinary=true " : "")
             + (IS_TUNED ? "JAVA_TOOL_OPTIONS=-Dsim.tuned=true " : "")
-            + (sim.scenario.has(Scenario.Extra.HANGS) ? "JAVA_TOOL_OPTIONS=-Dsim.hangs=true " : "") + "./dev sim 1 "
+            + (sim.scenario.has(Scenario.Extra.HANGS) ? "JAVA_TOOL_OPTIONS=-Dsim.hangs=true " : "")
+            + "./dev sim 1 "
             + sim.scenario.seed());
     return String.join("\n", lines);
   }

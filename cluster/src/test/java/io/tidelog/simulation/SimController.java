@@ -1,11 +1,6 @@
 package io.tidelog.simulation;
 
-import org.apache.kafka.server.common.ApiMessageAndVersion;
-import org.apache.kafka.common.message.BrokerHeartbeatResponseData;
-import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
 import io.tidelog.cluster.controller.HungBrokers;
-import java.util.concurrent.CompletableFuture;
-import org.apache.kafka.common.errors.ApiException;
 import io.tidelog.cluster.net.RaiseEpochsTag;
 import io.tidelog.cluster.raft.MetadataSource;
 import java.util.ArrayDeque;
@@ -16,14 +11,18 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Queue;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData.ReassignablePartition;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData.ReassignableTopic;
 import org.apache.kafka.common.message.AlterPartitionResponseData;
+import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
+import org.apache.kafka.common.message.BrokerHeartbeatResponseData;
 import org.apache.kafka.common.message.ElectLeadersRequestData;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.metadata.ConfigRecord;
@@ -43,6 +42,7 @@ import org.apache.kafka.metadata.BrokerRegistration;
 import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.Replicas;
 import org.apache.kafka.raft.LeaderAndEpoch;
+import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.apache.kafka.server.common.EligibleLeaderReplicasVersion;
 import org.apache.kafka.server.common.MetadataVersion;
 import org.apache.kafka.server.common.TransactionVersion;
@@ -57,7 +57,7 @@ final class SimController {
   private final Simulation sim;
   private final Events events;
   private final SteppedController kafka;
- private final HungBrokers hung;
+  private final HungBrokers hung;
   private final List<Source> sources = new ArrayList<>();
   private Change last = new Change(null, MetadataImage.EMPTY);
 
@@ -84,7 +84,7 @@ final class SimController {
           }
         };
     kafka = new SteppedController(Scenario.CLUSTER_ID, time, Scenario.SESSION_MS, this::committed);
- hung = sim.flaw.hungBrokers(events::nowMs);
+    hung = sim.flaw.hungBrokers(events::nowMs);
   }
 
   void start() {
@@ -119,10 +119,16 @@ final class SimController {
   }
 
   ApiMessage handle(RequestHeaderData header, ApiMessage request) {
-    if (request instanceof BrokerHeartbeatRequestData heartbeat && !sim.scenario.has(Scenario.Extra.OLD_CONTROLLER)) {
+    if (request instanceof BrokerHeartbeatRequestData heartbeat
+        && !sim.scenario.has(Scenario.Extra.OLD_CONTROLLER)) {
       try {
-        return hung.heartbeat(heartbeat, records -> handOver(heartbeat.brokerId(), records.apply(kafka.state())),
-          decided -> CompletableFuture.completedFuture((BrokerHeartbeatResponseData) kafka.handle(header, decided))).join();
+        return hung.heartbeat(
+                heartbeat,
+                records -> handOver(heartbeat.brokerId(), records.apply(kafka.state())),
+                decided ->
+                    CompletableFuture.completedFuture(
+                        (BrokerHeartbeatResponseData) kafka.handle(header, decided)))
+            .join();
       } catch (ApiException e) {
         events.count("report of a disk: " + Errors.forException(e));
         return new BrokerHeartbeatResponseData().setErrorCode(Errors.forException(e).code());
@@ -147,7 +153,8 @@ final class SimController {
   }
 
   private CompletableFuture<?> handOver(int brokerId, List<ApiMessageAndVersion> changes) {
-    changes.forEach(change -> sim.hangs.handsOver(brokerId, (PartitionChangeRecord) change.message()));
+    changes.forEach(
+        change -> sim.hangs.handsOver(brokerId, (PartitionChangeRecord) change.message()));
     if (!changes.isEmpty()) {
       kafka.write(changes.stream().map(ApiMessageAndVersion::message).toList());
     }

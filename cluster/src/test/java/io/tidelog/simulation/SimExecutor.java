@@ -18,12 +18,12 @@ final class SimExecutor extends AbstractExecutorService
     implements Platform.Pool, ScheduledExecutorService {
   private final Events events;
   private final BrokerProcess process;
- private final Events.Needs needs;
+  private final Events.Needs needs;
   private final Queue<Runnable> queue = new ArrayDeque<>();
   private boolean isShutdown;
 
   SimExecutor(Events events, BrokerProcess process, Events.Needs needs) {
- this.needs = needs;
+    this.needs = needs;
     this.events = events;
     this.process = process;
   }
@@ -46,15 +46,17 @@ final class SimExecutor extends AbstractExecutorService
   @Override
   public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
     Timed timed = new Timed(events.nowMs() + unit.toMillis(delay));
-    events.after(
-        process,
-        unit.toMillis(delay),
-        () -> {
-          if (!isShutdown && !timed.isCancelled()) {
-            task.run();
-            timed.complete(null);
-          }
-        }).needs(needs);
+    events
+        .after(
+            process,
+            unit.toMillis(delay),
+            () -> {
+              if (!isShutdown && !timed.isCancelled()) {
+                task.run();
+                timed.complete(null);
+              }
+            })
+        .needs(needs);
     return timed;
   }
 

@@ -1,7 +1,5 @@
 package io.tidelog.simulation;
 
-import org.apache.kafka.common.message.ProduceResponseData;
-import org.apache.kafka.common.message.ProduceRequestData;
 import io.tidelog.log.LogView;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.OffsetRange;
@@ -22,6 +20,8 @@ import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.FetchRequest;
@@ -52,7 +52,7 @@ final class Simulation {
   final SimController controller;
   final Faults faults;
   final OrdinaryDay day;
- final Hangs hangs;
+  final Hangs hangs;
   final Outcomes outcomes;
   final Health health;
   final List<Machine> machines = new ArrayList<>();
@@ -86,7 +86,7 @@ final class Simulation {
     this.health = new Health(this);
     this.operator = new Operator(this);
     this.day = new OrdinaryDay(this);
- this.hangs = new Hangs(this);
+    this.hangs = new Hangs(this);
     if (scenario.has(Scenario.Extra.SHARE_GROUP)) {
       workload = new ShareWorkload(this);
     }

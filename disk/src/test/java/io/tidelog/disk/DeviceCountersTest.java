@@ -1,15 +1,18 @@
 package io.tidelog.disk;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import java.nio.file.Path;
+
+import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import java.io.IOException;
+
 class DeviceCountersTest {
   @Test
   void a_device_number_with_a_large_minor_names_its_statistics() {
-    assertThat(DeviceCounters.fileOf(0x59103d8L)).isEqualTo(Path.of("/sys/dev/block/259:23000/stat"));
+    assertThat(DeviceCounters.fileOf(0x59103d8L))
+        .isEqualTo(Path.of("/sys/dev/block/259:23000/stat"));
   }
 
   @Test

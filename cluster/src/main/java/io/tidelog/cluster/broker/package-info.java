@@ -1,13 +1,13 @@
 /**
  * Job: a broker's side of KRaft: registration and heartbeats, applying metadata, forwarding, ISR
- * proposals, producer ids and directory assignments.
+ * proposals, producer ids, directory assignments and the hand-over for a hung disk.
  *
  * <p>This package is internal and may change in any release.
  *
  * <p>Start reading at: {@link io.tidelog.cluster.broker.KraftControl}.
  *
- * <p>Uses: broker, checkpoint, cluster.net, cluster.raft, config, controller, log, metadata, pace,
- * protocol, replica, replication, store, Kafka's image and request classes, slf4j.
+ * <p>Uses: broker, checkpoint, cluster.net, cluster.raft, config, controller, disk, log, metadata,
+ * pace, protocol, replica, replication, store, Kafka's image and request classes, slf4j.
  *
  * <p>Threads: metadata is applied on the loader's thread. Responses arrive on the threads of the
  * senders, and retries start on the timer.
