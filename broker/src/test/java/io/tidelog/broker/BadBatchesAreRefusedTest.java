@@ -6,6 +6,7 @@ import io.tidelog.replica.Topic;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
@@ -175,6 +176,29 @@ class BadBatchesAreRefusedTest extends WithBroker {
     client.produce(topic, 0, Batches.sized(1, 1_048_500));
     PartitionProduceResponse answer = client.produce(topic, 0, Batches.sized(1, 1_048_510));
     assertThat(Errors.forCode(answer.errorCode())).isEqualTo(Errors.RECORD_LIST_TOO_LARGE);
+  }
+
+  @Test
+  void only_the_recompressed_batch_must_fit_in_a_segment() throws IOException {
+    Topic topic =
+        broker.create(
+            "recompressed",
+            1,
+            Map.of(
+                "segment.bytes",
+                "1048576",
+                "max.message.bytes",
+                "3000000",
+                "compression.type",
+                "lz4"));
+    byte[] value = new byte[2_000_000];
+    MemoryRecords zeros = MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(value));
+    new SplittableRandom(1).nextBytes(value);
+    MemoryRecords noise = MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(value));
+
+    assertThat(Errors.forCode(client.produce(topic, 0, zeros).errorCode())).isEqualTo(Errors.NONE);
+    assertThat(Errors.forCode(client.produce(topic, 0, noise).errorCode()))
+        .isEqualTo(Errors.RECORD_LIST_TOO_LARGE);
   }
 
   @Test

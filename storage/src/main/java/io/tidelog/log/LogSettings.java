@@ -109,7 +109,7 @@ public final class LogSettings {
     clientRules =
         new BatchRules(
             new BatchRules.TimestampRule(timestampType, timestampBeforeMaxMs, timestampAfterMaxMs),
-            new BatchRules.SizeRule(Math.min(maxMessageBytes, segmentBytes), unpackLimits),
+            new BatchRules.SizeRule(maxMessageBytes, unpackLimits),
             compression.map(this::packing),
             compacts ? BatchRules.KeyRule.REQUIRED : BatchRules.KeyRule.OPTIONAL,
             depth);

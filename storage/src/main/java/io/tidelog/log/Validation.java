@@ -5,6 +5,7 @@ import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.record.BatchRules;
 import io.tidelog.record.BatchValidator;
 import io.tidelog.record.Codecs;
+import io.tidelog.record.InvalidBatchException;
 import io.tidelog.record.Origin;
 import io.tidelog.record.RecordBatch;
 import java.nio.ByteBuffer;
@@ -52,14 +53,22 @@ final class Validation implements AutoCloseable {
     codecs.begin(budget, limit);
     try {
       Origin origin = isFromClient ? Origin.CLIENT : Origin.BROKER;
-      return validator
-          .validate(
-              produced,
-              origin,
-              rules,
-              nowMs,
-              rule == null ? null : record -> rule.whyNot(record, budget == null))
-          .batch();
+      RecordBatch valid =
+          validator
+              .validate(
+                  produced,
+                  origin,
+                  rules,
+                  nowMs,
+                  rule == null ? null : record -> rule.whyNot(record, budget == null))
+              .batch();
+      if (valid.sizeBytes() > settings.segmentBytes()) { // Only its stored size counts here.
+        throw new InvalidBatchException(
+            InvalidBatchException.Reason.TOO_LARGE,
+            "batch has %d bytes, expected at most %d"
+                .formatted(valid.sizeBytes(), settings.segmentBytes()));
+      }
+      return valid;
     } finally {
       hadLargeBatch |=
           produced.remaining() > MAX_KEPT_BYTES
