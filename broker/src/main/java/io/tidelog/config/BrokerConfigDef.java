@@ -824,7 +824,7 @@ public final class BrokerConfigDef {
         engine.threads(),
         1,
         MAX_INT,
-        "Logs that are compacted at the same time, on the store's background threads.");
+        "Logs that are compacted at the same time, each on its own thread.");
     cleaner(
         "log.cleaner.dedupe.buffer.size",
         LONG,

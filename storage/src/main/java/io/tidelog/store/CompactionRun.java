@@ -16,6 +16,7 @@ final class CompactionRun {
   private static final int STEP_BYTES = 4 << 20;
 
   private final Surroundings around;
+  private final Scheduler cleaners;
   private final PartitionLog log;
   private final LogView planned;
   private final CompactionPlan plan;
@@ -64,6 +65,7 @@ final class CompactionRun {
       CleanOffsets offsets,
       Ended listener) {
     this.around = around;
+    this.cleaners = around.scheduler().lane(Scheduler.Lane.CLEANER);
     this.log = candidate.log;
     this.planned = candidate.view;
     this.plan = candidate.plan;
@@ -90,9 +92,9 @@ final class CompactionRun {
   void start() {
     long delayMs = throttle.delayMs();
     if (delayMs > 0) {
-      around.scheduler().after(delayMs, this::step);
+      cleaners.after(delayMs, this::step);
     } else {
-      around.scheduler().execute(this::step);
+      cleaners.execute(this::step);
     }
   }
 
@@ -111,7 +113,7 @@ final class CompactionRun {
     try {
       throttle.record(compactSome());
       if (!compaction.isDone()) {
-        around.scheduler().after(throttle.delayMs(), this::step);
+        cleaners.after(throttle.delayMs(), this::step);
         return null;
       }
       offsets.advance(log, compaction.compactedTo());

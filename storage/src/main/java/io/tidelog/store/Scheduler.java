@@ -13,6 +13,8 @@ public interface Scheduler extends Closeable {
   /** Work that must not wait behind retention, checkpoints and other slow work on the disk. */
   @Internal
   enum Lane {
+    /** Compaction, of log.cleaner.threads logs at once. It uses other lanes, so it closes first. */
+    CLEANER("tidelog-cleaner-", Integer.MAX_VALUE),
     /** The syncs of logs. {@code SyncService} limits how many run at once. */
     SYNCS("tidelog-sync-", Integer.MAX_VALUE),
     /** Timeouts and retries, such as those of the coordinators. */

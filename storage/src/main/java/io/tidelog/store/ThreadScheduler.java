@@ -51,7 +51,7 @@ public final class ThreadScheduler implements Scheduler {
 
   private static ThreadScheduler start(Lane lane, BiConsumer<String, Throwable> failures) {
     ThreadFactory daemons = daemons(lane.threadPrefix);
-    if (lane != Lane.SYNCS) {
+    if (lane != Lane.SYNCS && lane != Lane.CLEANER) {
       ScheduledThreadPoolExecutor pool = timedPool(daemons, lane.threads);
       return new ThreadScheduler(pool, pool, failures);
     }
@@ -98,7 +98,8 @@ public final class ThreadScheduler implements Scheduler {
 
   @Override
   public void after(long delayMs, Runnable work) {
-    Future<?> unused = pool.schedule(guarded(work), delayMs, TimeUnit.MILLISECONDS);
+    Runnable due = pool.equals(atOnce) ? work : () -> execute(work);
+    Future<?> unused = pool.schedule(guarded(due), delayMs, TimeUnit.MILLISECONDS);
   }
 
   @Override

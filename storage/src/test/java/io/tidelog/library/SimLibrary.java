@@ -122,7 +122,7 @@ final class SimLibrary implements AutoCloseable {
       return new Lanes(manual) {
         @Override
         public void execute(Runnable work) {
-          if (syncsAtOnce) {
+          if (syncsAtOnce && lane != Lane.CLEANER) {
             work.run();
           } else {
             super.execute(work);
