@@ -32,8 +32,8 @@ final class CleanOffsets {
   }
 
   /**
-   * Reads the checkpoints after all logs are open. Ignores an entry beyond its log's end, which
-   * corruption can cause.
+   * Reads the checkpoints after all logs are open. Resets an entry beyond its log's end, which
+   * corruption can cause, because it would look valid once the log has grown.
    */
   synchronized void read() throws IOException {
     Map<DataDirectory, Map<TopicPartition, Long>> found = new HashMap<>();
@@ -43,8 +43,10 @@ final class CleanOffsets {
     for (DataDirectory directory : directories) {
       for (PartitionLog log : directory.logs()) {
         Long offset = found.get(directory.originOf(log.topicPartition())).get(log.topicPartition());
-        if (offset != null && offset <= log.view().end()) {
-          offsets.put(log.topicPartition(), offset);
+        if (offset != null) {
+          boolean isPastEnd = offset > log.view().end();
+          offsets.put(log.topicPartition(), isPastEnd ? log.view().start() : offset);
+          isStale |= isPastEnd;
         }
       }
       isStale |= directory.hasAdopted();

@@ -2,6 +2,7 @@ package io.tidelog.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
@@ -22,6 +23,27 @@ class CompactionLagTest {
       assertThat(Lab.values(lab.orders())).containsExactly("old", "new");
 
       lab.scheduler.advanceMs(16_000);
+      assertThat(Lab.values(lab.orders())).containsExactly("new");
+    }
+  }
+
+  @Test
+  void a_checkpoint_past_the_end_does_not_count_after_the_log_has_grown() throws IOException {
+    SimDisk disk = new SimDisk(1);
+    Path data = Path.of("/data");
+    Map<String, String> configs = Map.of("cleanup.policy", "compact");
+    try (Lab lab = Lab.open(disk, data, configs)) {
+      Lab.append(lab.orders(), 1, "key:old");
+    }
+    new OffsetCheckpoint(disk, data, OffsetCheckpoint.Kind.CLEANER).write(Map.of(Lab.ORDERS, 2L));
+    try (Lab lab = Lab.open(disk, data, configs)) {
+      Lab.append(lab.orders(), 1, "key:new");
+    }
+
+    try (Lab lab = Lab.open(disk, data, configs)) {
+      lab.orders().rollIfNotEmpty();
+      lab.compact();
+
       assertThat(Lab.values(lab.orders())).containsExactly("new");
     }
   }
