@@ -19,7 +19,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.zip.CRC32C;
 import org.apache.kafka.server.log.remote.storage.LogSegmentData;
 import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentMetadata;
 import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentMetadata.CustomMetadata;
@@ -78,16 +77,15 @@ public final class TidelogRemoteStorageManager implements RemoteStorageManager {
       long position = 0;
       for (Map.Entry<IndexType, Content> index : contents.entrySet()) {
         long sizeBytes = index.getValue().sizeBytes();
-        OptionalLong crc = OptionalLong.of(crcOf(index.getValue()));
+        OptionalLong crc = OptionalLong.of(SummedUpload.crcByReading(index.getValue()));
         indexes.put(index.getKey(), new Index(position, sizeBytes, crc));
         position += sizeBytes;
       }
       Content log = Content.of(localDisk, files.logSegment(), segment.segmentSizeInBytes());
-      byte[] manifest = Manifest.format(segment, crcOf(log), indexes);
       SegmentKey key = SegmentKey.of(segment);
-      store.put(key.log(), log);
+      long logCrc = SummedUpload.put(store, key.log(), log);
       store.put(key.indexes(), Content.of(List.copyOf(contents.values())));
-      store.put(key.manifest(), Content.of(manifest));
+      store.put(key.manifest(), Content.of(Manifest.format(segment, logCrc, indexes)));
       return Optional.empty();
     } catch (IOException e) {
       throw new RemoteStorageException(e.getMessage(), e);
@@ -107,12 +105,6 @@ public final class TidelogRemoteStorageManager implements RemoteStorageManager {
       all.put(IndexType.TRANSACTION, Content.of(localDisk, files.transactionIndex().get()));
     }
     return all;
-  }
-
-  private static long crcOf(Content content) throws IOException {
-    CRC32C crc = new CRC32C();
-    content.digest(crc::update);
-    return crc.getValue();
   }
 
   @Override

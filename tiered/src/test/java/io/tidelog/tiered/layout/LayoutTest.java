@@ -18,6 +18,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.zip.CRC32C;
 import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentMetadata;
 import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentMetadata.CustomMetadata;
 import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentMetadataUpdate;
@@ -53,6 +54,18 @@ class LayoutTest {
     ObjectNode manifest = (ObjectNode) JSON.readTree(store.bytesOf(key.manifest()));
     change.accept(manifest);
     store.put(key.manifest(), Content.of(JSON.writeValueAsBytes(manifest)));
+  }
+
+  @Test
+  void the_manifests_checksum_needs_no_read_of_its_own() throws Exception {
+    store.localDisk.countOnly(file -> true);
+    RemoteLogSegmentMetadata large = store.upload(200, 8, 100_000);
+
+    long bytes = large.segmentSizeInBytes();
+    assertThat(store.localDisk.take().readBytes()).isBetween(bytes, bytes + bytes / 10);
+    CRC32C stored = new CRC32C();
+    stored.update(store.bytesOf(SegmentKey.of(large).log()));
+    assertThat(manager.manifest(SegmentKey.of(large)).logCrc()).hasValue(stored.getValue());
   }
 
   @Test

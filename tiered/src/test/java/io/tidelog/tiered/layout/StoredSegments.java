@@ -10,6 +10,7 @@ import io.tidelog.record.RecordBatch;
 import io.tidelog.record.RecordBatchWriter;
 import io.tidelog.record.compress.KafkaCodecs;
 import io.tidelog.segment.AbortedTransaction;
+import io.tidelog.testkit.CountingDisk;
 import io.tidelog.testkit.SimDisk;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
@@ -45,10 +46,11 @@ public final class StoredSegments implements ObjectStore {
 
   public final SimDisk disk = new SimDisk(1);
   private final ObjectStore store = new DirectoryStore(disk, Path.of("/bucket"));
+  final CountingDisk localDisk = new CountingDisk(disk);
   private int files;
 
   public TidelogRemoteStorageManager newManager() {
-    return new TidelogRemoteStorageManager(this, disk);
+    return new TidelogRemoteStorageManager(this, localDisk);
   }
 
   /** Uploads a segment whose indexes have an entry for every fourth batch. */
