@@ -245,6 +245,16 @@ class TieredNodeTest {
   }
 
   @Test
+  void local_retention_applies_to_a_topic_that_keeps_all_records() throws Exception {
+    node.create("eternal", "cleanup.policy", "", "retention.ms", "1");
+    node.write("eternal", 0, 6);
+
+    node.tierAll("eternal");
+
+    assertThat(node.read("eternal", 0)).isEqualTo(numbers(0, 6));
+  }
+
+  @Test
   void lost_leader_epochs_come_back_from_the_store() throws Exception {
     tiered("epochs", 6);
     node.alter(TOPIC, "epochs", "local.retention.ms", "-2");

@@ -198,6 +198,7 @@ final class TierPlanner {
 
   Optional<Offload> offload() throws IOException {
     Map<String, String> values = new HashMap<>(facts.settings.values());
+    values.put("cleanup.policy", "delete"); // An empty policy keeps the records, but not locally.
     values.put("retention.ms", Long.toString(policy.localRetentionMs()));
     values.put("retention.bytes", Long.toString(policy.localRetentionBytes()));
     List<TimedSegment> aging =
