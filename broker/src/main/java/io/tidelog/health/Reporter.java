@@ -12,6 +12,7 @@ import io.tidelog.health.NodeReport.Damage;
 import io.tidelog.health.NodeReport.Directory;
 import io.tidelog.health.NodeReport.OpenTransaction;
 import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogLosses;
 import io.tidelog.log.SegmentInfo;
 import io.tidelog.log.SourceId;
 import io.tidelog.log.SyncService;
@@ -20,6 +21,7 @@ import io.tidelog.metrics.snapshot.DirectoryStats;
 import io.tidelog.metrics.snapshot.ReplicaSet;
 import io.tidelog.producer.ActiveProducer;
 import io.tidelog.producer.OffsetRange;
+import io.tidelog.producer.OffsetRanges;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.Healer;
 import io.tidelog.replica.Partition;
@@ -245,9 +247,23 @@ public final class Reporter {
                     "Check the disk, the permissions in the partition's directory and the limit of open files. The broker keeps retrying."));
   }
 
-  private static void addLosses(Partition replica, List<Problem> all) {
+  private void addLosses(Partition replica, List<Problem> all) {
     TopicPartition name = replica.topicPartition();
-    List<OffsetRange> skipped = replica.log().losses().skipped();
+    LogLosses losses = replica.log().losses();
+    OffsetRanges undecided =
+        losses
+            .skipped()
+            .from(replica.log().view().start())
+            .below(replica.log().view().localStart())
+            .below(node.store().compactor().compactedBelow(name));
+    if (!undecided.isEmpty()) {
+      all.add(remoteGap(Kind.OFFSETS_LOST, name, undecided, "skip them"));
+    }
+    OffsetRanges blocking = losses.blockingGaps();
+    if (!blocking.isEmpty()) {
+      all.add(remoteGap(Kind.OFFSETS_UNAVAILABLE, name, blocking, "stop there"));
+    }
+    List<OffsetRange> skipped = losses.skipped().minus(undecided);
     if (!skipped.isEmpty()) {
       String detail =
           "%s has lost %s, and consumers skip them".formatted(name, Healer.describe(skipped));
@@ -267,6 +283,17 @@ public final class Reporter {
                   .formatted(name, Healer.describe(reused)),
               "The log of each group's coordinator names the group. Set its offsets back with `tidelog groups reset`, and then run `tidelog cluster accept-reused`."));
     }
+  }
+
+  private static Problem remoteGap(
+      Kind kind, TopicPartition name, OffsetRanges gaps, String effect) {
+    return new Problem(
+        kind,
+        name.topic(),
+        "%s has no local or remote records for %s, and consumers %s. Either compaction had removed them before Tidelog 0.6 or earlier tiered the topic, or they are lost"
+            .formatted(name, Healer.describe(gaps), effect),
+        "If this partition has never lost a file or an object, no record is missing. If another replica has these offsets on its disk, make it the leader. Otherwise end this finding with `tidelog cluster give-up %s --partition %d`."
+            .formatted(name.topic(), name.partition()));
   }
 
   private static Problem restartOf(Partition replica, long at) {

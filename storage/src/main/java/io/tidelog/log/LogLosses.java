@@ -20,6 +20,8 @@ public final class LogLosses {
   private final PartitionLog log;
   private final LostRanges lost;
 
+  private volatile OffsetRanges remoteGaps = OffsetRanges.NONE;
+
   LogLosses(PartitionLog log, LostRanges lost) {
     this.log = log;
     this.lost = lost;
@@ -33,6 +35,32 @@ public final class LogLosses {
   private OffsetRanges skippedNow() {
     OffsetRanges missing = lost.skipped(log.view().start());
     return missing.isEmpty() ? missing : missing.minus(log.lostRanges());
+  }
+
+  /** Sets the offsets before a remote segment that a leader has found in no segment. */
+  public void setRemoteGaps(OffsetRanges gaps) {
+    remoteGaps = gaps;
+  }
+
+  /** The gaps in the remote log at which consumers stop, because another replica may have them. */
+  public OffsetRanges blockingGaps() {
+    return lost.isSole()
+        ? OffsetRanges.NONE
+        : remoteGaps.minus(lost.state().accepted()).from(log.view().start());
+  }
+
+  /** Durably adds a range to {@link #skipped}, where it stays if the partition gets replicas. */
+  public void skip(OffsetRange range) throws IOException {
+    lost.skip(unaccepted(range));
+  }
+
+  /** Whether a range is durably recorded as skipped or as given up. */
+  public boolean maySkip(OffsetRange range) {
+    return unaccepted(range).isEmpty();
+  }
+
+  private OffsetRanges unaccepted(OffsetRange range) {
+    return OffsetRanges.of(List.of(range)).minus(lost.state().accepted());
   }
 
   /** The offsets that new records reuse after a truncation, and that a consumer group will skip. */
@@ -75,9 +103,10 @@ public final class LogLosses {
     }
   }
 
-  /** The skipped offsets, and the first one of a log that has restarted. */
+  /** The skipped offsets, the blocking gaps, and the first one of a log that has restarted. */
   public OffsetRanges damage() {
     return skipped()
+        .plus(blockingGaps())
         .plus(restartedAt().stream().mapToObj(at -> new OffsetRange(at, at + 1)).toList());
   }
 
@@ -104,7 +133,7 @@ public final class LogLosses {
       log.state()
           .exclusively(
               () -> {
-                lost.accept(skippedNow().intersect(accepted));
+                lost.accept(skippedNow().plus(blockingGaps()).intersect(accepted));
                 lost.change(SideFile.REUSED, known -> known.minus(accepted));
                 lost.forgetRestartIn(accepted);
                 lost.change(SideFile.SKIPPED, known -> known.minus(accepted));
@@ -133,6 +162,10 @@ public final class LogLosses {
 
   void raiseExpiredBelow(long offset) throws IOException {
     lost.change(SideFile.EXPIRED, known -> known.plus(OffsetRanges.of(0, offset)));
+  }
+
+  void lowerExpiredBelow(long offset) throws IOException {
+    lost.change(SideFile.EXPIRED, known -> known.below(offset));
   }
 
   void deletedBelow(long start) {

@@ -89,6 +89,11 @@ public final class LogTier {
     return state.epochs.begin();
   }
 
+  /** The leader epochs from the log start offset up to an offset. */
+  public List<EpochEntry> epochsBelow(long end) {
+    return state.epochs.between(log.view().start(), end);
+  }
+
   /** The aborted transactions in the local segments that overlap a range of offsets. */
   public List<AbortedTransaction> abortedBetween(LogView seen, long from, long upTo)
       throws IOException {

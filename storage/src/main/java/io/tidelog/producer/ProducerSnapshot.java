@@ -160,6 +160,12 @@ public final class ProducerSnapshot {
     return contents.flip().putInt(CRC_AT, crc(contents));
   }
 
+  /** The contents of a snapshot without producers. */
+  @Internal
+  public static ByteBuffer empty() {
+    return encode(List.of());
+  }
+
   private static int crc(ByteBuffer contents) {
     CRC32C crc = new CRC32C();
     crc.update(contents.slice(COUNT_AT, contents.limit() - COUNT_AT));

@@ -3,12 +3,21 @@ package io.tidelog.tiered;
 import static org.apache.kafka.common.config.ConfigResource.Type.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.disk.NioDisk;
 import io.tidelog.log.SegmentInfo;
+import io.tidelog.objectstore.DirectoryStore;
+import io.tidelog.objectstore.ObjectStore;
+import io.tidelog.objectstore.owner.NodeClaims;
+import io.tidelog.objectstore.owner.Ownership;
+import io.tidelog.producer.OffsetRange;
 import io.tidelog.segment.SegmentFiles;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -19,6 +28,8 @@ import org.junit.jupiter.api.io.TempDir;
 class FormerlyCompactedTest {
   private static final String NAME = "prices";
   private static final String KEYS = "aabccde";
+  private static final List<OffsetRange> GAPS =
+      List.of(new OffsetRange(0, 1), new OffsetRange(3, 4));
 
   @TempDir Path directory;
 
@@ -34,13 +45,7 @@ class FormerlyCompactedTest {
   @Test
   void a_segment_that_is_lost_before_its_upload_is_not_taken_for_an_empty_one() throws Exception {
     try (TieredNode node = compacted(true)) {
-      List<SegmentInfo> lost = List.copyOf(node.log(NAME).segmentInfos().subList(0, 2));
-      node.stop();
-      for (SegmentInfo segment : lost) {
-        for (String suffix : SegmentFiles.DATA_SUFFIXES) {
-          Files.deleteIfExists(segment.path(suffix));
-        }
-      }
+      loseFirstSegments(node);
       node.start();
       node.alter(TOPIC, NAME, "remote.log.copy.disable", "false", "local.retention.ms", "1");
       node.tierAll(NAME);
@@ -48,6 +53,82 @@ class FormerlyCompactedTest {
       assertThat(node.read(NAME, 0)).containsExactly(2, 4, 5, 6);
       assertThat(node.log(NAME).losses().all().overlaps(1, 2)).isTrue();
     }
+  }
+
+  /** Release 0.6 has left out the empty segments, which only the topic "kept" still has. */
+  @Test
+  void the_gaps_of_release_06_stay_readable_and_are_reported_only_without_evidence()
+      throws Exception {
+    try (TieredNode node = ofRelease06()) {
+      node.alter(TOPIC, "kept", "local.retention.ms", "1");
+      node.tierAll("kept");
+      node.probe().runNow().get();
+      node.restart();
+
+      for (String topic : List.of("kept", NAME)) {
+        assertThat(node.objects(topic, ".log")).hasSize(KEYS.length());
+        node.log(topic).healing().setSole(false);
+        assertThat(node.read(topic, 0)).containsExactly(1, 2, 4, 5, 6);
+        node.log(topic).healing().setSole(true);
+      }
+      assertThat(node.losses()).singleElement().asString().contains(NAME, "Either compaction");
+      assertThat(node.giveUp(NAME)).isEqualTo(GAPS);
+      node.restart();
+      node.probe().runNow().get();
+      assertThat(node.losses()).isEmpty();
+    }
+  }
+
+  /** One of the other replicas may still have the records. */
+  @Test
+  void among_several_replicas_a_gap_is_reported_and_stays_until_it_is_given_up() throws Exception {
+    try (TieredNode node = new TieredNode(directory)) {
+      node.create(NAME, "remote.log.copy.disable", "true", "local.retention.ms", "-2");
+      node.write(NAME, 0, 9);
+      loseFirstSegments(node);
+      node.start();
+      node.alter(TOPIC, NAME, "remote.log.copy.disable", "false", "local.retention.ms", "1");
+      node.tierAll(NAME);
+      node.log(NAME).healing().setSole(false);
+
+      node.probe().runNow().get();
+
+      assertThat(node.losses()).singleElement().asString().contains("consumers stop there");
+      assertThat(node.objects(NAME, ".log")).hasSize(1);
+      assertThat(node.giveUp(NAME)).containsExactly(new OffsetRange(0, 6));
+      assertThat(node.losses()).isEmpty();
+      assertThat(node.read(NAME, 0)).containsExactly(6, 7, 8);
+      node.probe().runNow().get();
+      assertThat(node.objects(NAME, ".log")).hasSize(2);
+    }
+  }
+
+  private static void loseFirstSegments(TieredNode node) throws IOException {
+    List<SegmentInfo> lost = List.copyOf(node.log(NAME).segmentInfos().subList(0, 2));
+    node.stop();
+    for (SegmentInfo segment : lost) {
+      for (String suffix : SegmentFiles.DATA_SUFFIXES) {
+        Files.deleteIfExists(segment.path(suffix));
+      }
+    }
+  }
+
+  private TieredNode ofRelease06() throws Exception {
+    String name = "/released/c7d0fa0f/formerly-compacted.zip";
+    try (ZipInputStream zip = new ZipInputStream(getClass().getResourceAsStream(name))) {
+      for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+        if (!entry.isDirectory()) {
+          Path file = directory.resolve(entry.getName());
+          Files.createDirectories(file.getParent());
+          Files.copy(zip, file);
+        }
+      }
+    }
+    ObjectStore store = new DirectoryStore(new NioDisk(), directory.resolve("bucket"));
+    new Ownership(
+            Ownership.Use.TIER, store.location(), new NioDisk(), List.of(directory.resolve("data")))
+        .takeOver(NodeClaims.lastFor(store, 1).orElseThrow());
+    return new TieredNode(directory);
   }
 
   private static void assertIsComplete(TieredNode node) throws Exception {

@@ -1,5 +1,6 @@
 package io.tidelog.tiered;
 
+import org.apache.kafka.common.Uuid;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -567,6 +568,33 @@ class HealingFromCopiesTest {
     node.start();
 
     assertThat(node.read("orders", 0)).isEqualTo(numbers(0, 12));
+    assertThat(node.losses()).isEmpty();
+  }
+
+  @Test
+  void no_upload_passes_a_lost_first_segment_that_the_backup_has() throws Exception {
+    node.create("orders");
+    node.write("orders", 0, 6);
+    node.tierAll("orders");
+    point();
+    Path unmounted = Files.move(node.bucket, directory.resolve("unmounted"));
+    Files.createFile(node.bucket);
+    node.write("orders", 6, 15);
+    point();
+    node.stop();
+    Loss.FIRST_SEGMENT.strike(folder("orders"));
+    Files.delete(node.bucket);
+    Files.move(unmounted, node.bucket);
+    // An object without a manifest holds up the listing that confirms the gap.
+    String name = "%020d-%s.log".formatted(6, new Uuid(1, 2));
+    Path stray = Files.createFile(node.objects("orders", ".log").get(0).resolveSibling(name));
+
+    node.start();
+    node.probe().runNow().get();
+    Files.delete(stray);
+    node.tierAll("orders");
+
+    assertThat(node.read("orders", 0)).isEqualTo(numbers(0, 15));
     assertThat(node.losses()).isEmpty();
   }
 

@@ -207,11 +207,23 @@ final class Continuation {
         .orElse(DONE);
   }
 
+  /**
+   * Whether the offsets between the remote and the local log are missing, and may be elsewhere. No
+   * upload may pass them, because nothing restores a gap between remote segments.
+   */
+  boolean mustCloseGap(PartitionLog log, LogView view, Lineage lineage) {
+    return remoteEnd(view, lineage) < view.localStart() && services.hasOtherSource(log);
+  }
+
+  private static long remoteEnd(LogView view, Lineage lineage) {
+    return lineage.last() == null ? view.start() : lineage.last().to();
+  }
+
   /** Has a replica restore first local segments that it lost before they were uploaded. */
   CompletableFuture<Void> closeGap(PartitionLog log, LogView view, Lineage lineage) {
     Lineage.Piece last = lineage.last();
-    long from = last == null ? view.start() : last.to();
-    if (from >= view.localStart() || !services.hasOtherSource(log)) {
+    long from = remoteEnd(view, lineage);
+    if (!mustCloseGap(log, view, lineage)) {
       return DONE;
     }
     CompletableFuture<RemoteEnd> before =

@@ -9,6 +9,7 @@ import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.metrics.RemoteProbe.Counters;
 import io.tidelog.pace.LogInterval;
+import io.tidelog.producer.OffsetRange;
 import io.tidelog.segment.AbortedTransaction;
 import io.tidelog.segment.CorruptLogException;
 import io.tidelog.tiered.log.Lineage.Piece;
@@ -223,10 +224,7 @@ final class Lookups {
         return new Piece(found, offset, to);
       }
       boolean knowsEpoch = offset >= log.tier().epochsBegin() || segments.count() == 0;
-      if (!isFresh
-          || !services.relisting.isAbsent(segments, offset)
-          || !knowsEpoch
-          || !Services.isSole(log)) {
+      if (!isFresh || !services.relisting.isAbsent(segments, offset) || !knowsEpoch) {
         throw new Unknown(log, offset);
       }
       // As with a missing local segment, a partition's only replica continues after the gap.
@@ -244,6 +242,9 @@ final class Lookups {
         throw new Unknown(log, offset); // Continuation.closeGap hands these offsets to healing.
       }
       long gapEnd = next == null ? view.localStart() : next.from();
+      if (!Services.isSole(log) && !log.losses().maySkip(new OffsetRange(offset, gapEnd))) {
+        throw new Unknown(log, offset);
+      }
       log.losses().missing(offset, gapEnd);
       if (warnings.tryLog(services.elapsedMs())) {
         LOG.warn(

@@ -184,6 +184,11 @@ final class Services implements Closeable {
     return log.healing().isSole();
   }
 
+  /** The offset below which this replica is known to have been compacted. */
+  long compactedBelow(PartitionLog log) {
+    return node.store().compactor().compactedBelow(log.topicPartition());
+  }
+
   /** Whether another replica or a backup may have offsets that are neither local nor remote. */
   boolean hasOtherSource(PartitionLog log) {
     return !isSole(log) || node.features().all(StoredCopy.class).size() > 1;

@@ -8,6 +8,7 @@ import io.tidelog.log.SegmentInfo;
 import io.tidelog.metrics.RemoteProbe.Uploads;
 import io.tidelog.pace.Backoff;
 import io.tidelog.producer.OffsetRange;
+import io.tidelog.producer.OffsetRanges;
 import io.tidelog.replica.Partition;
 import io.tidelog.retention.Verdict;
 import io.tidelog.tiered.metadata.RemoteSegment;
@@ -63,6 +64,7 @@ final class TieredLog {
   private final Job deletions;
   private final Job relisting;
   private final CopyCheck copies;
+  private final RemoteGaps gaps;
 
   private Partition partition;
   private long seenActiveBase = -1;
@@ -91,6 +93,7 @@ final class TieredLog {
     this.partition = partition;
     this.log = partition.log();
     this.uploader = new Uploader(services, log, random);
+    this.gaps = new RemoteGaps(services, log, uploader);
     this.upkeep = new Job(services, log.topicPartition(), "the retention of the tiered log");
     this.uploads = new Job(services, log.topicPartition(), "an upload");
     this.deletions = new Job(services, log.topicPartition(), "the deletion of remote segments");
@@ -150,6 +153,7 @@ final class TieredLog {
       done =
           done.thenComposeAsync(none -> upkeep.start(this::keep), services.planner)
               .thenCompose(none -> relisting.idle())
+              .thenCompose(none -> gaps.job.idle())
               .thenCompose(none -> uploads.idle())
               .thenCompose(none -> copies.job.idle());
     }
@@ -230,7 +234,7 @@ final class TieredLog {
             policy,
             lineage,
             Services.isSole(log) && awaited.isEmpty(),
-            services.node.store().compactor().compactedBelow(log.topicPartition()),
+            services.compactedBelow(log),
             awaited,
             log::isLost,
             uploader.current(),
@@ -295,6 +299,12 @@ final class TieredLog {
     }
     TierPlanner plan = plan(view, lineage, policy);
     boolean isWaiting = (isTiered && offload(plan, lineage, view)) || isUnlisted;
+    OffsetRanges absent =
+        isTiered && role.isStillLeader() ? gaps.find(before, remote, lineage) : OffsetRanges.NONE;
+    log.losses().setRemoteGaps(absent);
+    if (!policy.isCopyDisabled()) {
+      gaps.fillFirst(absent, remote, this::retrySoon);
+    }
     if (role.isStillLeader()) {
       isWaiting |= isTiered && !policy.isCopyDisabled() && plan.uploadedTo() < seenActiveBase;
       lead(role, remote, plan(log.view(), lineage, policy), isTiered, beganMs);
@@ -391,8 +401,13 @@ final class TieredLog {
   private void uploadNext(Partition role, RemoteSegments remote, CompletableFuture<Void> done)
       throws IOException {
     LogView view = log.view();
-    TierPlanner.Backlog backlog = plan(view, lineageOf(remote), policy()).backlog();
-    if (backlog.segments() == 0 || !role.isStillLeader() || !uploader.mayBegin()) {
+    Lineage lineage = lineageOf(remote);
+    TierPlanner.Backlog backlog = plan(view, lineage, policy()).backlog();
+    // A list that cannot be completed shows no gap, and must not fill the disk.
+    boolean awaitsGap =
+        (remote.isComplete() || services.relisting.isPossible())
+            && continuation.mustCloseGap(log, view, lineage);
+    if (backlog.segments() == 0 || awaitsGap || !role.isStillLeader() || !uploader.mayBegin()) {
       done.complete(null);
       return;
     }

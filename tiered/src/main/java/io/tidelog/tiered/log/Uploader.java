@@ -164,7 +164,7 @@ final class Uploader {
           checked.files() + " has records without a leader epoch, which cannot be tiered");
     }
     return new RemoteLogSegmentMetadata(
-        new RemoteLogSegmentId(Services.idOf(log), Ids.next(random)),
+        newId(),
         base,
         checked.end() - 1,
         checked.files().newestMs(),
@@ -175,7 +175,11 @@ final class Uploader {
         !checked.hasAborts());
   }
 
-  private static NavigableMap<Integer, Long> epochsFrom(long base, List<EpochEntry> history) {
+  synchronized RemoteLogSegmentId newId() {
+    return new RemoteLogSegmentId(Services.idOf(log), Ids.next(random));
+  }
+
+  static NavigableMap<Integer, Long> epochsFrom(long base, List<EpochEntry> history) {
     NavigableMap<Integer, Long> epochs = new TreeMap<>();
     for (EpochEntry entry : history) {
       if (entry.startOffset() <= base) {
