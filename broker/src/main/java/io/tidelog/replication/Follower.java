@@ -312,7 +312,7 @@ public final class Follower {
         log.replica().compactedCopy().forgetRestarts();
         followStart(response.logStartOffset()); // That may free the space.
       }
-      log.replica().compactedCopy().willLackExpiredBelow(leader.expiredBelow(), mayBlock);
+      log.replica().compactedCopy().willCopy(leader, mayBlock);
       log.replica().appendAsFollower(leaderEpoch, records, mayBlock);
       if (log.view().end() == fetchOffset) {
         return noBatchAt(fetchOffset);

@@ -234,6 +234,30 @@ class FollowerTest {
     assertThat(reopened.replica().compactedCopy().expiredBelow()).isEqualTo(5);
   }
 
+  @Test
+  void future_timestamps_do_not_hide_that_a_new_copy_takes_too_long() throws IOException {
+    followCompacted();
+    SimpleRecord ahead = new SimpleRecord(clock.millis() + 60_000, new byte[1]);
+    follower.onFetch(0, response(MemoryRecords.withRecords(0, Compression.NONE, 1, ahead)));
+    clock.advanceMs(1000);
+
+    assertThat(copy(2)).isZero();
+  }
+
+  @Test
+  void what_a_former_leader_had_removed_does_not_count_for_later_offsets() throws IOException {
+    followCompacted();
+    FetchResponseData.PartitionData response = response(batch(0, 1));
+    ExpiryTag.add(response, 5, 0);
+    follower.onFetch(0, response);
+    follower.close();
+    follower = Follower.begin(log, 2);
+
+    respond(1, 2);
+
+    assertThat(log.replica().compactedCopy().expiredBelow()).isEqualTo(1);
+  }
+
   private void followCompacted() throws IOException {
     follower.close();
     Map<String, String> configs =

@@ -56,16 +56,19 @@ public final class CompactedCopy {
   }
 
   /**
-   * Durably raises {@link #expiredBelow}, before a compaction or a copy of the leader's gaps.
+   * Durably sets {@link #expiredBelow} before an append. Past the end offset only this leader's
+   * gaps count, and not those of truncated batches or of an earlier leader.
    *
    * @throws WouldBlockException that needs a sync, and the caller may not block
    */
-  public void willLackExpiredBelow(long offset, boolean mayBlock) throws IOException {
-    if (offset > expiredBelow()) {
+  public void willCopy(Source leader, boolean mayBlock) throws IOException {
+    long highest = Math.max(leader.expiredBelow, log.view().end());
+    if (expiredBelow() < leader.expiredBelow || expiredBelow() > highest) {
       if (!mayBlock) {
         throw new WouldBlockException();
       }
-      log.losses().raiseExpiredBelow(offset);
+      log.losses().raiseExpiredBelow(leader.expiredBelow);
+      log.losses().lowerExpiredBelow(highest);
     }
   }
 
@@ -142,7 +145,10 @@ public final class CompactedCopy {
   }
 
   private boolean isOlderThanRetention(LogView view, Start copy) throws IOException {
-    long ageMs = clock.millis() - Math.max(lastTimestamp(view), copy.atMs);
+    // The records below committedTo are older than the copy, whatever their timestamps say.
+    long sinceMs =
+        view.end() <= copy.committedTo ? copy.atMs : Math.max(lastTimestamp(view), copy.atMs);
+    long ageMs = clock.millis() - sinceMs;
     return log.settings().compacts() && ageMs >= log.settings().compaction().deleteRetentionMs();
   }
 

@@ -92,7 +92,7 @@ public final class LogRewrite {
   public void willExpireBelow(long offset) throws IOException {
     if (log.isReplica()) {
       requireOpen();
-      log.replica().compactedCopy().willLackExpiredBelow(offset, true);
+      log.losses().raiseExpiredBelow(offset);
     }
   }
 
