@@ -250,12 +250,11 @@ public final class Reporter {
   private void addLosses(Partition replica, List<Problem> all) {
     TopicPartition name = replica.topicPartition();
     LogLosses losses = replica.log().losses();
+    long localStart = replica.log().view().localStart();
+    OffsetRanges remote = losses.skipped().from(replica.log().view().start()).below(localStart);
+    // The cleaner's offsets are locked while their file is written.
     OffsetRanges undecided =
-        losses
-            .skipped()
-            .from(replica.log().view().start())
-            .below(replica.log().view().localStart())
-            .below(node.store().compactor().compactedBelow(name));
+        remote.isEmpty() ? remote : remote.below(node.store().compactor().compactedBelow(name));
     if (!undecided.isEmpty()) {
       all.add(remoteGap(Kind.OFFSETS_LOST, name, undecided, "skip them"));
     }
