@@ -11,6 +11,7 @@ import io.tidelog.bench.embedded.EmbeddedBench;
 import io.tidelog.bench.embedded.SpringBench;
 import io.tidelog.bench.growth.GrowthBench;
 import io.tidelog.bench.library.LibraryBench;
+import io.tidelog.bench.machine.HungDiskBench;
 import io.tidelog.bench.machine.MachinesBench;
 import io.tidelog.bench.result.Chart;
 import io.tidelog.bench.run.Checkout;
@@ -22,6 +23,7 @@ import io.tidelog.bench.tiered.SwitchBench;
 import io.tidelog.bench.tiered.TieredBench;
 import io.tidelog.bench.tuned.TunedBench;
 import io.tidelog.bench.verify.VerifyBench;
+import io.tidelog.testkit.device.HungRole;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -173,6 +175,12 @@ public final class Benchmarks implements Callable<Integer> {
   int machines(@Parameters(paramLabel = "quick|hour|try|MACHINE|LOAD") List<String> words)
       throws Exception {
     return MachinesBench.run(orNone(words));
+  }
+
+  @Command(name = "hung-disk", description = "The disk of one of three nodes hangs. Needs root.")
+  int hungDisk(@Parameters(paramLabel = "leader|follower|controller") List<HungRole> roles)
+      throws Exception {
+    return HungDiskBench.run(roles == null ? List.of(HungRole.values()) : roles);
   }
 
   @Command(description = "Metrics and pages with 10,000 partitions, or on three nodes.")

@@ -2,6 +2,7 @@ package io.tidelog.it;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.tidelog.testkit.device.SlowDevice;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -28,6 +29,7 @@ public enum Prerequisite {
   SERIALIZERS,
   PID_NAMESPACES,
   NETWORK_NAMESPACES,
+  SLOW_DEVICES,
   NODE;
 
   /** Skips the calling test, with the command that installs what is missing. */
@@ -39,6 +41,8 @@ public enum Prerequisite {
           assumeTrue(succeeds(asProcessOne("true")), "needs permission to run unshare --pid");
       case NETWORK_NAMESPACES ->
           assumeTrue(canShapeTraffic(), "needs permission to run unshare --net");
+      case SLOW_DEVICES ->
+          assumeTrue(SlowDevice.isPermitted(), "needs root, FUSE and loop devices");
       case NODE ->
           assumeTrue(
               Files.exists(NodeClients.DIRECTORY.resolve("installed.json")),

@@ -38,7 +38,7 @@ class ArrowsTest {
           Set.of("record.compress", "checkpoint"),
           Set.of("segment", "producer", "testkit"),
           Set.of("log", "testkit.security", "testkit.kafka"),
-          Set.of("recovery", "retention", "compaction"),
+          Set.of("recovery", "retention", "compaction", "testkit.device"),
           Set.of("store", "explain", "readonly", "verify", "member"),
           Set.of("repair", "library", "protocol", "config", "inspect"),
           Set.of("metadata", "net", "security.acl", "cli.terminal"),
@@ -316,6 +316,7 @@ class ArrowsTest {
             "io.tidelog.disk..",
             "io.tidelog.cli..",
             "io.tidelog.embedded",
+            "io.tidelog.testkit.device",
             "io.tidelog.testkit.security..",
             "io.tidelog.security.auth", // Key stores and key sets are not data.
             "io.tidelog.testkit.fuzz..")

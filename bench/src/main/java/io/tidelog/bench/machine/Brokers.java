@@ -69,6 +69,14 @@ public final class Brokers implements AutoCloseable {
     return admin;
   }
 
+  String bootstrap() {
+    return bootstrap;
+  }
+
+  String address(int node) {
+    return "127.0.0.1:" + nodes.get(node - 1).port();
+  }
+
   Map<String, String> durableTopic() {
     return nodes.get(0).server().durableTopic();
   }

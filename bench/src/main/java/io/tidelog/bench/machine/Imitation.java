@@ -28,7 +28,14 @@ final class Imitation implements AutoCloseable {
   Imitation(Machine machine, Path directory) throws IOException, InterruptedException {
     this.machine = machine;
     this.library = directory.resolve("slowdisk.so");
-    Path source = directory.resolve("slowdisk.c");
+    this.control = directory.resolve("control");
+    if (machine.volume.isPresent()) {
+      buildLibrary(machine.volume.get());
+    }
+  }
+
+  private void buildLibrary(Machine.Volume volume) throws IOException, InterruptedException {
+    Path source = library.resolveSibling("slowdisk.c");
     try (InputStream text = Imitation.class.getResourceAsStream("slowdisk.c")) {
       Files.copy(text, source);
     }
@@ -38,16 +45,15 @@ final class Imitation implements AutoCloseable {
     if (new ProcessBuilder(gcc).inheritIO().start().waitFor() != 0) {
       throw new IOException(String.join(" ", gcc) + " failed");
     }
-    Machine.Volume volume = machine.volume;
     ByteBuffer fields = ByteBuffer.allocate(5 * Long.BYTES).order(ByteOrder.nativeOrder());
     fields.putLong(volume.syncMicros).putLong(volume.concurrentSyncs);
     fields.putLong(volume.operationsPerSecond).putLong(volume.megabytesPerSecond);
-    this.control = Files.write(directory.resolve("control"), fields.array());
+    Files.write(control, fields.array());
   }
 
   /** Each process of the result has a volume and a quota of its own. */
   Server of(Server server) {
-    return new ChangedCommand(server, this::imitate);
+    return machine.volume.isEmpty() ? server : new ChangedCommand(server, this::imitate);
   }
 
   private void imitate(ProcessBuilder command, Path directory) {

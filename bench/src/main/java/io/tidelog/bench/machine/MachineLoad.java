@@ -62,6 +62,28 @@ enum MachineLoad {
     }
   },
 
+  /** As {@link #TRANSACTIONS}, beside 15 MB/s to the 12 partitions of another topic. */
+  BESIDE_WRITE_BACK(false) {
+    @Override
+    Run prepare(Brokers brokers) throws Exception {
+      Run transactions = TRANSACTIONS.prepare(brokers);
+      brokers.create("bulk", 12, Map.of());
+      KafkaProducer<byte[], byte[]> bulk = brokers.producer(Map.of());
+      byte[] large = new byte[250_000];
+      return times -> {
+        FutureTask<Void> neighbour =
+            new FutureTask<>(
+                () -> {
+                  new Latencies(times.span()).atRate(60, i -> send(bulk, "bulk", i % 12, large));
+                  return null;
+                });
+        new Thread(neighbour, "neighbour").start();
+        transactions.into(times);
+        neighbour.get();
+      };
+    }
+  },
+
   /** 100 records a second on three nodes, beside another topic's 6 MB/s and occasional aborts. */
   BESIDE_ABORTS(true) {
     @Override
@@ -196,10 +218,15 @@ enum MachineLoad {
 
   private static CompletableFuture<Void> send(
       KafkaProducer<byte[], byte[]> producer, String topic, int partition) {
+    return send(producer, topic, partition, VALUE);
+  }
+
+  private static CompletableFuture<Void> send(
+      KafkaProducer<byte[], byte[]> producer, String topic, int partition, byte[] value) {
     CompletableFuture<Void> done = new CompletableFuture<>();
     var unused =
         producer.send(
-            new ProducerRecord<>(topic, partition, null, VALUE),
+            new ProducerRecord<>(topic, partition, null, value),
             (stored, failure) -> {
               if (failure == null) {
                 done.complete(null);

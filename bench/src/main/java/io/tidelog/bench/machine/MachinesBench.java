@@ -10,6 +10,7 @@ import io.tidelog.bench.run.Scratch;
 import io.tidelog.bench.run.Subject;
 import io.tidelog.bench.server.ConfiguredTidelog;
 import io.tidelog.bench.server.KafkaServer;
+import io.tidelog.testkit.device.SlowDevice;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -31,6 +32,7 @@ public final class MachinesBench {
   private static final Figure MAX = Figure.of("maximum", "ms");
   private static final Figure CPU = Figure.of("broker CPU", "ms/s");
   private static final Figure MEMORY = Figure.of("resident at the end", "MiB");
+  private static final Figure WRITTEN = Figure.of("written to the devices", "MB/s");
 
   private MachinesBench() {}
 
@@ -91,7 +93,10 @@ public final class MachinesBench {
   private static void measure(Machine machine, MachineLoad load, Plan plan, Report report)
       throws Exception {
     String classPath = System.getProperty("java.class.path");
+    int devices = machine != Machine.DEVICE ? 0 : load.isCluster ? 3 : 1;
     try (Scratch scratch = new Scratch();
+        Devices ours = new Devices(scratch.folder("tidelog"), devices, SlowDevice.Speed.SLOW);
+        Devices theirs = new Devices(scratch.folder("kafka"), devices, SlowDevice.Speed.SLOW);
         Imitation imitation = new Imitation(machine, scratch.folder("disk"));
         Brokers tidelog =
             Brokers.start(
@@ -107,8 +112,8 @@ public final class MachinesBench {
           .run(
               machine.label() + " " + load.label(),
               figures(machine, load),
-              new Loaded(tidelog, load.prepare(tidelog), plan),
-              new Loaded(kafka, load.prepare(kafka), plan))
+              new Loaded(tidelog, ours, load.prepare(tidelog), plan),
+              new Loaded(kafka, theirs, load.prepare(kafka), plan))
           .forEach(report::add);
     }
   }
@@ -116,6 +121,10 @@ public final class MachinesBench {
   /** The targets are for the cloud volume. */
   private static List<Figure> figures(Machine machine, MachineLoad load) {
     List<Figure> plain = List.of(RATE, P50, P999, MAX, CPU, MEMORY);
+    if (machine == Machine.DEVICE) {
+      Figure max = load == MachineLoad.BESIDE_WRITE_BACK ? MAX.valueAtMost(1_200) : MAX;
+      return List.of(RATE, P50, P999, max, CPU, MEMORY, WRITTEN);
+    }
     if (machine != Machine.CLOUD) {
       return plain;
     }
@@ -137,7 +146,8 @@ public final class MachinesBench {
         .toList();
   }
 
-  private record Loaded(Brokers brokers, MachineLoad.Run run, Plan plan) implements Subject {
+  private record Loaded(Brokers brokers, Devices devices, MachineLoad.Run run, Plan plan)
+      implements Subject {
     @Override
     public void warmUp() throws Exception {
       run.into(new Latencies(plan.warmUp()));
@@ -147,6 +157,7 @@ public final class MachinesBench {
     public Sample sample() throws Exception {
       Latencies times = new Latencies(plan.span());
       double cpuBefore = brokers.cpuSeconds();
+      long writtenBefore = devices.writtenBytes();
       long begunNs = System.nanoTime();
       run.into(times);
       double seconds = (System.nanoTime() - begunNs) / 1e9;
@@ -156,6 +167,7 @@ public final class MachinesBench {
           .with(P999, times.percentileMs(99.9))
           .with(MAX, times.percentileMs(100))
           .with(CPU, (brokers.cpuSeconds() - cpuBefore) * 1000 / seconds)
+          .with(WRITTEN, (devices.writtenBytes() - writtenBefore) / 1e6 / seconds)
           .with(MEMORY, brokers.residentMiB());
     }
   }

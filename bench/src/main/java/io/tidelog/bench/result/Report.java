@@ -39,6 +39,12 @@ public final class Report {
     rows.add(row);
   }
 
+  /** Adds a result that has no ratio. */
+  public void note(String name, String value) {
+    System.out.println(name + ": " + value);
+    facts.put(name, value);
+  }
+
   /** Tells of a load that gave no rows, here and in the files. */
   public void failed(String load, Exception why) {
     System.out.println(load + " failed: " + why);

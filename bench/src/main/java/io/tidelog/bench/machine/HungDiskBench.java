@@ -1,0 +1,161 @@
+package io.tidelog.bench.machine;
+
+import io.tidelog.bench.result.Comparison;
+import io.tidelog.bench.result.Figure;
+import io.tidelog.bench.result.Report;
+import io.tidelog.bench.result.Sample;
+import io.tidelog.bench.run.Checkout;
+import io.tidelog.bench.run.Scratch;
+import io.tidelog.bench.server.ConfiguredTidelog;
+import io.tidelog.bench.server.KafkaServer;
+import io.tidelog.testkit.device.HungRole;
+import io.tidelog.testkit.device.SlowDevice;
+import io.tidelog.testkit.device.TimedProducers;
+import io.tidelog.testkit.device.TimedProducers.Client;
+import io.tidelog.testkit.device.TimedProducers.Outcome;
+import io.tidelog.testkit.device.TopicView;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The device of one of three nodes hangs, in each {@link HungRole} in turn. Timeouts decide the
+ * figures and the load is light, so Tidelog and Kafka run at the same time.
+ */
+@NullMarked
+public final class HungDiskBench {
+  /** Longer than librdkafka waits for a response. */
+  private static final Duration HANG = Duration.ofSeconds(80);
+
+  private static final Duration LIMIT = Duration.ofMinutes(2);
+
+  private static final Figure REPLACED = Figure.of("until out of every ISR", "s").valueAtMost(15);
+  private static final Figure REJOINED = Figure.of("until back in every ISR", "s");
+
+  private record Result(Sample figures, List<String> losses) {}
+
+  private HungDiskBench() {}
+
+  /** Measures, and returns the exit code. It is 1 if Tidelog loses an acknowledged record. */
+  public static int run(List<HungRole> roles) throws Exception {
+    Report report =
+        Report.begin(
+            Checkout.JAVA,
+            "a device hangs for %d s, once in each role".formatted(HANG.toSeconds()));
+    String classPath = System.getProperty("java.class.path");
+    try (Scratch scratch = new Scratch();
+        Devices ours = new Devices(scratch.folder("tidelog"), 3, SlowDevice.Speed.CLOUD);
+        Devices theirs = new Devices(scratch.folder("kafka"), 3, SlowDevice.Speed.CLOUD);
+        Brokers kafka =
+            Brokers.start(
+                node -> new KafkaServer(Checkout.JAVA, classPath, node),
+                true,
+                scratch.folder("kafka"));
+        Brokers tidelog =
+            Brokers.start(
+                node -> new ConfiguredTidelog(Checkout.LAUNCHER, node),
+                true,
+                scratch.folder("tidelog"))) {
+      kafka.create("warm-up", 3, Map.of());
+      tidelog.create("warm-up", 3, Map.of());
+      for (HungRole role : roles) {
+        String load = role.name().toLowerCase(Locale.ROOT);
+        FutureTask<Result> other = new FutureTask<>(() -> hang(kafka, theirs, role));
+        new Thread(other, "kafka").start();
+        try {
+          compare(report, load, hang(tidelog, ours, role), other.get());
+        } catch (Exception e) {
+          report.failed(load, e);
+          break;
+        }
+      }
+    }
+    report.write(Checkout.RESULTS, "hung-disk");
+    return report.isWhole() ? 0 : 1;
+  }
+
+  private static void compare(Report report, String load, Result tidelog, Result kafka)
+      throws IOException {
+    List<Figure> figures = new ArrayList<>(List.of(REPLACED, REJOINED));
+    figures.addAll(1, Stream.of(Client.values()).map(HungDiskBench::longestWait).toList());
+    for (Figure figure : figures) {
+      report.add(
+          new Comparison(
+              load,
+              figure,
+              List.of(tidelog.figures.value(figure)),
+              List.of(kafka.figures.value(figure))));
+    }
+    report.note("losses, " + load, "Tidelog " + tidelog.losses + ", Kafka " + kafka.losses);
+    if (!tidelog.losses.isEmpty()) {
+      throw new IOException("Tidelog lacks records: " + tidelog.losses);
+    }
+  }
+
+  private static Figure longestWait(Client client) {
+    String name =
+        switch (client) {
+          case JAVA -> "Java";
+          case JAVA_ACKS_1 -> "Java with acks=1";
+          case LIBRDKAFKA -> "librdkafka";
+        };
+    return Figure.of("longest wait of " + name, "s");
+  }
+
+  private static Result hang(Brokers brokers, Devices devices, HungRole role) throws Exception {
+    int node = role.node(brokers.admin().describeMetadataQuorum().quorumInfo().get().leaderId());
+    NewTopic topic = role.topic(node);
+    brokers.admin().createTopics(List.of(topic)).all().get();
+    TopicView view = new TopicView(brokers.address(HungRole.next(node)), topic.name());
+    secondsUntil(view::isInSync, LIMIT);
+    Sample figures = new Sample();
+    try (TimedProducers producers = new TimedProducers(brokers.bootstrap(), topic.name())) {
+      producers.start();
+      pause(Duration.ofSeconds(3));
+      long begunNs = System.nanoTime();
+      devices.of(node).hang();
+      try {
+        figures.with(REPLACED, secondsUntil(() -> view.isServedWithout(node), HANG));
+        pause(HANG.minusNanos(System.nanoTime() - begunNs));
+      } finally {
+        devices.of(node).resume();
+      }
+      figures.with(REJOINED, secondsUntil(view::isInSync, LIMIT));
+      Function<Client, Outcome> outcomes = producers.finish();
+      List<String> losses = new ArrayList<>();
+      for (Client client : Client.values()) {
+        Outcome outcome = outcomes.apply(client);
+        figures.with(longestWait(client), outcome.longestWait().toMillis() / 1e3);
+        if (!outcome.lost().isEmpty() || !outcome.errors().isEmpty()) {
+          losses.add(
+              "%s: %d acknowledged and %d rejected"
+                  .formatted(client, outcome.lost().size(), outcome.errors().size()));
+        }
+      }
+      return new Result(figures, losses);
+    }
+  }
+
+  /** Gives up at the limit, which is then the result. */
+  private static double secondsUntil(Callable<Boolean> condition, Duration limit) throws Exception {
+    long begunNs = System.nanoTime();
+    while (System.nanoTime() - begunNs < limit.toNanos() && !condition.call()) {
+      LockSupport.parkNanos(Duration.ofMillis(200).toNanos());
+    }
+    return Math.min(System.nanoTime() - begunNs, limit.toNanos()) / 1e9;
+  }
+
+  private static void pause(Duration time) throws Exception {
+    secondsUntil(() -> false, time);
+  }
+}

@@ -1,0 +1,184 @@
+package io.tidelog.it.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.tidelog.it.Prerequisite;
+import io.tidelog.testkit.device.HungRole;
+import io.tidelog.testkit.device.SlowDevice;
+import io.tidelog.testkit.device.SlowDevice.Speed;
+import io.tidelog.testkit.device.TimedProducers;
+import io.tidelog.testkit.device.TimedProducers.Client;
+import io.tidelog.testkit.device.TimedProducers.Outcome;
+import io.tidelog.testkit.device.TopicView;
+import io.tidelog.testkit.kafka.TestClients;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Three nodes with their default timeouts, each on real ext4 whose device hangs or is saturated.
+ */
+@Timeout(value = 20, unit = TimeUnit.MINUTES)
+@Tag("long")
+@Tag("cluster")
+class SickDiskIT {
+  private static final int SATURATED_SECONDS = Integer.getInteger("saturated.seconds", 600);
+
+  private final List<SlowDevice> devices = new ArrayList<>();
+  private final ExecutorService threads = Executors.newCachedThreadPool();
+  private ProcessCluster cluster;
+
+  @BeforeEach
+  void prepare(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path root) {
+    cluster = new ProcessCluster(root, 3, Map.of("num.network.threads", "1"));
+    Prerequisite.SLOW_DEVICES.require();
+    Prerequisite.PYTHON_CLIENTS.require();
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    threads.shutdownNow();
+    devices.forEach(SlowDevice::release);
+    cluster.close();
+    for (SlowDevice device : devices) {
+      device.close();
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void clients_write_while_one_disk_hangs_and_its_node_rejoins(HungRole role) throws Exception {
+    start(Speed.CLOUD);
+    int node = role.node(cluster.activeController());
+    TopicView view = create(role, node);
+    try (TimedProducers producers = new TimedProducers(cluster.bootstrap(), view.topic())) {
+      producers.start();
+
+      devices.get(node - 1).hang();
+      within(60).until(() -> view.isServedWithout(node));
+      producers.awaitResponses();
+      devices.get(node - 1).resume();
+
+      within(120).until(view::isInSync);
+      assertAllStored(producers);
+    }
+  }
+
+  @Test
+  void the_cluster_recovers_by_itself_after_all_disks_have_hung_together() throws Exception {
+    start(Speed.CLOUD);
+    TopicView view = create(HungRole.LEADER, 1);
+    try (TimedProducers producers = new TimedProducers(cluster.bootstrap(), view.topic())) {
+      producers.start();
+
+      devices.forEach(SlowDevice::hang);
+      throughout(45, () -> cluster.ids().stream().allMatch(cluster::isAlive));
+      devices.forEach(SlowDevice::resume);
+
+      producers.awaitResponses();
+      // A request that was sent during the hang may still change an ISR.
+      within(120).during(Duration.ofSeconds(15)).until(view::isInSync);
+      assertAllStored(producers);
+    }
+  }
+
+  /** Node 1 gets more than its disk can write, so each flush takes longer than the one before. */
+  @Test
+  void a_saturated_disk_keeps_its_partitions() throws Exception {
+    start(Speed.NARROW);
+    TopicView view = create(HungRole.LEADER, 1);
+    cluster.admin().createTopics(List.of(new NewTopic("bulk", Map.of(0, List.of(1))))).all().get();
+    NumberProducer.Plan plan = new NumberProducer.Plan(0, 1_000, 1, 5);
+    try (var bulk = TestClients.bytesProducer(cluster.bootstrap(), Map.of("acks", "1"));
+        NumberProducer transactions =
+            new NumberProducer.Java(cluster.bootstrap(), view.topic(), true, plan)) {
+      Future<?> running =
+          threads.submit(
+              () -> {
+                transactions.run();
+                return null;
+              });
+      within(120).until(() -> transactions.acknowledged() > 0);
+      long writtenBefore = devices.get(0).writtenBytes();
+
+      throughout(
+          SATURATED_SECONDS,
+          () -> {
+            Future<?> unused = bulk.send(new ProducerRecord<>("bulk", new byte[600_000]));
+            return view.isInSync() && view.hasItsFirstLeaders();
+          });
+
+      long written = devices.get(0).writtenBytes() - writtenBefore;
+      System.out.printf(
+          "%d MB written, %d commits%n", written / 1_000_000, transactions.acknowledged());
+      assertThat(written).isGreaterThan(SATURATED_SECONDS * 500_000L);
+      transactions.stop();
+      running.get();
+    }
+  }
+
+  private void start(Speed ofFirstNode) throws Exception {
+    for (int id = 1; id <= 3; id++) {
+      devices.add(new SlowDevice(cluster.directory(id), id == 1 ? ofFirstNode : Speed.CLOUD));
+    }
+    cluster.start(ProcessCluster.Program.TIDELOG, 1, 2, 3);
+  }
+
+  private TopicView create(HungRole role, int node) throws Exception {
+    NewTopic topic = role.topic(node);
+    cluster.admin().createTopics(List.of(topic)).all().get();
+    TopicView view = new TopicView(cluster.address(HungRole.next(node)), topic.name());
+    within(60).until(view::isInSync);
+    return view;
+  }
+
+  private static void assertAllStored(TimedProducers producers) throws Exception {
+    Function<Client, Outcome> outcomes = producers.finish();
+    for (Client client : Client.values()) {
+      Outcome outcome = outcomes.apply(client);
+      System.out.println(client + " waited up to " + outcome.longestWait());
+      assertThat(outcome.lost()).as("lost records").isEmpty();
+      assertThat(outcome.errors()).as("errors of %s", client).isEmpty();
+    }
+  }
+
+  private static ConditionFactory within(int seconds) {
+    return await()
+        .atMost(Duration.ofSeconds(seconds))
+        .pollInterval(Duration.ofMillis(500))
+        .pollInSameThread();
+  }
+
+  /** Checks twice a second, and fails at the first violation. */
+  private static void throughout(int seconds, Callable<Boolean> condition) {
+    within(2 * seconds)
+        .during(Duration.ofSeconds(seconds))
+        .until(
+            () -> {
+              assertThat(condition.call()).isTrue();
+              return true;
+            });
+  }
+}
