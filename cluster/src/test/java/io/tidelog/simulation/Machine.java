@@ -61,6 +61,8 @@ final class Machine {
   /** No process starts while this is true. */
   boolean staysDown;
 
+  boolean hadCleanShutdown;
+
   /** Runs once, while the broker is down. */
   Consumer<Ending> whenDown;
 
@@ -248,6 +250,7 @@ final class Machine {
   void end(Ending ending) {
     note("is down: " + ending);
     events.count(ending.name());
+    hadCleanShutdown = ending == Ending.SHUTDOWN;
     BrokerProcess ended = process;
     ended.end();
     disks = sim.scenario.isOrdinaryDay() ? sim.day.disksAfter(this, ending) : disksAfter(ending);

@@ -93,15 +93,16 @@ final class Operator {
   }
 
   /** The application knows whether it has committed a transaction, and the operator asks it. */
-  private void end(NodeReport.OpenTransaction hanging) {
+  void end(NodeReport.OpenTransaction hanging) {
     History partition =
         sim.partitions.stream()
             .filter(each -> each.toString().equals(hanging.topic() + "-" + hanging.partition()))
             .findAny()
             .orElseThrow();
     events.check(
-        !partition.damagedOn.isEmpty()
-            && (partition.hasLostMarker || !partition.destroyed.isEmpty()),
+        sim.day.mayHang(hanging)
+            || (!partition.damagedOn.isEmpty()
+                && (partition.hasLostMarker || !partition.destroyed.isEmpty())),
         "%s hangs, although no damage has taken a last copy",
         hanging);
     int leader = sim.controller.state(partition).leader;

@@ -1,6 +1,7 @@
 package io.tidelog.simulation;
 
 import io.tidelog.health.Finding;
+import io.tidelog.health.NodeReport;
 import io.tidelog.testkit.SimDisk;
 import java.util.HashMap;
 import java.util.List;
@@ -10,7 +11,8 @@ import java.util.TreeSet;
 /**
  * Restarts, kills and power cuts at the default durability, of one broker or of all, at any time.
  * No file is damaged, so there is no {@link Operator}, and every client must continue by itself.
- * The only command is the forced election while a broker stays down.
+ * The only commands are the forced election while a broker stays down, and the commit of a
+ * transaction that {@linkplain Tail#mayHang may hang}.
  */
 final class OrdinaryDay {
   /** Shorter than in other seeds, because the many startups are expensive. */
@@ -194,6 +196,10 @@ final class OrdinaryDay {
         .toList();
   }
 
+  boolean mayHang(NodeReport.OpenTransaction open) {
+    return tails.values().stream().anyMatch(tail -> tail.mayHang(open));
+  }
+
   private void survey() {
     long startMs = events.nowMs();
     sim.health.survey(
@@ -208,11 +214,12 @@ final class OrdinaryDay {
                       finding -> tails.values().stream().noneMatch(tail -> tail.explains(finding)))
                   .toList();
           surveyedMs = startMs;
-          events.check(
-              findings.stream()
-                  .noneMatch(finding -> finding.kind() == Finding.Kind.HANGING_TRANSACTION),
-              "A transaction waits for an operator: %s",
-              report);
+          if (found.facts().hanging() != null) {
+            for (NodeReport.OpenTransaction open : found.facts().hanging()) {
+              events.check(mayHang(open), "A transaction waits for an operator: %s", report);
+              sim.operator.end(open);
+            }
+          }
           events.after(SURVEY_INTERVAL_MS, this::survey);
         });
   }

@@ -22,6 +22,10 @@ final class Outcomes {
     version1.add(transaction);
   }
 
+  boolean isVersion1(Entry.Transaction transaction) {
+    return version1.contains(transaction);
+  }
+
   /** Whether a later transaction of the same version 1 producer may have been aborted. */
   boolean mayShareLaterAbort(Entry.Transaction transaction) {
     return version1.stream()

@@ -1,12 +1,15 @@
 package io.tidelog.simulation;
 
 import io.tidelog.health.Finding;
+import io.tidelog.health.NodeReport;
 import io.tidelog.log.PartitionLog;
+import io.tidelog.producer.ActiveProducer;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.metadata.LeaderRecoveryState;
 import org.apache.kafka.metadata.PartitionRegistration;
 
@@ -40,6 +43,9 @@ final class Tail {
 
   /** The displaced records that a broker counted as committed after the last fault. */
   private final Set<Entry> displaced = new LinkedHashSet<>();
+
+  /** The first offsets of the transactions for which {@link #mayHang} holds. */
+  private final Set<Long> unwitnessed = new HashSet<>();
 
   Tail(Simulation sim, History partition) {
     this.sim = sim;
@@ -161,11 +167,40 @@ final class Tail {
       }
       events.count("lost tail of a replicated partition");
     }
+    if (leader.hadCleanShutdown && !isUndecided()) {
+      for (ActiveProducer producer : log.activeProducers()) {
+        producer.transactionStart().stream()
+            .filter(start -> hasLostCommit(producer.producerId(), start))
+            .forEach(unwitnessed::add);
+      }
+    }
     ledEpoch = log.replica().ledEpoch();
     partition.truncate(end);
     if (electedWithLostTail.contains(leader.id)) {
       partition.mayRegainTail(); // No running replica has a committed record in its place.
     }
+  }
+
+  private boolean hasLostCommit(long producerId, long start) {
+    return start < partition.end()
+        && sim.outcomes.isVersion1(partition.transactionAt(start))
+        && sim.outcomes.isCommitted(partition.transactionAt(start))
+        && partition.lostRecords.stream()
+            .anyMatch(
+                lost ->
+                    lost.marker() == ControlRecordType.COMMIT
+                        && lost.producerId() == producerId
+                        && lost.offset() > start);
+  }
+
+  /**
+   * Whether a transaction of version 1 has lost its COMMIT marker, and was then taken over from
+   * another leader by a broker that knows of no crash. That broker cannot rule out a lost ABORT
+   * marker.
+   */
+  boolean mayHang(NodeReport.OpenTransaction open) {
+    return partition.toString().equals(open.topic() + "-" + open.partition())
+        && unwitnessed.contains(open.startOffset());
   }
 
   private void checkLostRecords() {
