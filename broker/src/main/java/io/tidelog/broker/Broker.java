@@ -258,6 +258,12 @@ public final class Broker implements AutoCloseable {
             metrics,
             hooks,
             parts);
+    // The clients of a blocked loop would find the new leaders only after their own timeouts.
+    node.cluster()
+        .ifPresent(
+            cluster ->
+                cluster.whileHandedOver(
+                    () -> metrics.servers().values().forEach(Server::disconnectIfBlocked)));
     startup.listening(node, apis);
     transactions.resume();
     if (topics != null && node.cluster().isPresent()) {

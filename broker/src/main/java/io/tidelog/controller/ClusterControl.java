@@ -54,6 +54,12 @@ public interface ClusterControl extends ControlPlane {
     return Set.of();
   }
 
+  /**
+   * Sets what runs a few times a second while a disk hangs and other brokers have taken over. It
+   * must not block.
+   */
+  default void whileHandedOver(Runnable action) {}
+
   /** The level of kraft.version, which is not in the metadata image. */
   short kraftVersion();
 

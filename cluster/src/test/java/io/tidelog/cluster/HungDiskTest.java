@@ -2,6 +2,7 @@ package io.tidelog.cluster;
 
 import static io.tidelog.cluster.Clients.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
@@ -10,6 +11,7 @@ import io.tidelog.disk.ForwardingFile;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.testkit.WatchedSyncs;
 import io.tidelog.testkit.kafka.RawClient;
+import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -30,7 +32,6 @@ import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
-import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.AbstractResponse;
@@ -58,7 +59,7 @@ class HungDiskTest {
   private volatile Predicate<Path> holdsWritesOf = file -> false;
 
   @Test
-  void a_blocked_append_is_not_acknowledged_and_the_node_rejoins() throws Exception {
+  void the_client_of_a_blocked_append_is_disconnected_and_the_node_rejoins() throws Exception {
     try (TestCluster cluster = new TestCluster(root, 3, SETTINGS)) {
       int node = start(cluster);
       try (RawClient client = RawClient.connect("127.0.0.1:" + cluster.broker(node).port())) {
@@ -72,10 +73,10 @@ class HungDiskTest {
 
           eventually().until(() -> image(cluster, node).cluster().broker(node).fenced());
           assertThat(state(cluster, node).isr).hasSize(2).contains(state(cluster, node).leader);
+          assertThatThrownBy(blocked::get).hasRootCauseInstanceOf(EOFException.class);
         } finally {
           released.complete(null);
         }
-        assertThat(blocked.get().errorCounts()).containsOnlyKeys(Errors.NOT_LEADER_OR_FOLLOWER);
       }
       eventually().until(() -> state(cluster, node).isr.length == 3);
       assertThat(Clients.values(cluster.bootstrap(), new TopicPartition("t", 0)))

@@ -51,6 +51,7 @@ final class Loop implements EventLoop, Runnable {
   private final ByteBuffer scratch = ByteBuffer.allocateDirect(SCRATCH_BYTES);
   private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean isAsleep = new AtomicBoolean();
+  private final AtomicBoolean isPinged = new AtomicBoolean();
   private final Set<Connection> connections = new HashSet<>();
   private final Deque<Connection> queued = new ArrayDeque<>();
   private final Deque<Account> closed = new ArrayDeque<>();
@@ -221,6 +222,23 @@ final class Loop implements EventLoop, Runnable {
   /** Closes every connection, whatever it is doing. */
   void closeConnections() {
     List.copyOf(connections).forEach(Connection::close);
+  }
+
+  /** See {@link Server#disconnectIfBlocked}. The loop closes the connections when it continues. */
+  void disconnectIfBlocked() {
+    if (!isPinged.getAndSet(true)) {
+      execute(() -> isPinged.set(false));
+      return;
+    }
+    for (SelectionKey key : selector.keys()) {
+      if (key.channel() instanceof SocketChannel socket) {
+        try {
+          socket.shutdownOutput();
+        } catch (IOException alreadyClosed) {
+          // Its client no longer waits.
+        }
+      }
+    }
   }
 
   /** Closes connections that hold memory with a frame that hardly goes on. */

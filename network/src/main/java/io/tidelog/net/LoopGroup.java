@@ -1,6 +1,7 @@
 package io.tidelog.net;
 
 import java.io.IOException;
+import java.nio.channels.ClosedSelectorException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -90,6 +91,16 @@ final class LoopGroup {
         loops.stream()
             .map(loop -> CompletableFuture.runAsync(loop::closeConnections, loop))
             .toArray(CompletableFuture<?>[]::new));
+  }
+
+  void disconnectIfBlocked() {
+    for (Loop loop : loops) {
+      try {
+        loop.disconnectIfBlocked();
+      } catch (RejectedExecutionException | ClosedSelectorException e) {
+        LOG.debug("{} has already stopped", loop);
+      }
+    }
   }
 
   /** Lets all loops drain and end, and waits for their threads. */

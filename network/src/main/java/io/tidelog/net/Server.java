@@ -77,6 +77,14 @@ public final class Server implements AutoCloseable {
     return group.closeConnections();
   }
 
+  /**
+   * Disconnects the clients of each loop that has been blocked since the previous call. Any thread
+   * may call this, and it waits for no loop.
+   */
+  public void disconnectIfBlocked() {
+    group.disconnectIfBlocked();
+  }
+
   /** Bytes in receive buffers that are in use now. */
   public long receiveMemoryUsedBytes() {
     return group.service().pool().usedBytes();

@@ -60,6 +60,8 @@ final class DiskHandOver {
   private final List<DiskWatch> disks;
   private final long timeoutMs;
 
+  private volatile Runnable whileHandedOver = () -> {};
+
   // These three are written under this.
   private volatile Stage stage = Stage.SERVING;
   private volatile boolean isStalled;
@@ -113,6 +115,10 @@ final class DiskHandOver {
     return isStalled || stage != Stage.SERVING;
   }
 
+  void whileHandedOver(Runnable action) {
+    whileHandedOver = action;
+  }
+
   boolean staysOut() {
     return stage.staysOut();
   }
@@ -134,6 +140,9 @@ final class DiskHandOver {
         leave(worst.directory(), nowMs);
       }
       lastHungMs = nowMs;
+      if (!handedOver.isEmpty()) {
+        whileHandedOver.run();
+      }
     } else if (stage == Stage.LEAVING) {
       stage = Stage.AWAY;
     } else if (stage == Stage.AWAY

@@ -289,6 +289,11 @@ public final class KraftControl implements ClusterControl {
   }
 
   @Override
+  public void whileHandedOver(Runnable action) {
+    lifecycle.disks().orElseThrow().whileHandedOver(action);
+  }
+
+  @Override
   public Set<TopicIdPartition> handedOver() {
     Optional<DiskHandOver> disks = lifecycle.disks();
     return disks.isPresent() ? disks.get().handedOver() : Set.of();
