@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.LongConsumer;
 
 /**
  * Makes a view of a log durable and tracks the recovery point. Guarded by the log's flush lock,
@@ -152,9 +151,9 @@ final class Flusher {
    * segment's indexes, because Kafka takes the last time index entry as the largest timestamp. An
    * unchanged log needs no fsync.
    *
-   * @param flushed receives the end offset once the records are durable, even if the rest fails
+   * @param flushed runs once the records are durable, even if the rest fails
    */
-  void finish(LogView view, LongConsumer flushed) throws IOException {
+  void finish(LogView view, Runnable flushed) throws IOException {
     if (ahead != Ahead.SYNCED) {
       view.active().seal();
       if (ahead == Ahead.NOTHING && !hasChanged(view) && view.active().isAsFound()) {
@@ -163,7 +162,8 @@ final class Flusher {
       producers.takeSnapshot(view.end());
       view.active().cutExcess();
     }
-    flushed.accept(flush(view));
+    flush(view);
+    flushed.run();
     if (missing != null) {
       throw missing;
     }

@@ -286,14 +286,16 @@ final class LogState {
 
   /** Flushes, and on a single node advances the high watermark. The caller notifies. */
   void syncAndCommit() throws IOException {
-    commitSynced(sync());
+    sync();
+    commitSynced();
   }
 
   /** On a single node, what is durable is committed. */
-  private void commitSynced(long offset) {
+  private void commitSynced() {
     if (!replication.isReplica()) {
-      // Under the lock, because an append that has seen an unsynced decision may be in progress.
-      betweenAppends(() -> advanceHighWatermark(Math.max(offset, durableEnd())));
+      // Under the lock, because an append that has seen an unsynced decision may be in progress,
+      // and because a truncation may have followed the sync.
+      betweenAppends(() -> advanceHighWatermark(durableEnd()));
     }
   }
 
