@@ -14,7 +14,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Consecutive whole batches in one segment file, or on the heap. The segment stays readable until
- * the slice is released, even if the log deletes it. For one thread at a time.
+ * the slice is released, even if the log deletes it. If the log truncates the segment, reads end at
+ * that position. For one thread at a time.
  */
 public final class LogSlice {
   /** No batches; needs no release. */

@@ -97,7 +97,9 @@ final class LogTruncation {
     Segment reopened =
         Segment.openActive(state.segmentSetting(before.directory()), old.baseOffset());
     try {
-      reopened.truncateTo(after.publishedBytes(after.segmentCount() - 1));
+      int keptBytes = after.publishedBytes(after.segmentCount() - 1);
+      old.handOverFrom(keptBytes, reopened);
+      reopened.truncateTo(keptBytes);
       reopened.aborted().truncateTo(after.end());
       old.batches().damage().stream()
           .filter(range -> range.part().to() <= reopened.sizeBytes())

@@ -10,6 +10,7 @@ import java.nio.channels.WritableByteChannel;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -48,6 +49,11 @@ final class LogFile implements DiskFile {
   private volatile IOException writeBackFailure;
 
   private final Object syncing = new Object();
+
+  private volatile Optional<HandOver> handOver = Optional.empty();
+
+  /** After a truncation, the bytes from a position on belong to a successor with the same file. */
+  private record HandOver(int position, LogFile successor) {}
 
   LogFile(FileLocation location, int sizeBytes) {
     this.location = location;
@@ -145,6 +151,23 @@ final class LogFile implements DiskFile {
     if (last != null && location.cache().descriptors().remove(last)) {
       last.release();
     }
+  }
+
+  // ---- Truncation under readers
+
+  void handOverFrom(int position, LogFile successor) {
+    handOver = Optional.of(new HandOver(position, successor));
+  }
+
+  /** How many bytes of a range have survived all truncations, also those of the successors. */
+  private long keptBytes(long position, long count) {
+    long kept = count;
+    for (Optional<HandOver> next = handOver;
+        next.isPresent();
+        next = next.get().successor.handOver) {
+      kept = Math.min(kept, Math.max(0, next.get().position - position));
+    }
+    return kept;
   }
 
   // ---- The descriptor
@@ -328,7 +351,10 @@ final class LogFile implements DiskFile {
   public int read(ByteBuffer target, long position) throws IOException {
     Descriptor open = acquire();
     try {
-      return open.file.read(target, position);
+      int read = open.file.read(target, position);
+      int kept = (int) keptBytes(position, read); // Afterwards: a truncation may overlap the read.
+      target.position(target.position() - (read - kept));
+      return kept;
     } finally {
       open.release();
     }
@@ -338,7 +364,12 @@ final class LogFile implements DiskFile {
   public long transferTo(long position, long count, WritableByteChannel target) throws IOException {
     Descriptor open = acquire();
     try {
-      return open.file.transferTo(position, count, target);
+      long sent = open.file.transferTo(position, keptBytes(position, count), target);
+      long kept = keptBytes(position, sent);
+      if (kept < sent) {
+        throw new TruncatedFileException(path(), position + kept, position + sent);
+      }
+      return sent;
     } finally {
       open.release();
     }

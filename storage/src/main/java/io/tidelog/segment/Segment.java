@@ -490,6 +490,15 @@ public final class Segment implements TimedSegment {
     log.detach();
   }
 
+  /**
+   * Call it before a successor truncates the same file. For this segment's readers the file then
+   * ends there for good, so that they do not get the bytes of later appends.
+   */
+  @Internal
+  public void handOverFrom(int position, Segment successor) {
+    log.handOverFrom(position, successor.log);
+  }
+
   public boolean isRetired() {
     return isRetired;
   }

@@ -10,6 +10,9 @@ import io.tidelog.store.Produced;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.WritableByteChannel;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -131,6 +134,22 @@ class TruncationTest {
     log.truncateTo(RECORDS);
     java.nio.ByteBuffer bytes = java.nio.ByteBuffer.allocate(slice.sizeBytes());
     assertThat(slice.read(bytes, 0)).isEqualTo(slice.sizeBytes());
+    slice.release();
+  }
+
+  @Test
+  void a_slice_ends_at_the_lowest_of_several_truncations() throws IOException {
+    PartitionLog log = written("100000");
+    LogSlice slice = log.read(0, 100_000, ReadUpTo.LOG_END);
+    log.truncateTo(3 * RECORDS);
+    log.truncateTo(RECORDS);
+    long keptBytes = log.sizeBytes();
+    append(log, 1);
+
+    java.nio.ByteBuffer bytes = java.nio.ByteBuffer.allocate(slice.sizeBytes());
+    assertThat(slice.read(bytes, 0)).isEqualTo(keptBytes).isEqualTo(bytes.position());
+    WritableByteChannel socket = Channels.newChannel(OutputStream.nullOutputStream());
+    assertThat(slice.transferTo(0, slice.sizeBytes(), socket)).isEqualTo(keptBytes);
     slice.release();
   }
 
