@@ -36,6 +36,10 @@ final class CrashLuck {
     return new CrashLuck(Mood.KEEPS_ALL);
   }
 
+  static CrashLuck losesEverything() {
+    return new CrashLuck(Mood.DROPS_ALL);
+  }
+
   static CrashLuck losesAllBlocks(long seed) {
     return new CrashLuck(
         new SplittableRandom(seed).nextBoolean() ? Mood.DROPS_ALL : Mood.KEEPS_LENGTH);

@@ -173,6 +173,11 @@ public final class SimDisk implements Disk, AutoCloseable {
     return imageAfter(new CrashLuck(seed), seed);
   }
 
+  /** Like {@link #crashImage}, for the power cut that loses all that it can. */
+  public synchronized SimDisk worstCrashImage() {
+    return imageAfter(CrashLuck.losesEverything(), 0);
+  }
+
   /**
    * Does one pass of the kernel's write-back: each file that has been dirty for this long becomes
    * durable as a whole, without its name. Linux does that after about 30 s.
