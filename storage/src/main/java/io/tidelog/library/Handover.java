@@ -1,5 +1,9 @@
 package io.tidelog.library;
 
+import java.util.regex.Pattern;
+import io.tidelog.checkpoint.MalformedFileException;
+import java.util.HashSet;
+import java.nio.charset.StandardCharsets;
 import io.tidelog.checkpoint.CleanShutdownMarker;
 import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.OffsetCheckpoint;
@@ -20,10 +24,47 @@ import java.util.TreeMap;
 
 /**
  * Decides whether the library may take over a directory that a broker has used. The library cannot
- * read the metadata log, so it leaves every state that needs the metadata to the broker.
+ * write the metadata log, so it leaves every state that needs the metadata to the broker.
  */
 final class Handover {
+  private static final Pattern QUORUM_MEMBER =
+      Pattern.compile("\"(?:voterId|leaderId)\"\\s*:\\s*([0-9]{1,10})");
+  private static final int MAX_TEXT_BYTES = 1 << 20;
+
   private Handover() {}
+
+  /**
+   * Whether a directory belongs to a Kafka cluster that has other nodes. It changes nothing. Kafka's
+   * partitions without a metadata log count too, because nothing shows that they are the only copy.
+   */
+  static boolean isKafkaReplica(Disk disk, Path directory) throws IOException {
+    Path identity = directory.resolve(MetaProperties.FILE_NAME);
+    Path metadata = directory.resolve(TopicPartition.METADATA.folderName());
+    if (!disk.exists(identity)) {
+      return false;
+    }
+    if (!disk.isDirectory(metadata)) { // Only Kafka begins the file with a comment.
+      return text(disk, identity).startsWith("#") && !PartitionFolder.live(disk, directory).isEmpty();
+    }
+    Set<Long> nodes = new HashSet<>();
+    try {
+      MetaProperties.read(disk, directory).ifPresent(own -> nodes.add((long) own.nodeId()));
+    } catch (MalformedFileException leftToTheBroker) {
+      // The node's registration has its id too.
+    }
+    Path quorum = metadata.resolve("quorum-state");
+    if (disk.exists(quorum)) {
+      QUORUM_MEMBER.matcher(text(disk, quorum)).results().forEach(id -> nodes.add(Long.valueOf(id.group(1))));
+    }
+    if (nodes.size() <= 1) {
+      BrokerMetadata.scan(disk, directory).brokers().forEach(id -> nodes.add(id.longValue()));
+    }
+    return nodes.size() > 1;
+  }
+
+  private static String text(Disk disk, Path file) throws IOException {
+    return StandardCharsets.UTF_8.decode(disk.readFirst(file, MAX_TEXT_BYTES)).toString();
+  }
 
   /**
    * Checks a directory and records that the library uses it.

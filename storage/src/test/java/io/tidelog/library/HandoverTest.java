@@ -1,0 +1,79 @@
+package io.tidelog.library;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import java.nio.file.Path;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import io.tidelog.disk.NioDisk;
+import java.nio.ByteBuffer;
+import io.tidelog.disk.ReadOnlyDisk;
+import java.nio.file.Files;
+import java.io.IOException;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+
+class HandoverTest {
+  private static final String SEGMENT = "00000000000000000000.log";
+  private static final int REGISTER = 0;
+  private static final int UNREGISTER = 1;
+
+  @TempDir Path data;
+
+  private boolean isReplica() throws IOException {
+    return Handover.isKafkaReplica(new ReadOnlyDisk(new NioDisk()), data);
+  }
+
+  private void format(String comment) throws IOException {
+    Files.writeString(data.resolve("meta.properties"), comment + "version=1\ncluster.id=c\nnode.id=1\n");
+  }
+
+  private Path metadata(String name) throws IOException {
+    return Files.createDirectories(data.resolve("__cluster_metadata-0")).resolve(name);
+  }
+
+  private static SimpleRecord broker(int type, int id) {
+    return new SimpleRecord(new byte[] {1, (byte) type, 0, 0, 0, 0, (byte) id});
+  }
+
+  private void write(String name, long offset, SimpleRecord... records) throws IOException {
+    ByteBuffer batch = MemoryRecords.withRecords(offset, Compression.NONE, records).buffer();
+    byte[] bytes = new byte[batch.remaining()];
+    batch.get(bytes);
+    Files.write(metadata(name), bytes);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1,1,false", "-1,1,false", "2,1,true", "1,2,true"})
+  void another_member_of_the_quorum_shows_a_cluster(int leader, int voter, boolean isCluster) throws IOException {
+    format("#\n");
+    Files.writeString(metadata("quorum-state"),
+        "{\"leaderId\":%d,\"currentVoters\":[{\"voterId\":%d}]}".formatted(leader, voter));
+    assertThat(isReplica()).isEqualTo(isCluster);
+  }
+
+  @Test
+  void the_only_controller_is_a_replica_while_another_broker_is_registered() throws IOException {
+    format("#\n");
+    write(SEGMENT, 0, broker(REGISTER, 1));
+    assertThat(isReplica()).isFalse();
+    write(SEGMENT, 0, broker(REGISTER, 1), broker(REGISTER, 2));
+    assertThat(isReplica()).isTrue();
+    Files.move(metadata(SEGMENT), metadata("00000000000000000002-0000000001.checkpoint"));
+    assertThat(isReplica()).isTrue();
+    write("00000000000000000002.log", 2, broker(UNREGISTER, 2));
+    assertThat(isReplica()).isFalse();
+  }
+
+  @Test
+  void without_a_metadata_log_only_the_partitions_of_kafka_count_as_replicas() throws IOException {
+    Files.createDirectory(data.resolve("orders-0"));
+    assertThat(isReplica()).isFalse();
+    format("");
+    assertThat(isReplica()).isFalse();
+    format("#\n");
+    assertThat(isReplica()).isTrue();
+  }
+}
