@@ -1,5 +1,6 @@
 package io.tidelog.replica;
 
+import io.tidelog.checkpoint.PartitionFiles;
 import io.tidelog.checkpoint.PendingTopics;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
@@ -301,6 +302,7 @@ final class LocalLogs {
 
   private boolean hasOnlyNewFiles(PartitionLog log) throws IOException {
     return disk.list(log.directory()).stream()
-        .allMatch(name -> NEW_FILES.stream().anyMatch(name::endsWith));
+        .allMatch(
+            name -> PartitionFiles.isOwn(name) && NEW_FILES.stream().anyMatch(name::endsWith));
   }
 }

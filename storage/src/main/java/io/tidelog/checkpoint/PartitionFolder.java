@@ -83,6 +83,7 @@ public record PartitionFolder(TopicPartition partition, State state) {
       Path path = directory.resolve(name);
       parse(name)
           .filter(folder -> folder.state == State.LIVE && disk.isDirectory(path))
+          .filter(folder -> !PartitionFiles.isForeign(disk, path))
           .ifPresent(folder -> folders.put(folder.partition, path));
     }
     return folders;

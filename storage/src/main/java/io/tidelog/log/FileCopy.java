@@ -1,5 +1,6 @@
 package io.tidelog.log;
 
+import io.tidelog.checkpoint.PartitionFiles;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.segment.SegmentFiles;
@@ -46,7 +47,9 @@ final class FileCopy {
       throws IOException {
     for (String name : disk.list(directory)) {
       Path file = directory.resolve(name);
-      if (NOT_AS_THEY_ARE.stream().noneMatch(name::endsWith) && !disk.isDirectory(file)) {
+      boolean isSkipped =
+          PartitionFiles.isOwn(name) && NOT_AS_THEY_ARE.stream().anyMatch(name::endsWith);
+      if (!isSkipped && !disk.isDirectory(file)) {
         copy(disk, file, copy.resolve(name), buffer);
       }
     }

@@ -1,5 +1,6 @@
 package io.tidelog.recovery;
 
+import io.tidelog.checkpoint.PartitionFiles;
 import io.tidelog.checkpoint.SideFile;
 import io.tidelog.disk.Disk;
 import io.tidelog.segment.SegmentFiles;
@@ -75,6 +76,7 @@ final class Leftovers {
     for (String name : names) {
       String ending = name.substring(Math.max(0, name.lastIndexOf('.')));
       if ((USELESS.contains(ending) || isOrphan(name))
+          && PartitionFiles.isOwn(name)
           && !name.equals(SideFile.SEGMENTS.fileName())) {
         useless.add(name);
       }

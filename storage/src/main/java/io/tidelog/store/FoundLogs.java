@@ -1,5 +1,6 @@
 package io.tidelog.store;
 
+import io.tidelog.checkpoint.PartitionFiles;
 import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
@@ -97,6 +98,10 @@ final class FoundLogs {
     Path path = directory.path().resolve(name);
     if (!around.disk().isDirectory(path)) {
       openFile(directory, path, folder);
+      return;
+    }
+    if (settings.topicIds().apply(folder.partition()).equals(TopicId.ZERO)
+        && PartitionFiles.isForeign(around.disk(), path)) {
       return;
     }
     directory.found(folder);

@@ -5,6 +5,7 @@ import io.tidelog.checkpoint.MalformedFileException;
 import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
+import io.tidelog.checkpoint.PartitionFiles;
 import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.checkpoint.PendingTopics;
 import io.tidelog.checkpoint.TopicPartition;
@@ -64,16 +65,23 @@ final class DirectoryCheck {
   private void look(String name) {
     Path path = directory.resolve(name);
     Optional<PartitionFolder> folder =
-        disk.isDirectory(path) ? PartitionFolder.parse(name) : Optional.empty();
+        disk.isDirectory(path) && !PartitionFiles.isForeign(disk, path)
+            ? PartitionFolder.parse(name)
+            : Optional.empty();
     if (folder.isPresent()) {
       lookAt(folder.get(), path);
     } else if (name.equals(BOOTSTRAP)) {
       report(FindingKind.NOT_CHECKED, path, "KRaft bootstrap metadata", "any contents");
-    } else if (name.endsWith(TEMPORARY_SUFFIX)) {
+    } else if (isOwnTemporary(name)) {
       report(FindingKind.LEFTOVER, path, "a temporary file", "no such file");
     } else if (!DirectoryFiles.has(name)) {
       reportUnknown(name, path);
     }
+  }
+
+  private static boolean isOwnTemporary(String name) {
+    String stem = name.substring(0, Math.max(0, name.lastIndexOf('.')));
+    return name.endsWith(TEMPORARY_SUFFIX) && (DirectoryFiles.has(stem) || stem.equals(BOOTSTRAP));
   }
 
   /** The name may be a broken symbolic link to a partition directory. */

@@ -1,14 +1,11 @@
 package io.tidelog.verify;
 
-import io.tidelog.checkpoint.LeaderEpochCheckpoint;
-import io.tidelog.checkpoint.LossTimes;
 import io.tidelog.checkpoint.MalformedFileException;
 import io.tidelog.checkpoint.MetaProperties;
+import io.tidelog.checkpoint.PartitionFiles;
 import io.tidelog.checkpoint.PartitionMetadata;
-import io.tidelog.checkpoint.SideFile;
 import io.tidelog.checkpoint.StoredCursors;
 import io.tidelog.checkpoint.StoredOptions;
-import io.tidelog.checkpoint.TieredMarker;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.verify.TopicCatalog.TopicFacts;
@@ -24,15 +21,6 @@ import java.util.regex.Pattern;
 
 /** Checks a partition's topic id, and the files in its directory that belong to no segment. */
 final class FolderCheck {
-  private static final Set<String> NAMES =
-      Set.of(
-          LeaderEpochCheckpoint.FILE_NAME,
-          PartitionMetadata.FILE_NAME,
-          TieredMarker.FILE_NAME,
-          LossTimes.FILE_NAME,
-          StoredOptions.FILE_NAME,
-          StoredCursors.FILE_NAME,
-          "share-epochs");
   private static final List<String> CACHES =
       List.of(SegmentFiles.OFFSET_INDEX, SegmentFiles.TIME_INDEX, SegmentFiles.TXN_INDEX);
   private static final Pattern LEFTOVER =
@@ -70,7 +58,7 @@ final class FolderCheck {
         () -> new StoredCursors(context.disk(), folder).read());
     for (String name : context.files().sizes().keySet()) {
       Path path = folder.resolve(name);
-      if (LEFTOVER.matcher(name).matches() && !isKnown(name)) {
+      if (LEFTOVER.matcher(name).matches() && PartitionFiles.isOwn(name) && !isKnown(name)) {
         report(FindingKind.LEFTOVER, path, "a temporary file", "no such file");
       } else if (CUT.matcher(name).matches()) {
         report(FindingKind.CUT_COPY, path, "a .cut file", "no such file");
@@ -105,8 +93,7 @@ final class FolderCheck {
   }
 
   private boolean isKnown(String name) {
-    return NAMES.contains(name)
-        || SideFile.named(name).isPresent()
+    return PartitionFiles.isStateFile(name)
         || SegmentFiles.OWN_SUFFIXES.stream()
             .anyMatch(suffix -> SegmentFiles.baseOffset(name, suffix).isPresent())
         || SegmentFiles.baseOffset(name, SegmentFiles.SNAPSHOT).isPresent()
