@@ -10,8 +10,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * retention, compaction and small internal writes may use it.
  *
  * <p>Most appends only count their bytes. The file system is queried when it could have filled up
- * since the last query, and when half of the spare space has been used. After a rejection, produce
- * resumes only with a quarter of the reserve to spare, so that the state does not flap.
+ * since the last query, and when half of the spare space has been used. After a rejection, batches
+ * of that size or more resume only with a quarter of the reserve to spare, so that the state does
+ * not flap. A smaller batch is accepted if it fits.
  */
 final class DiskReserve {
   /** Derive the reserve from the size of the disk. */
@@ -24,6 +25,9 @@ final class DiskReserve {
   private static final long FASTEST_BYTES_PER_MS = 2L << 20;
 
   private static final long LONGEST_UNASKED_MS = 30_000;
+
+  /** After this time, a smaller batch can end the shortage that a large one began. */
+  private static final long LARGE_BATCH_MS = 30_000;
 
   private final Surroundings around;
   private final Path directory;
@@ -46,9 +50,15 @@ final class DiskReserve {
    *
    * @param freeBytes the free space that was measured
    * @param reservedBytes the reserve
-   * @param neededBytes the free space required before appends resume
+   * @param batchBytes the size from which batches are rejected
+   * @param sinceMs the elapsed time at which it began
    */
-  private record Shortage(long freeBytes, long reservedBytes, long neededBytes) {
+  private record Shortage(long freeBytes, long reservedBytes, int batchBytes, long sinceMs) {
+    /** The free space that ends the shortage for batches of a size. */
+    long neededBytes(int sizeBytes) {
+      return reservedBytes + reservedBytes / 4 + sizeBytes;
+    }
+
     @Override
     public String toString() {
       return "%,d bytes are free and %,d are reserved (tidelog.reserved.disk.bytes)"
@@ -96,11 +106,12 @@ final class DiskReserve {
    * @throws NoRoomException if it would use the reserve
    */
   void take(int batchBytes) throws NoRoomException {
-    if (shortage == null && unaskedBytes.addAndGet(-batchBytes) < 0) {
+    Shortage before = shortage;
+    if (before == null ? unaskedBytes.addAndGet(-batchBytes) < 0 : batchBytes < before.batchBytes) {
       ask(batchBytes);
     }
     Shortage now = shortage;
-    if (now != null) {
+    if (now != null && batchBytes >= now.batchBytes) {
       throw new NoRoomException(directory, now.toString());
     }
   }
@@ -130,20 +141,31 @@ final class DiskReserve {
       return;
     }
     Shortage before = shortage;
-    if (before != null && freeBytes >= before.neededBytes) {
+    boolean fits = freeBytes - batchBytes >= reservedBytes;
+    if (before == null) {
+      if (!fits) {
+        shortage = new Shortage(freeBytes, reservedBytes, batchBytes, around.elapsedMs());
+        tell(
+            "%s: the disk is almost full, so produce is rejected until %,d bytes are free. Now %s. Fetch and retention still work"
+                .formatted(directory, shortage.neededBytes(batchBytes), shortage));
+      }
+    } else if (!fits) {
+      shortage =
+          new Shortage(
+              freeBytes, reservedBytes, Math.min(batchBytes, before.batchBytes), before.sinceMs);
+    } else if (isOver(before, freeBytes, batchBytes)) {
       shortage = null;
       tell(directory + ": produce is accepted again; %,d bytes are free".formatted(freeBytes));
-    } else if (before == null && freeBytes - batchBytes < reservedBytes) {
-      shortage =
-          new Shortage(freeBytes, reservedBytes, reservedBytes + reservedBytes / 4 + batchBytes);
-      tell(
-          "%s: the disk is almost full, so produce is rejected until %,d bytes are free. Now %s. Fetch and retention still work"
-              .formatted(directory, shortage.neededBytes, shortage));
     }
     long spareBytes = freeBytes - reservedBytes - batchBytes;
     unaskedBytes.set(spareBytes / 2);
     askedMs = around.clock().millis();
     unaskedMs = Math.min(LONGEST_UNASKED_MS, spareBytes / FASTEST_BYTES_PER_MS);
+  }
+
+  private boolean isOver(Shortage known, long freeBytes, int batchBytes) {
+    boolean isOutdated = batchBytes > 0 && around.elapsedMs() - known.sinceMs >= LARGE_BATCH_MS;
+    return freeBytes >= known.neededBytes(isOutdated ? batchBytes : known.batchBytes);
   }
 
   private long reservedBytes() throws IOException {

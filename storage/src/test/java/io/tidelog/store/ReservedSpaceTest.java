@@ -12,6 +12,7 @@ import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
@@ -105,11 +106,30 @@ class ReservedSpaceTest {
           .isInstanceOf(NoRoomException.class);
       for (int i = 0; i < 5; i++) {
         small.free(RESERVED + SPARE + 50_000);
-        small.assertRefused();
+        assertThatThrownBy(() -> Lab.append(small.lab.orders(), SimClock.START_MS, large))
+            .isInstanceOf(NoRoomException.class);
       }
       assertThat(small.lab.events).hasSize(1);
       small.free(RESERVED + SPARE + 101_000);
       Lab.append(small.lab.orders(), SimClock.START_MS, large);
+    }
+  }
+
+  @Test
+  void a_rejected_batch_does_not_keep_out_smaller_ones_that_fit() throws IOException {
+    try (Small small = new Small()) {
+      small.free(RESERVED + 50_000);
+      for (int sizeBytes : List.of(100_000, 60_000)) {
+        assertThatThrownBy(
+                () -> Lab.append(small.lab.orders(), SimClock.START_MS, "x".repeat(sizeBytes)))
+            .isInstanceOf(NoRoomException.class);
+        Lab.append(small.lab.orders(), SimClock.START_MS, "fits");
+      }
+      assertThat(small.lab.events).hasSize(1);
+      small.free(RESERVED + SPARE + 50_000);
+      assertThat(small.lab.store.space().isFull(DATA)).isTrue();
+      Lab.append(small.lab.orders(), SimClock.START_MS, "fits");
+      assertThat(small.lab.store.space().isFull(DATA)).isFalse();
     }
   }
 
