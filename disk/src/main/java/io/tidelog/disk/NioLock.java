@@ -2,10 +2,13 @@ package io.tidelog.disk;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -21,6 +24,10 @@ import java.util.concurrent.ConcurrentHashMap;
  *   <li>For other class loaders, a shared lock on one byte of the parent directory. It keeps no
  *       process out, but the JVM rejects overlapping locks whichever class loader asks.
  * </ul>
+ *
+ * <p>Other code in the process may still read the file. After {@link #renew}, the {@link LockOwner}
+ * keeps out every process that can see this one. The others, such as Kafka or another container,
+ * are kept out again by the next renewal.
  */
 final class NioLock implements DiskLock {
   private static final Set<Path> HELD = ConcurrentHashMap.newKeySet();
@@ -28,6 +35,11 @@ final class NioLock implements DiskLock {
   private final Path key;
   private FileChannel guard;
   private FileChannel channel;
+  private Optional<LockOwner> owner = Optional.empty();
+
+  /** All but the first byte, which stays locked while this part is renewed. */
+  private Optional<FileLock> rest = Optional.empty();
+
   private boolean isClosed;
 
   private NioLock(Path key) {
@@ -72,7 +84,43 @@ final class NioLock implements DiskLock {
       NioFile.requireFile(key);
     }
     channel = FileChannel.open(key, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-    return channel.tryLock() != null;
+    return channel.tryLock(0, 1, false) != null
+        && takeRest()
+        && !(isPosix() && Files.size(key) > 0 && owner().isAnotherProcess());
+  }
+
+  private boolean takeRest() throws IOException {
+    rest = Optional.ofNullable(channel.tryLock(1, Long.MAX_VALUE - 1, false));
+    return rest.isPresent();
+  }
+
+  private boolean isPosix() {
+    return key.getFileSystem().equals(FileSystems.getDefault())
+        && key.getFileSystem().supportedFileAttributeViews().contains("posix");
+  }
+
+  private LockOwner owner() throws IOException {
+    if (owner.isEmpty()) {
+      owner = Optional.of(new LockOwner(key));
+    }
+    return owner.get();
+  }
+
+  @Override
+  public synchronized void renew() {
+    if (isClosed || !isPosix()) {
+      return;
+    }
+    try {
+      if (rest.isPresent()) {
+        rest.get().release(); // The JVM does not know that it was dropped.
+      }
+      if (takeRest()) {
+        owner().write();
+      }
+    } catch (IOException repeatedByTheNextCall) {
+      // A full disk must still open.
+    }
   }
 
   @Override
@@ -81,8 +129,11 @@ final class NioLock implements DiskLock {
       return;
     }
     isClosed = true;
-    try {
-      closeIfOpen(channel);
+    FileChannel locked = channel;
+    try (locked) {
+      if (owner.isPresent()) {
+        owner.get().close();
+      }
     } finally {
       try {
         closeIfOpen(guard);

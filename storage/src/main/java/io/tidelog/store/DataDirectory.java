@@ -159,6 +159,10 @@ final class DataDirectory implements Closeable {
     return path;
   }
 
+  void renewLock() {
+    lock.renew();
+  }
+
   boolean isOnline() {
     return !health.isOffline(path);
   }

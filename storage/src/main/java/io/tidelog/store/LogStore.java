@@ -50,6 +50,7 @@ import java.util.function.ToLongFunction;
  * }</pre>
  */
 public final class LogStore implements Closeable {
+  private static final long LOCK_RENEWAL_MS = 1000;
   private static final int BACKGROUND_THREADS = 3;
 
   /** Threads that overlap the fsyncs of creating or closing partitions; more gain little. */
@@ -123,22 +124,35 @@ public final class LogStore implements Closeable {
    * Opens with the real disk, clock and background threads; creates the directory if it is missing.
    */
   public static LogStore open(Path directory, StoreSettings settings) throws IOException {
-    System.Logger logger = System.getLogger(LogStore.class.getName());
-    ThreadScheduler scheduler =
-        ThreadScheduler.start(
-            BACKGROUND_THREADS,
-            (sentence, cause) -> logger.log(System.Logger.Level.ERROR, sentence, cause));
+    QueuedLogger logger = new QueuedLogger(LogStore.class);
+    ThreadScheduler scheduler = ThreadScheduler.start(BACKGROUND_THREADS, logger::error);
     StoreEvents events = (kind, sentence) -> logger.log(System.Logger.Level.INFO, sentence);
     try {
-      return open(
-          List.of(directory),
-          settings,
-          new Surroundings(
-              new NioDisk(), InstantSource.system(), new SplittableRandom(), scheduler, events));
+      LogStore store =
+          open(
+              List.of(directory),
+              settings,
+              new Surroundings(
+                  new NioDisk(),
+                  InstantSource.system(),
+                  new SplittableRandom(),
+                  scheduler,
+                  events));
+      store.keepLocked();
+      logger.flush();
+      return store;
     } catch (IOException | RuntimeException e) {
       scheduler.close();
       throw e;
     }
+  }
+
+  /** Keeps the directories locked even if other code in this process copies them. */
+  @Internal
+  public void keepLocked() {
+    Runnable renewal = () -> directories.forEach(DataDirectory::renewLock);
+    renewal.run();
+    surroundings().scheduler().every(LOCK_RENEWAL_MS, renewal);
   }
 
   /**
