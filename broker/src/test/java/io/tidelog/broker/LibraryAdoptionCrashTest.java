@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tidelog.checkpoint.PartitionMetadata;
 import io.tidelog.checkpoint.StoredOptions;
 import io.tidelog.checkpoint.TopicId;
+import io.tidelog.config.ConfigLookup;
+import io.tidelog.controller.Controller;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.library.Codec;
 import io.tidelog.library.LogDirectory;
@@ -44,6 +46,8 @@ class LibraryAdoptionCrashTest {
       NewRecord.of("k", "v").withTimestamp(Instant.ofEpochMilli(1));
   private static final LogOptions FOREVER =
       LogOptions.defaults().compacted().compression(Codec.GZIP);
+  private static final LogOptions BRIEFLY = LogOptions.defaults().keepFor(Duration.ofMillis(1));
+  private static final String CENTURIES = "9000000000000";
   private static final AtomicLong SEEDS = new AtomicLong();
 
   /** Runs an fsync on the caller's thread, so that a power cut reaches the caller. */
@@ -253,8 +257,8 @@ class LibraryAdoptionCrashTest {
     try (TestBroker broker = broker(disk)) {
       broker.create("a", 2, Map.of("retention.ms", "-1"));
     }
-    StoredOptions.NONE.with(StoredOptions.Option.KEEP_MS, 1).write(disk, DATA.resolve("a-0"));
     library(disk).close();
+    StoredOptions.NONE.with(StoredOptions.Option.KEEP_MS, 1).write(disk, DATA.resolve("a-0"));
     try (TestBroker broker = broker(disk)) {
       assertThat(settingsOf(broker, "a")).containsEntry("retention.ms", "-1");
     }
@@ -262,6 +266,78 @@ class LibraryAdoptionCrashTest {
       LogOptions none = LogOptions.defaults();
       assertThat(directory.log("a", none).options()).isEqualTo(none);
     }
+  }
+
+  /** The options would delete the log's record, but an operator has raised the retention. */
+  private static void prepareRaisedRetention(SimDisk disk) throws IOException {
+    try (LogDirectory directory = library(disk)) {
+      directory.log("a", BRIEFLY);
+    }
+    try (TestBroker broker = broker(disk)) {
+      Map<String, String> raised =
+          Map.of("cleanup.policy", "delete", "retention.ms", CENTURIES, "retention.bytes", "-1");
+      TestBroker.await(
+          broker
+              .controller()
+              .alterConfigs(Map.of(ConfigLookup.topic("a"), now -> raised), Controller.Mode.APPLY));
+    }
+  }
+
+  @Test
+  void an_operators_retention_stays_until_the_program_changes_that_option() throws IOException {
+    SimDisk disk = new SimDisk(1);
+    prepareRaisedRetention(disk);
+    write(disk, name -> {}, "a");
+    for (LogOptions options : List.of(BRIEFLY, BRIEFLY.compression(Codec.GZIP))) {
+      try (LogDirectory directory = library(disk)) {
+        directory.log("a", options);
+      }
+      assertServed(disk, List.of("a"));
+    }
+    try (LogDirectory directory = library(disk)) {
+      directory.log("a", BRIEFLY.keepFor(Duration.ofMillis(2)));
+    }
+    try (TestBroker broker = broker(disk)) {
+      assertThat(settingsOf(broker, "a"))
+          .containsEntry("retention.ms", "2")
+          .containsEntry("compression.type", "gzip");
+    }
+  }
+
+  @Test
+  void an_operators_retention_survives_a_power_cut_in_the_library() throws Exception {
+    CrashSweep.<String>of((disk, acknowledge) -> library(disk).close())
+        .startingWith(LibraryAdoptionCrashTest::prepareRaisedRetention)
+        .seeds(1)
+        .afterEachCut(
+            (disk, acknowledged) -> {
+              try (TestBroker broker = broker(disk)) {
+                assertThat(settingsOf(broker, "a")).containsEntry("retention.ms", CENTURIES);
+              }
+            });
+  }
+
+  @Test
+  void an_operators_retention_is_not_lowered_by_a_corrupt_file() throws IOException {
+    SimDisk disk = new SimDisk(1);
+    prepareRaisedRetention(disk);
+    write(disk, name -> {}, "a");
+    try (DiskFile applied = disk.open(DATA.resolve("applied-options"))) {
+      applied.truncate(5);
+    }
+    library(disk).close();
+    assertServed(disk, List.of("a"));
+  }
+
+  @Test
+  void an_operators_directory_with_the_name_of_a_partition_stays_as_it_is() throws IOException {
+    SimDisk disk = written("a");
+    Path own = DATA.resolve("snapshot-1200");
+    disk.createDirectories(own);
+    disk.create(own.resolve("app.log")).close();
+    disk.create(own.resolve("upload.tmp")).close();
+    broker(disk).leaving(FindingKind.NAME_UNKNOWN).close();
+    assertThat(disk.list(own)).containsExactly("app.log", "upload.tmp");
   }
 
   private static Map<String, String> settingsOf(TestBroker broker, String topic) {

@@ -1,12 +1,16 @@
 package io.tidelog.checkpoint;
 
 import io.tidelog.disk.Disk;
+import io.tidelog.disk.DiskFile;
 import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -23,6 +27,9 @@ import java.util.function.Consumer;
  *     2  count    the number of entries
  *    3…  entry    topic name, one space, topic id
  * </pre>
+ *
+ * <p>A long list ends with spare sectors. Each has three placeholders, whose names no log can have.
+ * A new entry overwrites one sector and keeps the count, so a power cut leaves a valid file.
  */
 @Internal
 public final class PendingTopics {
@@ -35,10 +42,18 @@ public final class PendingTopics {
 
   private static final int MAX_BYTES = 4 << 20;
   private static final int HEADER_LINES = 2;
+  private static final int SECTOR_BYTES = 512;
+  private static final int SECTOR_LINES = 3;
+  private static final int ENTRIES_PER_SPARE_SECTOR = 16;
+  private static final int MIN_PADDING_BYTES = 128;
+  private static final String PLACEHOLDER_END = " " + TopicId.ZERO + "\n";
 
   private final Disk disk;
   private final Path directory;
   private final StateFile file;
+
+  /** The positions of the spare sectors that this object has written. */
+  private final Queue<Integer> spare = new ArrayDeque<>();
 
   public PendingTopics(Disk disk, Path dataDirectory) {
     this.disk = disk;
@@ -81,9 +96,9 @@ public final class PendingTopics {
   }
 
   /**
-   * The topic configs that a broker must apply before it deletes anything, by topic: those of each
-   * log with {@link StoredOptions}, in the directories that the library has used last. A topic that
-   * has gained partitions keeps its configs, because the options are for only one of them.
+   * The topic configs that a broker must apply before it deletes anything, by topic: the changes of
+   * each log's {@link StoredOptions}, in the directories that the library has used last. A topic
+   * that has gained partitions keeps its configs, because the options are for only one of them.
    *
    * @param corrupt hears of each corrupt file of options, whose log then keeps everything
    */
@@ -95,6 +110,9 @@ public final class PendingTopics {
       if (!new PendingTopics(disk, directory).exists()) {
         continue;
       }
+      List<MalformedFileException> unreadable = new ArrayList<>();
+      AppliedOptions applied =
+          AppliedOptions.read(disk, directory, corrupt.andThen(unreadable::add));
       for (Map.Entry<TopicPartition, Path> log : PartitionFolder.live(disk, directory).entrySet()) {
         String topic = log.getKey().topic();
         String second = new TopicPartition(topic, 1).folderName();
@@ -103,7 +121,9 @@ public final class PendingTopics {
         }
         try {
           StoredOptions.read(disk, log.getValue())
-              .ifPresent(options -> configs.put(topic, options.topicConfigs()));
+              .map(options -> unreadable.isEmpty() ? applied.changes(topic, options) : KEEP_ALL)
+              .filter(changes -> !changes.isEmpty())
+              .ifPresent(changes -> configs.put(topic, changes));
         } catch (MalformedFileException damage) {
           corrupt.accept(damage);
           configs.put(topic, KEEP_ALL);
@@ -116,7 +136,7 @@ public final class PendingTopics {
   /** The store restores a missing or corrupt partition.metadata from the listed id. */
   private boolean hasDirectory(TopicPartition partition, TopicId id) throws IOException {
     Path path = directory.resolve(partition.folderName());
-    if (!disk.isDirectory(path)) {
+    if (!disk.isDirectory(path) || PartitionFiles.isForeign(disk, path)) {
       return false;
     }
     try {
@@ -144,15 +164,69 @@ public final class PendingTopics {
         "Restore or correct the file: each log's partition.metadata has its topic id.");
   }
 
-  /** Replaces the file, durably. */
-  public void write(SortedMap<TopicPartition, TopicId> logs) throws IOException {
-    StringBuilder text = new StringBuilder("0\n").append(logs.size()).append('\n');
-    logs.forEach((log, id) -> text.append(log.topic()).append(' ').append(id).append('\n'));
-    file.replace(StandardCharsets.UTF_8.encode(text.toString()));
+  /** Durably records that the library has taken over the directory, unless the file exists. */
+  public void begin() throws IOException {
+    if (!exists()) {
+      AppliedOptions.ofLogs(disk, directory).write(disk, directory);
+      write(new TreeMap<>());
+    }
   }
 
-  /** Removes the file, durably; no error if it is missing. */
+  /** Durably adds an entry to those that are listed. For one thread at a time. */
+  public void add(TopicPartition log, TopicId id, SortedMap<TopicPartition, TopicId> listed)
+      throws IOException {
+    if (spare.isEmpty() || !exists()) {
+      begin();
+      SortedMap<TopicPartition, TopicId> all = new TreeMap<>(listed);
+      all.put(log, id);
+      write(all);
+      return;
+    }
+    String entry = entry(log, id);
+    String sector = entry + placeholders(SECTOR_BYTES - entry.length(), SECTOR_LINES - 1);
+    try (DiskFile opened = disk.open(file.path())) {
+      opened.write(StandardCharsets.UTF_8.encode(sector), spare.remove());
+      opened.sync();
+    } catch (IOException e) {
+      spare.clear();
+      throw e;
+    }
+  }
+
+  /** Replaces the file, durably. */
+  public void write(SortedMap<TopicPartition, TopicId> logs) throws IOException {
+    int sectors = logs.size() / ENTRIES_PER_SPARE_SECTOR;
+    int lines = logs.size() + (sectors == 0 ? 0 : (sectors + 1) * SECTOR_LINES);
+    StringBuilder text = new StringBuilder("0\n").append(lines).append('\n');
+    logs.forEach((log, id) -> text.append(entry(log, id)));
+    if (sectors > 0) {
+      int gapBytes = Math.floorMod(-text.length() - MIN_PADDING_BYTES, SECTOR_BYTES);
+      text.append(placeholders(MIN_PADDING_BYTES + gapBytes, SECTOR_LINES));
+      text.append(placeholders(SECTOR_BYTES, SECTOR_LINES).repeat(sectors));
+    }
+    spare.clear();
+    file.replace(StandardCharsets.UTF_8.encode(text.toString()));
+    for (int left = sectors; left > 0; left--) {
+      spare.add(text.length() - left * SECTOR_BYTES);
+    }
+  }
+
+  private static String entry(TopicPartition log, TopicId id) {
+    return log.topic() + " " + id + "\n";
+  }
+
+  private static String placeholders(int bytes, int lines) {
+    StringBuilder text = new StringBuilder();
+    for (int left = lines; left > 0; left--) {
+      int nameBytes = (bytes - text.length()) / left - PLACEHOLDER_END.length();
+      text.append("_".repeat(nameBytes)).append(PLACEHOLDER_END);
+    }
+    return text.toString();
+  }
+
+  /** Durably removes the file, and then the {@link AppliedOptions}; no error if it is missing. */
   public void remove() throws IOException {
     file.remove();
+    AppliedOptions.file(disk, directory).remove();
   }
 }

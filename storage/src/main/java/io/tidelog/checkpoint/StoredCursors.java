@@ -10,6 +10,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.SortedMap;
@@ -48,6 +50,10 @@ public final class StoredCursors {
   /** A killed process or a failed call may have renamed the file without a sync. */
   @GuardedBy("this")
   private boolean hasDurableName;
+
+  /** The names in the file when a commit last read all of it. */
+  @GuardedBy("this")
+  private List<String> names = List.of();
 
   public StoredCursors(Disk disk, Path partitionDirectory) {
     this.disk = disk;
@@ -126,14 +132,29 @@ public final class StoredCursors {
 
   /** Overwrites the offset of a cursor. It is durable after {@link #sync}. */
   public synchronized void move(String name, long offset) throws IOException {
-    SortedMap<String, Long> offsets = read();
-    if (!offsets.containsKey(name)) {
-      throw new NoSuchFileException(file.path().toString(), null, "it has lost a cursor");
-    }
     try (DiskFile opened = disk.open(file.path())) {
-      long position = (long) offsets.headMap(name).size() * LINE_BYTES;
-      opened.write(line(offsets.size(), name, offset), position);
+      if (!hasLineOf(name, opened)) {
+        names = List.copyOf(read().keySet());
+      }
+      long index = Collections.binarySearch(names, name);
+      if (index < 0) {
+        throw new NoSuchFileException(file.path().toString(), null, "it has lost a cursor");
+      }
+      opened.write(line(names.size(), name, offset), index * LINE_BYTES);
     }
+  }
+
+  /** Whether a cursor's line is valid and where it was. */
+  private synchronized boolean hasLineOf(String name, DiskFile opened) throws IOException {
+    long index = Collections.binarySearch(names, name);
+    if (index < 0 || opened.sizeBytes() != (long) names.size() * LINE_BYTES) {
+      return false;
+    }
+    byte[] bytes = new byte[LINE_BYTES];
+    opened.read(ByteBuffer.wrap(bytes), index * LINE_BYTES);
+    String line = new String(bytes, UTF_8);
+    Matcher fields = LINE.matcher(line);
+    return LineCrc.ends(line) && fields.matches() && fields.group(3).equals(name);
   }
 
   /** Makes all offsets so far durable. Other cursors can move meanwhile. */

@@ -1,10 +1,7 @@
 package io.tidelog.library;
 
-import java.util.regex.Pattern;
-import io.tidelog.checkpoint.MalformedFileException;
-import java.util.HashSet;
-import java.nio.charset.StandardCharsets;
 import io.tidelog.checkpoint.CleanShutdownMarker;
+import io.tidelog.checkpoint.MalformedFileException;
 import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.PartitionFolder;
@@ -16,11 +13,14 @@ import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFullException;
 import io.tidelog.disk.DiskLock;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 
 /**
  * Decides whether the library may take over a directory that a broker has used. The library cannot
@@ -34,17 +34,19 @@ final class Handover {
   private Handover() {}
 
   /**
-   * Whether a directory belongs to a Kafka cluster that has other nodes. It changes nothing. Kafka's
-   * partitions without a metadata log count too, because nothing shows that they are the only copy.
+   * Whether a directory belongs to a Kafka cluster that has other nodes. It changes nothing.
+   * Kafka's partitions without a metadata log count too, because nothing shows that they are the
+   * only copy.
    */
   static boolean isKafkaReplica(Disk disk, Path directory) throws IOException {
     Path identity = directory.resolve(MetaProperties.FILE_NAME);
     Path metadata = directory.resolve(TopicPartition.METADATA.folderName());
-    if (!disk.exists(identity)) {
+    if (!disk.exists(identity) || MetaProperties.isInCluster(disk, directory)) {
       return false;
     }
     if (!disk.isDirectory(metadata)) { // Only Kafka begins the file with a comment.
-      return text(disk, identity).startsWith("#") && !PartitionFolder.live(disk, directory).isEmpty();
+      return text(disk, identity).startsWith("#")
+          && !PartitionFolder.live(disk, directory).isEmpty();
     }
     Set<Long> nodes = new HashSet<>();
     try {
@@ -54,7 +56,10 @@ final class Handover {
     }
     Path quorum = metadata.resolve("quorum-state");
     if (disk.exists(quorum)) {
-      QUORUM_MEMBER.matcher(text(disk, quorum)).results().forEach(id -> nodes.add(Long.valueOf(id.group(1))));
+      QUORUM_MEMBER
+          .matcher(text(disk, quorum))
+          .results()
+          .forEach(id -> nodes.add(Long.valueOf(id.group(1))));
     }
     if (nodes.size() <= 1) {
       BrokerMetadata.scan(disk, directory).brokers().forEach(id -> nodes.add(id.longValue()));
@@ -82,7 +87,7 @@ final class Handover {
       if (!pending.exists() && disk.exists(directory.resolve(MetaProperties.FILE_NAME))) {
         checkBrokerState(disk, directory);
         try {
-          pending.write(new TreeMap<>());
+          pending.begin();
         } catch (DiskFullException full) {
           // Reading must still work. Without the file, a crash counts as one of the broker.
         }

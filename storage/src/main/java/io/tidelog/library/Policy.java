@@ -40,13 +40,19 @@ record Policy(
   record Corrupt(MalformedFileException damage) implements Origin {}
 
   /**
-   * The library cannot read a broker's topic configs. So without options it expires no record, and
-   * it never expires producer state, which the broker may still need.
+   * The library does not know a broker's defaults. So without options it expires no record, and it
+   * never expires producer state, which the broker may still need.
    *
    * @param durability applies unless the options have their own
    */
   static Policy of(StoredOptions options, Origin origin, Durability durability) {
+    return of(options, origin, durability, Map.of());
+  }
+
+  private static Policy of(
+      StoredOptions options, Origin origin, Durability durability, Map<String, String> overrides) {
     Map<String, String> values = new HashMap<>(options.topicConfigs());
+    values.putAll(overrides);
     String syncs =
         options.values().getOrDefault(Option.FSYNC, "" + (durability == Durability.FSYNC));
     values.put("tidelog.durability", Boolean.parseBoolean(syncs) ? "fsync" : "page-cache");
@@ -56,7 +62,13 @@ record Policy(
     values.put("file.delete.delay.ms", "0");
     String codec = options.values().getOrDefault(Option.COMPRESSION, "none");
     Packing packing = Packing.of(Compression.valueOf(codec.toUpperCase(Locale.ROOT)));
-    return new Policy(options, origin, options.capBytes(), packing, LogSettings.of(values));
+    long capBytes = overrides.containsKey("retention.bytes") ? Long.MAX_VALUE : options.capBytes();
+    return new Policy(options, origin, capBytes, packing, LogSettings.of(values));
+  }
+
+  /** The same options, except where an operator has made the log's topic keep more. */
+  Policy with(Map<String, String> overrides) {
+    return overrides.isEmpty() ? this : of(options, origin, settings.durability(), overrides);
   }
 
   /** Empty if the log has no file of options. */

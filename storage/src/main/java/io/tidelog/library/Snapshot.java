@@ -1,5 +1,6 @@
 package io.tidelog.library;
 
+import io.tidelog.checkpoint.AppliedOptions;
 import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
@@ -128,6 +129,7 @@ final class Snapshot {
     Map<TopicPartition, Long> cleaned = new TreeMap<>(starts);
     cleaned.keySet().retainAll(new OffsetCheckpoint(disk, source, Kind.CLEANER).read().keySet());
     new OffsetCheckpoint(disk, target, Kind.CLEANER).write(cleaned);
+    AppliedOptions.read(disk, source, reportedWhenOpened -> {}).write(disk, target);
     new PendingTopics(disk, target).write(pending);
     Optional<MetaProperties> identity = MetaProperties.read(disk, source);
     if (identity.isPresent()) {

@@ -1,5 +1,6 @@
 package io.tidelog.library;
 
+import io.tidelog.checkpoint.AppliedOptions;
 import io.tidelog.checkpoint.DirectoryNames;
 import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.PendingTopics;
@@ -12,6 +13,7 @@ import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.store.CleanerSettings;
 import io.tidelog.store.LogStore;
+import io.tidelog.store.StoreEvents;
 import io.tidelog.store.StoreSettings;
 import io.tidelog.store.Surroundings;
 import java.io.IOException;
@@ -44,6 +46,8 @@ final class WritableDirectory implements Directory {
   private final Policy withoutOptions;
   private final RandomGenerator random;
   private final PendingTopics pendingFile;
+  private final AppliedOptions applied;
+  private final Map<String, Map<String, String>> topicConfigs;
   private final DirectoryNames names;
   private final SortedMap<TopicPartition, TopicId> pending;
   private final Map<TopicPartition, Log> logs = new ConcurrentHashMap<>();
@@ -62,6 +66,15 @@ final class WritableDirectory implements Directory {
     this.pendingFile = new PendingTopics(around.disk(), path);
     SortedMap<TopicPartition, TopicId> listed = Handover.prepare(around.disk(), path);
     this.pending = new TreeMap<>(listed);
+    this.applied =
+        AppliedOptions.read(
+            around.disk(),
+            path,
+            damage -> around.events().happened(StoreEvents.Kind.FAILED, damage.getMessage()));
+    this.topicConfigs =
+        applied.configs().isEmpty()
+            ? Map.of()
+            : BrokerMetadata.scan(around.disk(), path).topicConfigs();
     Map<TopicPartition, Policy> policies = new ConcurrentHashMap<>();
     try {
       this.store =
@@ -79,6 +92,7 @@ final class WritableDirectory implements Directory {
             completionThreads(),
             () -> logs.values().forEach(log -> log.writable().freeSpace()));
     try {
+      store.keepLocked();
       for (PartitionLog log : store.partitions()) {
         if (!log.topicPartition().topic().startsWith(INTERNAL_PREFIX)) {
           open(log, policies.getOrDefault(log.topicPartition(), withoutOptions));
@@ -94,12 +108,21 @@ final class WritableDirectory implements Directory {
   private LogSettings readPolicy(
       Disk disk, Path path, TopicPartition key, Map<TopicPartition, Policy> policies) {
     try {
-      Optional<Policy> stored = Policy.read(disk, path.resolve(key.folderName()), durability);
+      Optional<Policy> stored =
+          Policy.read(disk, path.resolve(key.folderName()), durability)
+              .map(policy -> withTopicConfigs(key.topic(), policy));
       stored.ifPresent(policy -> policies.put(key, policy));
       return stored.orElse(withoutOptions).settings();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  private Policy withTopicConfigs(String name, Policy policy) {
+    Map<String, String> configs = topicConfigs.get(name);
+    return configs == null
+        ? policy
+        : policy.with(applied.overrides(name, policy.options(), configs));
   }
 
   private static StoreSettings storeSettings(
@@ -171,16 +194,14 @@ final class WritableDirectory implements Directory {
     }
     Log log = create(new TopicPartition(name, 0));
     requireMarked();
-    log.writable().apply(wanted);
+    log.writable().apply(withTopicConfigs(name, wanted));
     return log;
   }
 
   /** A broker looks for options only if the list exists, which a full disk may have prevented. */
   private synchronized void requireMarked() throws IOException {
     requireOpen();
-    if (!pendingFile.exists()) {
-      pendingFile.write(pending);
-    }
+    pendingFile.begin();
   }
 
   synchronized boolean delete(String name) throws IOException {
@@ -227,9 +248,7 @@ final class WritableDirectory implements Directory {
     checkNew(key.topic());
     TopicId id = TopicId.random(random);
     // Listed first: the broker would reject a partition directory that a crash left unlisted.
-    SortedMap<TopicPartition, TopicId> next = new TreeMap<>(pending);
-    next.put(key, id);
-    pendingFile.write(next);
+    pendingFile.add(key, id, pending);
     PartitionLog log = store.create(key, id, withoutOptions.settings());
     pending.put(key, id);
     return open(log, withoutOptions);

@@ -1,5 +1,6 @@
 package io.tidelog.verify;
 
+import io.tidelog.checkpoint.AppliedOptions;
 import io.tidelog.checkpoint.CleanShutdownMarker;
 import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
@@ -21,6 +22,7 @@ public final class DirectoryFiles {
           CleanShutdownMarker.FSYNC_FILE_NAME,
           SyncedDecisions.FILE_NAME,
           PendingTopics.FILE_NAME,
+          AppliedOptions.FILE_NAME,
           TieredLogs.CACHE_DIRECTORY,
           "restored-from",
           "backup-checkpoint",

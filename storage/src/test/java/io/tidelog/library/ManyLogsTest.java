@@ -1,0 +1,103 @@
+package io.tidelog.library;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidelog.checkpoint.PartitionFolder;
+import io.tidelog.checkpoint.PendingTopics;
+import io.tidelog.checkpoint.StoredCursors;
+import io.tidelog.disk.Disk;
+import io.tidelog.log.Durability;
+import io.tidelog.store.ManualScheduler;
+import io.tidelog.store.StoreEvents;
+import io.tidelog.store.Surroundings;
+import io.tidelog.testkit.CountingDisk;
+import io.tidelog.testkit.CrashSweep;
+import io.tidelog.testkit.SimClock;
+import io.tidelog.testkit.SimDisk;
+import java.io.IOException;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+
+/** A new log or a commit costs the same beside many others. */
+class ManyLogsTest {
+  private static LogDirectory open(Disk disk) throws IOException {
+    SimClock clock = new SimClock();
+    return LogDirectory.open(
+        SimLibrary.DATA,
+        Durability.FSYNC,
+        new Surroundings(
+            disk, clock, new SplittableRandom(1), new ManualScheduler(clock), StoreEvents.SILENT));
+  }
+
+  @Test
+  void a_new_log_writes_a_bounded_amount_and_is_listed_whatever_its_name() throws IOException {
+    CountingDisk disk = new CountingDisk(new SimDisk(1));
+    disk.countOnly(file -> true);
+    try (LogDirectory directory = open(disk)) {
+      for (int i = 0; i < 500; i++) {
+        directory.log("device" + i);
+      }
+      assertThat(disk.take().writtenBytes() / 500).isBetween(1L, 2048L);
+      for (int length = 1; length <= 249; length += 4) {
+        directory.log("x".repeat(length));
+      }
+      assertThat(new PendingTopics(disk, SimLibrary.DATA).read()).hasSize(directory.logs().size());
+    }
+  }
+
+  @Test
+  void a_power_cut_leaves_every_log_of_a_long_list_listed() throws Exception {
+    CrashSweep.<String>of(
+            (disk, acknowledge) -> {
+              try (LogDirectory directory = open(disk)) {
+                for (String name : List.of("replaces", "overwrites".repeat(20))) {
+                  directory.log(name);
+                  acknowledge.accept(name);
+                }
+              }
+            })
+        .startingWith(
+            disk -> {
+              try (LogDirectory directory = open(disk)) {
+                for (int i = 0; i < 16; i++) {
+                  directory.log("device" + i);
+                }
+              }
+            })
+        .seeds(3)
+        .afterEachCut(
+            (disk, acknowledged) ->
+                assertThat(new PendingTopics(disk, SimLibrary.DATA).read().keySet())
+                    .isEqualTo(PartitionFolder.live(disk, SimLibrary.DATA).keySet())
+                    .hasSizeGreaterThanOrEqualTo(16 + acknowledged.size()));
+  }
+
+  @Test
+  void a_commit_reads_one_line_and_follows_it_when_other_cursors_change() throws IOException {
+    CountingDisk disk = new CountingDisk(new SimDisk(1));
+    disk.countOnly(file -> file.endsWith(StoredCursors.FILE_NAME));
+    try (LogDirectory directory = open(disk)) {
+      Log log = directory.log("news");
+      log.appendAll(Collections.nCopies(3, NewRecord.of("k", "v")));
+      log.cursor("a");
+      Cursor cursor = log.cursor("b");
+      commit(cursor, 1);
+      disk.take();
+      commit(cursor, 2);
+      assertThat(disk.take().readBytes()).isEqualTo(256);
+      log.deleteCursor("a");
+      log.cursor("c");
+      commit(cursor, 3);
+      assertThat(new StoredCursors(disk, SimLibrary.DATA.resolve("news-0")).read())
+          .isEqualTo(Map.of("b", 3L, "c", 0L));
+    }
+  }
+
+  private static void commit(Cursor cursor, long offset) throws IOException {
+    cursor.seek(offset);
+    cursor.commit();
+  }
+}
