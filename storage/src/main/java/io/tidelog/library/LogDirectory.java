@@ -4,6 +4,7 @@ import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.log.Durability;
+import io.tidelog.store.QueuedLogger;
 import io.tidelog.store.StoreEvents;
 import io.tidelog.store.Surroundings;
 import io.tidelog.store.ThreadScheduler;
@@ -31,7 +32,7 @@ import java.util.SplittableRandom;
  * <p>Thread-safe.
  */
 public final class LogDirectory implements Closeable {
-  private static final System.Logger LOG = System.getLogger(LogDirectory.class.getName());
+  private static final QueuedLogger LOG = new QueuedLogger(LogDirectory.class);
   private static final int BACKGROUND_THREADS = 3;
 
   private final Directory directory;
@@ -46,7 +47,8 @@ public final class LogDirectory implements Closeable {
   }
 
   /**
-   * Opens a directory, and creates it if it is missing. An append returns when it is on disk.
+   * Opens a directory, and creates it if it is missing. An append returns when it is on disk. A
+   * node of a Kafka cluster opens as with {@link #openReadOnly(Path)}.
    *
    * @throws io.tidelog.disk.DiskLockedException if a broker or another program has it open
    * @throws IOException if it cannot be read, or a broker left it without a clean shutdown
@@ -69,24 +71,33 @@ public final class LogDirectory implements Closeable {
             new NioDisk(),
             InstantSource.system(),
             new SplittableRandom(),
-            ThreadScheduler.start(
-                BACKGROUND_THREADS,
-                (message, cause) -> LOG.log(System.Logger.Level.ERROR, message, cause)),
+            ThreadScheduler.start(BACKGROUND_THREADS, LOG::error),
             LogDirectory::report));
   }
 
   /**
    * Like {@link #open(Path, Durability)}, with the given disk, clock, randomness and scheduler.
    *
-   * @param around its scheduler is closed with the directory, and also if opening fails
+   * @param around its scheduler is closed with the directory, and also if opening fails. Its events
+   *     are reported under locks, so their listener must not use the directory.
    */
   public static LogDirectory open(Path path, Durability durability, Surroundings around)
       throws IOException {
     try {
+      if (Handover.isKafkaReplica(around.disk(), path.toAbsolutePath())) {
+        String why = "Kafka may have other replicas of its partitions, which must stay equal";
+        Directory replica =
+            new ReadOnlyDirectory(
+                around.disk(), path.toAbsolutePath(), Isolation.READ_COMMITTED, why);
+        around.scheduler().close();
+        return new LogDirectory(replica);
+      }
       return new LogDirectory(new WritableDirectory(path.toAbsolutePath(), durability, around));
     } catch (IOException | RuntimeException e) {
       around.scheduler().close();
       throw e;
+    } finally {
+      LOG.flush();
     }
   }
 
@@ -198,6 +209,10 @@ public final class LogDirectory implements Closeable {
    */
   @Override
   public void close() throws IOException {
-    directory.close();
+    try {
+      directory.close();
+    } finally {
+      LOG.flush();
+    }
   }
 }

@@ -1,19 +1,21 @@
 package io.tidelog.library;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import java.nio.file.Path;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.tidelog.disk.NioDisk;
-import java.nio.ByteBuffer;
 import io.tidelog.disk.ReadOnlyDisk;
-import java.nio.file.Files;
 import java.io.IOException;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class HandoverTest {
   private static final String SEGMENT = "00000000000000000000.log";
@@ -27,7 +29,8 @@ class HandoverTest {
   }
 
   private void format(String comment) throws IOException {
-    Files.writeString(data.resolve("meta.properties"), comment + "version=1\ncluster.id=c\nnode.id=1\n");
+    Files.writeString(
+        data.resolve("meta.properties"), comment + "version=1\ncluster.id=c\nnode.id=1\n");
   }
 
   private Path metadata(String name) throws IOException {
@@ -47,9 +50,11 @@ class HandoverTest {
 
   @ParameterizedTest
   @CsvSource({"1,1,false", "-1,1,false", "2,1,true", "1,2,true"})
-  void another_member_of_the_quorum_shows_a_cluster(int leader, int voter, boolean isCluster) throws IOException {
+  void another_member_of_the_quorum_shows_a_cluster(int leader, int voter, boolean isCluster)
+      throws IOException {
     format("#\n");
-    Files.writeString(metadata("quorum-state"),
+    Files.writeString(
+        metadata("quorum-state"),
         "{\"leaderId\":%d,\"currentVoters\":[{\"voterId\":%d}]}".formatted(leader, voter));
     assertThat(isReplica()).isEqualTo(isCluster);
   }
@@ -65,6 +70,23 @@ class HandoverTest {
     assertThat(isReplica()).isTrue();
     write("00000000000000000002.log", 2, broker(UNREGISTER, 2));
     assertThat(isReplica()).isFalse();
+  }
+
+  @Test
+  void a_replica_opens_for_reading_only() throws IOException {
+    try (LogDirectory directory = LogDirectory.open(data)) {
+      directory.log("orders").append("k", "v");
+    }
+    format("#\n");
+    write(SEGMENT, 0, broker(REGISTER, 2));
+    String epoch = "{\"version\":0,\"brokerEpoch\":7}";
+    Path marker = Files.writeString(data.resolve(".kafka_cleanshutdown"), epoch);
+    try (LogDirectory directory = LogDirectory.open(data)) {
+      assertThat(directory.log("orders").readFrom(0)).hasSize(1);
+      assertThatThrownBy(() -> directory.log("orders").append("k", "v"))
+          .hasMessageContaining("other replicas");
+    }
+    assertThat(marker).hasContent(epoch);
   }
 
   @Test
