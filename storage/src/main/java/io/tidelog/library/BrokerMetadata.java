@@ -1,27 +1,27 @@
 package io.tidelog.library;
 
-import io.tidelog.record.UnpackLimits;
-import java.nio.file.Path;
-import java.util.regex.Pattern;
-import io.tidelog.segment.SegmentFiles;
-import java.util.Objects;
-import io.tidelog.disk.DiskFile;
-import java.util.List;
-import java.util.Set;
-import java.nio.ByteBuffer;
-import java.util.HashMap;
-import io.tidelog.record.compress.KafkaCodecs;
-import java.util.Comparator;
-import io.tidelog.disk.Disk;
-import java.util.Map;
-import java.io.IOException;
-import java.util.HashSet;
-import io.tidelog.segment.BatchWalk;
-import java.util.Optional;
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.disk.Disk;
+import io.tidelog.disk.DiskFile;
 import io.tidelog.record.RecordCursor;
-import org.jspecify.annotations.NullMarked;
+import io.tidelog.record.UnpackLimits;
+import io.tidelog.record.compress.KafkaCodecs;
+import io.tidelog.segment.BatchWalk;
+import io.tidelog.segment.SegmentFiles;
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.NullMarked;
 
 /**
  * The little that the library reads of a broker's metadata log, without a Kafka jar. It uses only
@@ -70,7 +70,8 @@ record BrokerMetadata(Set<Integer> brokers, Map<String, Map<String, String>> top
         }
       }
     } catch (RuntimeException malformed) {
-      throw new IOException(path + " has an invalid metadata record. Run tidelog verify.", malformed);
+      throw new IOException(
+          path + " has an invalid metadata record. Run tidelog verify.", malformed);
     }
   }
 
