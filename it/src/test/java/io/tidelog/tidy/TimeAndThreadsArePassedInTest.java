@@ -52,6 +52,7 @@ class TimeAndThreadsArePassedInTest {
           entry("faults/MovableClock", SOURCE),
           entry("faults/ClockScheduler", SOURCE),
           entry("faults/Waiting", NOT_A_NODE),
+          entry("store/QueuedLogger", NOT_A_NODE),
           entry("cluster/KraftNode", SOURCE),
           entry("protocol/RequestFaults", LOG_RATE),
           entry("security/acl/AuditLog", LOG_RATE),
@@ -75,7 +76,7 @@ class TimeAndThreadsArePassedInTest {
           entry("backup/restore/Download", NOT_A_NODE),
           entry("backup/write/ClientBackup", NOT_A_NODE),
           entry("objectstore/StallTimeouts", SOCKETS),
-          entry("library/LogDirectory", NOT_A_NODE),
+          entry("library/WritableDirectory", NOT_A_NODE),
           entry("library/RecordReader", NOT_A_NODE));
 
   @Test
