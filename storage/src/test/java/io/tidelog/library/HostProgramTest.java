@@ -2,6 +2,7 @@ package io.tidelog.library;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.tidelog.disk.DiskLockedException;
 import io.tidelog.disk.NioDisk;
@@ -25,7 +26,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.logging.Handler;
 import java.util.logging.Logger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -97,9 +97,9 @@ class HostProgramTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  @DisabledOnOs(OS.WINDOWS)
   void a_copied_directory_stays_locked_until_its_owner_ends(boolean isKilled, @TempDir Path copy)
       throws Exception {
+    assumeFalse(OS.WINDOWS.isCurrentOs(), "Windows cannot read a locked file");
     Process owner =
         ChildJvm.startLogged(
             ChildJvm.command(Owner.class.getName(), data.toString(), copy.toString()));
