@@ -56,7 +56,7 @@ enum BrokerFlaw implements Flaw {
     public void afterEvent(Simulation sim, Machine machine) {
       for (Partition partition : machine.replicas()) {
         PartitionLog log = partition.log();
-        Fields.set(Fields.get(log, "flusher"), "syncedEnd", log.view().end());
+        Fields.set(Fields.get(Fields.get(log, "state"), "flusher"), "syncedEnd", log.view().end());
       }
     }
 
@@ -153,7 +153,11 @@ enum BrokerFlaw implements Flaw {
       machine
           .replicas()
           .forEach(
-              partition -> Fields.set(Fields.get(partition.log(), "producers"), "reloadedAt", -1L));
+              partition ->
+                  Fields.set(
+                      Fields.get(Fields.get(partition.log(), "state"), "producers"),
+                      "reloadedAt",
+                      -1L));
     }
   },
 
@@ -248,7 +252,7 @@ enum BrokerFlaw implements Flaw {
   }
 
   private static ProducerStates producersOf(PartitionLog log) {
-    return (ProducerStates) Fields.get(Fields.get(log, "producers"), "states");
+    return (ProducerStates) Fields.get(Fields.get(Fields.get(log, "state"), "producers"), "states");
   }
 
   private static Scenario withSoleReplica(Scenario plain, boolean hasTransactions) {

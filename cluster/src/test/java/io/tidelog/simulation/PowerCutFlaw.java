@@ -108,8 +108,8 @@ enum PowerCutFlaw implements Flaw {
   private static void stopSyncs(Machine machine, Predicate<String> isChosenTopic) {
     for (Partition partition : machine.replicas()) {
       if (isChosenTopic.test(partition.topicPartition().topic())) {
-        Fields.set(partition.log(), "decisions", Optional.empty());
-        Fields.set(Fields.get(partition.log(), "flusher"), "decidedEnd", 0L);
+        Fields.set(Fields.get(partition.log(), "appender"), "decisions", Optional.empty());
+        Fields.set(Fields.get(Fields.get(partition.log(), "state"), "flusher"), "decidedEnd", 0L);
       }
     }
   }
