@@ -48,7 +48,8 @@ final class Mutation {
     for (Mutant mutant : due) {
       save(mutant, test(mutant));
     }
-    confirmKills(due);
+    // An interrupted run has not confirmed its kills.
+    confirmKills(System.getProperty("again") == null ? sample : due);
     for (Outcome outcome : Outcome.values()) {
       long count =
           sample.stream()
