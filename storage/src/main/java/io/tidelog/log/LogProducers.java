@@ -471,7 +471,12 @@ public final class LogProducers {
     return states.check(batch, origin(source), guard, client);
   }
 
-  /** Whether a transaction is open. */
+  /**
+   * Whether a transaction is open.
+   *
+   * @deprecated Tidelog does not use it
+   */
+  @Deprecated
   public boolean isAnyInTransaction() {
     return !states.inTransaction().isEmpty();
   }

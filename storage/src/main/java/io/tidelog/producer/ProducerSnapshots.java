@@ -232,7 +232,12 @@ public final class ProducerSnapshots {
     }
   }
 
-  /** When the snapshot at an offset was written; empty if there is none. */
+  /**
+   * When the snapshot at an offset was written; empty if there is none.
+   *
+   * @deprecated Tidelog does not use the time of a snapshot
+   */
+  @Deprecated
   public OptionalLong writtenMs(long offset) throws IOException {
     try {
       return offsets.contains(offset)

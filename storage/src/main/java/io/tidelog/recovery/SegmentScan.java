@@ -143,9 +143,4 @@ public record SegmentScan(
   public long nextOffset() {
     return runs.isEmpty() ? baseOffset : runs.get(runs.size() - 1).nextOffset;
   }
-
-  /** Whether the segment has valid messages in format 0 or 1. */
-  public boolean hasLegacyBatches() {
-    return runs.stream().anyMatch(Run::isLegacy);
-  }
 }

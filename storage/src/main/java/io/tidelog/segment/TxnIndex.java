@@ -113,7 +113,12 @@ public final class TxnIndex {
     return SegmentSummary.hash(offsets, entry.producerId(), 0);
   }
 
-  /** Drops all entries and requires a new check, because the file was changed externally. */
+  /**
+   * Drops all entries and requires a new check, because the file was changed externally.
+   *
+   * @deprecated the log rebuilds a damaged index by itself
+   */
+  @Deprecated
   public synchronized void lose() {
     file = IndexFile.absent(location, TxnIndexWalk.ENTRY_BYTES);
     isChecked = false;
