@@ -1,6 +1,7 @@
 package io.tidelog.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
@@ -281,6 +282,27 @@ class EndSearchTest {
     other(1, 1, 1, 1);
 
     assertThat(settle()).containsExactly(1, 1, 1);
+  }
+
+  @Test
+  void the_elected_replicas_own_later_epoch_wins_over_a_longer_uncommitted_log()
+      throws IOException {
+    electWith(1, 2);
+    other(1, 1, 1, 1);
+
+    assertThat(search(offset -> batchAt(offset, 1)).join().end()).isEqualTo(2);
+    assertThat(elected.lostRanges()).isEmpty();
+  }
+
+  @Test
+  void a_fetch_at_the_log_start_offset_has_not_diverged_and_one_below_it_is_out_of_range()
+      throws IOException {
+    PartitionLog log = other(3, 1, 1, 1);
+    log.advanceStart(2);
+
+    assertThat(Leader.diverging(log, 1, 2)).isNull();
+    assertThatThrownBy(() -> Leader.diverging(log, 1, 1))
+        .isInstanceOf(OffsetOutOfRangeException.class);
   }
 
   @Test

@@ -163,6 +163,19 @@ class LeaderRulesTest implements LeaderHost {
   }
 
   @Test
+  void a_follower_joins_the_isr_only_with_its_registered_broker_epoch_or_with_none() {
+    for (long brokerEpoch : List.of(EPOCH - 1, EPOCH, EPOCH + 1, -1L)) {
+      LeaderRules rules = leaderOfTwo(1, 0);
+
+      rules.onFetch(rules.follower(1), brokerEpoch, 10, 10);
+
+      assertThat(rules.takeProposal() != null)
+          .as("broker epoch %d", brokerEpoch)
+          .isEqualTo(brokerEpoch == EPOCH || brokerEpoch == -1);
+    }
+  }
+
+  @Test
   void the_low_watermark_waits_for_live_followers_only() {
     LeaderRules rules = leaderOfTwo(1, 0, 1);
     rules.follower(1).startOffset = 4;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.producer.ProducerStateException;
+import io.tidelog.store.Damage;
 import io.tidelog.store.FullScan;
 import io.tidelog.store.Lab;
 import io.tidelog.store.Produced;
@@ -168,6 +169,23 @@ class TruncationTest {
     lab.close();
     assertThat(open("100000").view().start()).isEqualTo(10);
     assertThat(lab.orders().view().end()).isEqualTo(13);
+  }
+
+  @Test
+  void a_wrong_index_entry_below_the_new_end_is_repaired() throws IOException {
+    written("100000");
+    lab.close();
+    Path index = FOLDER.resolve("00000000000000000000.index");
+    Damage damage = new Damage(disk);
+    int secondOffset = java.nio.ByteBuffer.wrap(damage.bytes(index)).getInt(8);
+    // The search uses the second entry. Only the truncation of the index reads the first.
+    damage.write(index, 7, (byte) (damage.bytes(index)[7] ^ 1));
+    PartitionLog log = open("100000");
+
+    log.truncateTo(secondOffset + 1);
+
+    assertThat(lab.events).singleElement().asString().contains(".index");
+    isAsIfOnlyThese(log, (secondOffset + 1) / RECORDS);
   }
 
   @Test

@@ -5,8 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.disk.DiskLockedException;
 import io.tidelog.disk.NioDisk;
+import io.tidelog.log.AppendSource;
+import io.tidelog.log.Offer;
 import io.tidelog.log.PartitionLog;
+import io.tidelog.record.Compression;
+import io.tidelog.segment.SegmentFiles;
+import io.tidelog.testkit.SimClock;
+import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,6 +57,44 @@ class LogStoreTest {
           .isInstanceOf(DiskLockedException.class)
           .hasMessageContaining(directory.toString());
       assertThat(Lab.append(lab.orders(), 2, "b").baseOffset()).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void a_duplicate_and_a_corrupt_batch_do_not_stop_the_batches_behind_them() throws IOException {
+    try (Lab lab = Lab.open(new SimDisk(1), Path.of("/data"), Map.of())) {
+      Produced.Producer producer = new Produced.Producer(1, (short) 0);
+      lab.orders().append(Produced.by(producer, 0, SimClock.START_MS, 1), 0, AppendSource.CLIENT);
+      Offer duplicate = new Offer(Produced.by(producer, 0, SimClock.START_MS, 1), 0);
+      Offer corrupt = new Offer(ByteBuffer.allocate(70), 0);
+      Offer next = new Offer(Lab.batch(Compression.NONE, SimClock.START_MS, "next"), 0);
+
+      lab.orders().appendAll(List.of(duplicate, corrupt, next));
+
+      assertThat(duplicate.outcome().duplicate()).isTrue();
+      assertThat(next.outcome().baseOffset()).isOne();
+    }
+  }
+
+  @Test
+  void compaction_deletes_the_producer_snapshots_of_the_segments_that_it_merges()
+      throws IOException {
+    try (Lab lab =
+        Lab.open(new SimDisk(1), Path.of("/data"), Map.of("cleanup.policy", "compact"))) {
+      PartitionLog log = lab.orders();
+      Writers writers = Writers.withKeys();
+      for (int i = 0; i < 3; i++) {
+        writers.idempotent(1, 1, SimClock.START_MS).to(log, 0);
+        log.rollIfNotEmpty();
+        lab.scheduler.runDue();
+      }
+      assertThat(SegmentFiles.baseOffsets(lab.disk.list(log.directory()), ".snapshot"))
+          .containsExactly(1L, 2L, 3L);
+
+      lab.compact();
+
+      assertThat(SegmentFiles.baseOffsets(lab.disk.list(log.directory()), ".snapshot"))
+          .containsExactly(3L);
     }
   }
 

@@ -1,6 +1,7 @@
 package io.tidelog.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.disk.DiskFile;
 import io.tidelog.log.AppendSource;
@@ -352,6 +353,23 @@ class MovedPartitionTest {
     two.store.delete(Lab.ORDERS);
     log = two.orders();
     requireAllIn(TwoDirectories.FIRST, 0, 0);
+  }
+
+  @Test
+  void a_failure_after_the_renames_closes_the_log_and_a_restart_finds_all_records()
+      throws IOException {
+    append(10);
+    Path target = TwoDirectories.SECOND.resolve("orders-0");
+    disk.failWhen(
+        call -> call.path().startsWith(target) && call.path().toString().endsWith(".log"));
+
+    two.moveTo(TwoDirectories.SECOND);
+
+    disk.failWhen(call -> false);
+    assertThat(log.isClosed()).isTrue();
+    assertThatThrownBy(two::close).hasMessageContaining("disk failure");
+    open();
+    assertThat(Lab.values(log)).hasSize(10);
   }
 
   @Test

@@ -900,6 +900,36 @@ class RangeRestoreTest {
   }
 
   @Test
+  void startup_names_the_missing_offsets_and_a_restore_knows_that_its_source_gave_them_up()
+      throws IOException {
+    try (Replica source =
+            Replica.open(damagedCopy(new SimDisk(1), Loss.LOG_FILE, SMALL), DATA, SMALL);
+        Replica replica =
+            Replica.open(damagedCopy(new SimDisk(2), Loss.LOG_FILE, SMALL), DATA, SMALL)) {
+      OffsetRange lost = replica.log.lostRanges().get(0);
+      String message =
+          "offsets %d to %d are missing and will be fetched"
+              .formatted(lost.start(), lost.end() - 1);
+      assertThat(replica.events).anyMatch(event -> event.contains(message));
+      RangeRestore.giveUp(source.log, lost, List.of());
+
+      for (Replica from : List.of(healthy, source)) {
+        try (RangeRestore restore =
+            RangeRestore.begin(replica.log, lost, RangeRestore.Method.COMPLETE)) {
+          boolean wantsMore = true;
+          while (wantsMore) {
+            wantsMore =
+                restore.accept(
+                    Lab.bytesAt(from.log, restore.fetchOffset(), 200),
+                    from.log.view().highWatermark());
+          }
+          assertThat(restore.hasCopiedFiller()).isEqualTo(from.equals(source));
+        }
+      }
+    }
+  }
+
+  @Test
   void batches_of_another_leader_epoch_are_not_taken() throws IOException {
     SimDisk disk = damagedCopy(new SimDisk(1), Loss.LOG_FILE, SMALL);
     try (Replica replica = Replica.open(disk, DATA, SMALL)) {

@@ -38,6 +38,7 @@ class TierPlannerTest {
   private long timestampMs = 1;
   private List<OffsetRange> lost = List.of();
   private Uuid uploading;
+  private long retentionMs = -1;
 
   private record Local(
       long baseOffset, int sizeBytes, long firstTimestamp, long maxTimestamp, long modifiedMs)
@@ -53,14 +54,15 @@ class TierPlannerTest {
             new Offsets(start, stable, 35, 35),
             segments,
             400,
-            LogSettings.of(Map.of("retention.ms", "-1")),
+            LogSettings.of(Map.of("retention.ms", Long.toString(retentionMs))),
             new TierPolicy(true, false, false, -1, -1, 1000, -1, 0, -1),
             new Lineage(
                 start, remote.finished(), one -> one.endOffset() + 1, true, damaged::contains),
             false,
             0,
             lost,
-            offset -> false,
+            offset ->
+                lost.stream().anyMatch(range -> range.start() <= offset && offset < range.end()),
             uploading,
             NOW_MS));
   }
@@ -123,6 +125,18 @@ class TierPlannerTest {
     assertThat(plan().isDoomed(finished)).isFalse();
     start = 10;
     assertThat(plan().isDoomed(finished)).isTrue();
+  }
+
+  @Test
+  void retention_raises_the_start_only_to_the_end_of_a_segment_whose_last_offset_is_not_lost()
+      throws IOException {
+    retentionMs = 1000;
+    stable = 29;
+    long end = plan().expired().orElseThrow().endOffset();
+    assertThat(end).isGreaterThanOrEqualTo(20);
+
+    lost = List.of(new OffsetRange(15, end));
+    assertThat(plan().expired().orElseThrow().endOffset()).isEqualTo(10);
   }
 
   @Test
