@@ -218,6 +218,7 @@ class ShareFetchTest {
     ShareMember member = member();
     member.template.setMinBytes(5_000);
     member.send();
+    until(() -> broker.broker().internals().node().features().find(ShareProbe.class).isPresent());
     until(() -> !probe().windows(group::equals, 1).isEmpty());
     client.produce(topic, 0, Batches.sized(1, 5_000));
     assertThat(acquired(first(member.receive()))).containsExactly("0-1#1");
