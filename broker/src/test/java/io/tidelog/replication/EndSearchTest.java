@@ -287,11 +287,13 @@ class EndSearchTest {
   @Test
   void the_elected_replicas_own_later_epoch_wins_over_a_longer_uncommitted_log()
       throws IOException {
-    electWith(1, 2);
-    other(1, 1, 1, 1);
+    elected.healing().endIsKnown();
+    elected.replica().becomeFollower(4);
+    elected.replica().skipLostAsFollower(4, 2, 2);
+    elected.replica().resign();
+    other(0, 1, 1, 1);
 
-    assertThat(search(offset -> batchAt(offset, 1)).join().end()).isEqualTo(2);
-    assertThat(elected.lostRanges()).isEmpty();
+    assertThat(settle()).containsExactly(2, 2);
   }
 
   @Test
