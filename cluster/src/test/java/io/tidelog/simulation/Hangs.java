@@ -47,7 +47,7 @@ final class Hangs {
   private final Events events;
   private final List<Hang> hangs = new ArrayList<>();
   private final Map<Term, Long> acknowledgedEnds = new HashMap<>();
-  private final Map<Term, Long> successorEnds = new HashMap<>();
+  private final Map<Term, PartitionLog> successors = new HashMap<>();
   private final List<Runnable> finalChecks = new ArrayList<>();
   private final Set<History> left = new HashSet<>();
 
@@ -199,7 +199,7 @@ final class Hangs {
         state.leader == brokerId ? sim.machine(change.leader()).log(partition) : null;
     if (successor != null) {
       Term term = new Term(partition, state.leaderEpoch);
-      successorEnds.put(term, successor.view().end());
+      successors.put(term, successor);
       checkNoLoss(term);
     }
   }
@@ -239,11 +239,18 @@ final class Hangs {
     }
   }
 
+  /**
+   * The successor fetches until it hears of its election, so more records may commit until then.
+   */
   private void checkNoLoss(Term term) {
-    events.check(
-        acknowledgedEnds.getOrDefault(term, 0L) <= successorEnds.getOrDefault(term, Long.MAX_VALUE),
-        "The hand-over of %s has lost an acknowledged record",
-        term);
+    PartitionLog successor = successors.get(term);
+    Long end = acknowledgedEnds.get(term);
+    if (successor != null && end != null) {
+      events.check(
+          successor.view().end() >= end && successor.epochAt(end - 1) == term.leaderEpoch,
+          "The hand-over of %s has lost an acknowledged record",
+          term);
+    }
   }
 
   void checkRecovery() {
