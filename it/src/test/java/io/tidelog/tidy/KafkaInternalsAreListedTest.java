@@ -48,7 +48,8 @@ class KafkaInternalsAreListedTest {
           "PasswordOptions",
           "PolicyLoader",
           "StorageManagers",
-          "TidelogExtension");
+          "TidelogExtension",
+          "WalkWindow");
 
   private static final Pattern KAFKA_PACKAGE =
       Pattern.compile("package (org\\.apache\\.)?kafka[.;]");
