@@ -222,6 +222,7 @@ public final class Broker implements AutoCloseable {
     NodeFeature.Host running = new NodeFeature.Host(node, transactions, groups, around);
     RequestObserver activity =
         hooks.opensSockets() ? watchClients(running, settings, parts) : RequestObserver.NONE;
+    providers.forEach(node.features()::add);
     for (NodeFeature.Provider provider : providers) {
       NodeFeature feature = provider.start(running);
       node.features().add(parts.add(feature.shutdownPhase(), feature));

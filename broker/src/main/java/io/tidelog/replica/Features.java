@@ -6,7 +6,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
  * The features that have started on a node. Health, metrics and the console find them here by the
- * interface that they need, and start none. Thread-safe.
+ * interface that they need, and start none. The providers of all enabled features are here before
+ * the first of them starts. Thread-safe.
  */
 public final class Features {
   private final List<Object> started = new CopyOnWriteArrayList<>();

@@ -3,6 +3,7 @@ package io.tidelog.tiered.log;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.config.TierSettings;
+import io.tidelog.feature.NodeFeature;
 import io.tidelog.log.FencedLogException;
 import io.tidelog.log.LogChangedException;
 import io.tidelog.log.LogClosedException;
@@ -19,7 +20,6 @@ import io.tidelog.objectstore.owner.NodeClaims;
 import io.tidelog.objectstore.owner.Ownership;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
-import io.tidelog.replication.StoredCopy;
 import io.tidelog.store.Platform;
 import io.tidelog.store.Surroundings;
 import io.tidelog.store.Throttle;
@@ -191,7 +191,12 @@ final class Services implements Closeable {
 
   /** Whether another replica or a backup may have offsets that are neither local nor remote. */
   boolean hasOtherSource(PartitionLog log) {
-    return !isSole(log) || node.features().all(StoredCopy.class).size() > 1;
+    // The providers decide, because the backup may start after the first upload.
+    return !isSole(log)
+        || node.features().all(NodeFeature.Provider.class).stream()
+                .filter(provider -> provider.copies(log.topicPartition(), log.settings()))
+                .count()
+            > 1;
   }
 
   /** Completes on a thread that must not block. */
