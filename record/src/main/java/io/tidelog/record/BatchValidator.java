@@ -26,6 +26,7 @@ public final class BatchValidator {
   private static final int MAX_RECORD_ERRORS = 1_000;
 
   private final RecordCursor records;
+  private final UsualRecords usual = new UsualRecords();
   private final RecordBatchWriter rebuilt;
 
   private List<RecordError> errors;
@@ -110,7 +111,11 @@ public final class BatchValidator {
     records.open(batch, rules.sizes().unpacked());
     while (errors.size() < MAX_RECORD_ERRORS && records.next()) {
       checkRecord(rules, nowMs, renumbers);
-      String problem = whyNot == null ? null : whyNot.apply(records);
+      if (whyNot == null) {
+        maxTimestamp = Math.max(maxTimestamp, records.skipUsual(usual, rules, nowMs));
+        continue;
+      }
+      String problem = whyNot.apply(records);
       if (problem != null
           && (errors.isEmpty() || errors.get(errors.size() - 1).batchIndex() != records.index())) {
         report(records.index(), problem);

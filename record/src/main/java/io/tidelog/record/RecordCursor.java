@@ -119,6 +119,20 @@ public final class RecordCursor {
     return true;
   }
 
+  /**
+   * Moves past the following records that are plainly valid. The accessors then have no record
+   * until the next call of {@link #next}.
+   *
+   * @return their largest timestamp, or {@link RecordBatch#NO_TIMESTAMP}
+   */
+  long skipUsual(UsualRecords usual, BatchRules rules, long nowMs) {
+    if (hasAppendTime || index + 2 >= recordCount) {
+      return RecordBatch.NO_TIMESTAMP;
+    }
+    index = usual.pass(window.bytes(), index + 1, batch, rules, nowMs) - 1;
+    return usual.maxTimestamp();
+  }
+
   /** Index of the record in its batch, from 0. */
   public int index() {
     return index;

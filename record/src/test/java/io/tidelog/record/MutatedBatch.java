@@ -37,7 +37,7 @@ final class MutatedBatch {
   }
 
   ByteBuffer batch() {
-    int count = 1 + random.nextInt(4);
+    int count = 1 + random.nextInt(oneIn(3) ? 16 : 4);
     byte[] records = oneIn(2) ? mutated(records(count)) : records(count);
     Compression compression = compression();
     byte[] packed = packed(records, compression);
