@@ -8,7 +8,6 @@ import io.tidelog.protocol.Peer;
 import io.tidelog.protocol.Request;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
 import java.util.List;
@@ -504,7 +503,7 @@ final class Connection implements Loop.Selectable {
   /** Closes at once, with one log line. */
   void lost(IOException cause) {
     String reason = String.valueOf(cause.getMessage());
-    if (cause instanceof ClosedChannelException) {
+    if (key.channel() instanceof SocketChannel socket && socket.socket().isOutputShutdown()) {
       closeSilent("the client was disconnected while its event loop was blocked");
     } else if (PEER_GONE.stream().anyMatch(reason::startsWith)) {
       closeSilent("the connection was lost (" + reason + ")");
