@@ -38,7 +38,11 @@ public final class Baseline {
    */
   static final String BEST_RELEASE = "10820a4";
 
-  /** The JIT compiler makes faster code for one kind of request than a real broker ever gets. */
+  /**
+   * The JIT compiler makes faster code for one kind of request than a real broker ever gets.
+   * Transactions are not among these. For two minutes after them the broker flushes its busy logs,
+   * and its CPU would include the write-back that is otherwise the work of the kernel's threads.
+   */
   private static final List<String> MIXED_WARM_UP =
       List.of(
           "produce-1k",
@@ -46,7 +50,7 @@ public final class Baseline {
           "fetch-16k",
           "java-produce",
           "java-consume",
-          "transactions");
+          "offset-commits");
 
   private static final int USAGE = 2;
   private static final double MAX_RATIO = 1.05;
