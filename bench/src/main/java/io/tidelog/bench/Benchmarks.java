@@ -42,6 +42,7 @@ import picocli.CommandLine.ScopeType;
     name = "./dev bench",
     description = {
       "Runs these loads, or all that have a target, beside Apache Kafka.",
+      "small has records of 100 bytes, and needs kcat.",
       "sizes has up to 5,000 connections and 10,000 partitions, and engine uses JMH.",
       "try only shows that a benchmark works."
     })
@@ -132,6 +133,11 @@ public final class Benchmarks implements Callable<Integer> {
     return Baseline.beside(prepared(checkout.resolve("tidelog")), orNone(words));
   }
 
+  @Command(description = "The CPU of sendfile beside a copy through a buffer, in bare loops.")
+  int sendfile() throws Exception {
+    return SendfileBench.run();
+  }
+
   @Command(description = "The time to verify 1 GiB, beside Kafka's DumpLogSegments.")
   int verify() throws Exception {
     return VerifyBench.run();
@@ -216,9 +222,18 @@ public final class Benchmarks implements Callable<Integer> {
   }
 
   @Command(description = "The cost of the backup, and the speed of a restore.")
-  int backup(@Parameters(paramLabel = "directory|s3|restore|points|profile") List<String> words)
+  int backup(
+      @Option(
+              names = "--beside",
+              paramLabel = "DIR",
+              description = "Pairs the CPU with a checkout.")
+          Path other,
+      @Parameters(paramLabel = "directory|s3|restore|points|profile") List<String> words)
       throws Exception {
     List<String> parts = new ArrayList<>(orNone(words));
+    if (other != null) {
+      return BackupBench.beside(prepared(other.resolve("tidelog")), parts);
+    }
     return parts.remove("profile") ? BackupBench.profile(parts) : BackupBench.run(parts);
   }
 

@@ -3,6 +3,7 @@ package io.tidelog.bench;
 import io.tidelog.bench.engine.Operation;
 import io.tidelog.bench.load.Footprint;
 import io.tidelog.bench.load.Growth;
+import io.tidelog.bench.load.SmallRecords;
 import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.run.Load;
 import io.tidelog.bench.run.Plan;
@@ -25,6 +26,9 @@ record Choice(
   /** Names the loads with many connections and partitions. */
   private static final String SIZES = "sizes";
 
+  /** Names the loads with records of 100 bytes. */
+  private static final String SMALL = "small";
+
   /** What has one of these names; without any, what has a target. */
   static Choice of(List<String> names, Plan plan) {
     Predicate<Operation> isOperation =
@@ -34,7 +38,10 @@ record Choice(
     Predicate<Load> isLoad =
         names.isEmpty()
             ? each -> each.figures().stream().anyMatch(Figure::hasTarget)
-            : each -> names.contains(each.name()) || (names.contains(SIZES) && isOfSizes(each));
+            : each ->
+                names.contains(each.name())
+                    || (names.contains(SIZES) && isOfSizes(each))
+                    || (names.contains(SMALL) && each instanceof SmallRecords);
     return new Choice(
         Operation.all().stream().filter(isOperation).toList(),
         Loads.ofLife().stream().filter(isLoad).toList(),
@@ -51,6 +58,7 @@ record Choice(
     Loads.ofRequests(plan).forEach(load -> names.add(load.name()));
     Loads.ofLife().forEach(load -> names.add(load.name()));
     names.add(SIZES);
+    names.add(SMALL);
     names.add(ENGINE);
     Operation.all().forEach(operation -> names.add(operation.name()));
     return names;

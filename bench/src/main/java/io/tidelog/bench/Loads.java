@@ -23,6 +23,7 @@ import io.tidelog.bench.load.RawFetch;
 import io.tidelog.bench.load.RawFigures;
 import io.tidelog.bench.load.RawProduce;
 import io.tidelog.bench.load.RawProduce.Checks;
+import io.tidelog.bench.load.SmallRecords;
 import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.run.Load;
 import io.tidelog.bench.run.Plan;
@@ -115,6 +116,7 @@ final class Loads {
     all.add(new RawFetch("fetch-wide", FOUR, 1, 100, perRequest(1)));
     all.add(new JavaProduce());
     all.add(new JavaConsume());
+    all.addAll(SmallRecords.ALL);
     all.add(new EndToEnd());
     all.addAll(JavaTransactions.ALL);
     all.add(new JavaCommits());

@@ -14,7 +14,8 @@ import java.nio.file.StandardOpenOption;
  * The child process. {@code receive FILE PIECE_BYTES}: what comes over one connection goes to the
  * file, all whole pieces of a read in one write, and each is acknowledged with one byte. {@code
  * send FILE PIECE_BYTES}: each byte that comes is answered with the next piece of the file, by
- * sendfile. The port is printed first; it ends with the connection.
+ * sendfile. {@code copy} does that by a read into a direct buffer and a write. The port is printed
+ * first; it ends with the connection.
  */
 public final class BareLoop {
   /** One read takes so much, or one piece. */
@@ -22,7 +23,7 @@ public final class BareLoop {
 
   private BareLoop() {}
 
-  /** Runs one of the two. */
+  /** Runs one of the three. */
   public static void main(String[] args) throws IOException {
     try (ServerSocketChannel server = ServerSocketChannel.open();
         FileChannel file = open(args[0], Path.of(args[1]))) {
@@ -34,7 +35,7 @@ public final class BareLoop {
         if (args[0].equals("receive")) {
           receive(peer, file, pieceBytes);
         } else {
-          send(peer, file, pieceBytes);
+          send(peer, file, pieceBytes, args[0].equals("copy"));
         }
       }
     }
@@ -66,8 +67,9 @@ public final class BareLoop {
     }
   }
 
-  private static void send(SocketChannel peer, FileChannel file, int pieceBytes)
+  private static void send(SocketChannel peer, FileChannel file, int pieceBytes, boolean copies)
       throws IOException {
+    ByteBuffer piece = ByteBuffer.allocateDirect(pieceBytes);
     ByteBuffer requests = ByteBuffer.allocateDirect(READ_BYTES);
     long last = file.size() - pieceBytes;
     long at = 0;
@@ -75,7 +77,12 @@ public final class BareLoop {
       for (int i = 0; i < requests.position(); i++) {
         long end = at + pieceBytes;
         while (at < end) {
-          at += file.transferTo(at, end - at, peer);
+          if (copies) {
+            file.read(piece.clear().limit((int) (end - at)), at);
+            at += peer.write(piece.flip());
+          } else {
+            at += file.transferTo(at, end - at, peer);
+          }
         }
         at = end <= last ? end : 0;
       }

@@ -45,6 +45,11 @@ public final class SendfileFloor implements Subject {
     return new SendfileFloor(new LoopProcess("send", file, pieceBytes), plan, figure, file);
   }
 
+  /** Starts a loop that sends the same file through a buffer. Closing either deletes the file. */
+  public SendfileFloor startCopying() throws IOException {
+    return new SendfileFloor(new LoopProcess("copy", file, loop.pieceBytes()), plan, figure, file);
+  }
+
   @Override
   public void warmUp() throws IOException {
     sample();

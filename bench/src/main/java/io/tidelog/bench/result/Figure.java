@@ -15,7 +15,9 @@ public record Figure(String name, String unit, Against against, Goal goal) {
     /** A bare loop around the same system calls. */
     FLOOR,
     /** Another checkout of Tidelog. */
-    BASELINE
+    BASELINE,
+    /** A bare loop that copies the bytes through a buffer. */
+    COPY
   }
 
   /**
@@ -86,6 +88,11 @@ public record Figure(String name, String unit, Against against, Goal goal) {
   /** The same, beside the floor's. */
   public Figure besideFloor() {
     return new Figure(name, unit, Against.FLOOR, goal);
+  }
+
+  /** The same, beside a loop that copies. */
+  public Figure besideCopy() {
+    return new Figure(name, unit, Against.COPY, goal);
   }
 
   /** The same, compared with another checkout of Tidelog. */

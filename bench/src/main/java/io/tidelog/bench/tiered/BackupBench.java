@@ -84,6 +84,46 @@ public final class BackupBench {
     return 0;
   }
 
+  /**
+   * Pairs the CPU of a broker that has a backup with another build's, and returns the exit code.
+   */
+  public static int beside(Path otherLauncher, List<String> stores) throws Exception {
+    Map<String, String> facts = Surroundings.look(Checkout.JAVA);
+    facts.put("beside", otherLauncher.getParent().getFileName().toString());
+    try (Scratch scratch = new Scratch();
+        S3Server s3 = S3Server.start(scratch.folder("s3"))) {
+      BackupBench ours = new BackupBench(Checkout.LAUNCHER, scratch);
+      BackupBench theirs = new BackupBench(otherLauncher, scratch);
+      if (stores.isEmpty() || stores.contains("directory")) {
+        ours.pairCpu("directory", ours.inDirectory("ours"), theirs, theirs.inDirectory("theirs"));
+      }
+      if (stores.isEmpty() || stores.contains("s3")) {
+        String prefix = "tidelog.backup.";
+        ours.pairCpu("S3", s3.settings(prefix, "ours"), theirs, s3.settings(prefix, "theirs"));
+      }
+      ours.table.write("backup-baseline", facts);
+    }
+    return 0;
+  }
+
+  private void pairCpu(
+      String name, Map<String, String> store, BackupBench other, Map<String, String> otherStore)
+      throws Exception {
+    try (RunningServer ours = start("ours-" + name, store, DEFAULT_INTERVAL_MS);
+        RunningServer theirs = other.start("theirs-" + name, otherStore, DEFAULT_INTERVAL_MS)) {
+      Topic ourTopic = Topic.create(ours.port(), "load", 1, Map.of());
+      Topic theirTopic = Topic.create(theirs.port(), "load", 1, Map.of());
+      List<Double> ratios = new ArrayList<>();
+      for (int pair = -2; pair < PAIRS; pair++) {
+        ratios.add(cpuSeconds(ours, ourTopic, true) / other.cpuSeconds(theirs, theirTopic, true));
+      }
+      table.add(
+          name + ": broker CPU with backup / the other build's",
+          ratios.subList(ratios.size() - PAIRS, ratios.size()),
+          "at most 1.05");
+    }
+  }
+
   /** Profiles a backup to these kinds of store, or to both, and returns the exit code. */
   public static int profile(List<String> stores) throws Exception {
     Map<String, String> facts = Surroundings.look(Checkout.JAVA);

@@ -2,7 +2,9 @@ package io.tidelog.bench.wire;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Random;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.CompressionType;
@@ -41,6 +43,16 @@ public record Payload(int records, int valueBytes, Compression compression) {
     return new Payload(64, 1024, compression);
   }
 
+  /** 600 records of 100 bytes. */
+  public static Payload small(Compression compression) {
+    return new Payload(600, 100, compression);
+  }
+
+  /** The values of a batch, for a client that builds its own batches. */
+  public List<byte[]> values() {
+    return values(text());
+  }
+
   /** A batch without a producer id. */
   public MemoryRecords batch() {
     return batch(RecordBatch.NO_PRODUCER_ID, RecordBatch.NO_PRODUCER_EPOCH);
@@ -53,23 +65,30 @@ public record Payload(int records, int valueBytes, Compression compression) {
 
   /** A batch of an idempotent producer; its first sequence number is 0. */
   public MemoryRecords batch(long producerId, short epoch) {
-    boolean isCompressed = compression.type() != CompressionType.NONE;
-    return batch(producerId, epoch, isCompressed ? RealText.first(records * valueBytes) : null);
+    return batch(producerId, epoch, text());
   }
 
-  /**
-   * @param text null for generated values
-   */
-  private MemoryRecords batch(long producerId, short epoch, byte[] text) {
+  /** Null for generated values. */
+  private byte[] text() {
+    return compression.type() == CompressionType.NONE ? null : RealText.first(records * valueBytes);
+  }
+
+  private List<byte[]> values(byte[] text) {
     Random random = new Random(1);
-    long nowMs = System.currentTimeMillis();
-    SimpleRecord[] values = new SimpleRecord[records];
-    for (int i = 0; i < records; i++) {
-      int start = i * valueBytes;
-      byte[] value =
-          text == null ? value(random) : Arrays.copyOfRange(text, start, start + valueBytes);
-      values[i] = new SimpleRecord(nowMs, value);
+    List<byte[]> values = new ArrayList<>();
+    for (int start = 0; values.size() < records; start += valueBytes) {
+      values.add(
+          text == null ? value(random) : Arrays.copyOfRange(text, start, start + valueBytes));
     }
+    return values;
+  }
+
+  private MemoryRecords batch(long producerId, short epoch, byte[] text) {
+    long nowMs = System.currentTimeMillis();
+    SimpleRecord[] values =
+        values(text).stream()
+            .map(value -> new SimpleRecord(nowMs, value))
+            .toArray(SimpleRecord[]::new);
     return producerId == RecordBatch.NO_PRODUCER_ID
         ? MemoryRecords.withRecords(compression, values)
         : MemoryRecords.withIdempotentRecords(compression, producerId, epoch, 0, values);
