@@ -12,7 +12,7 @@ require_no_long_run() {
   local id
   [ -e $long_processes ] || return 0
   while read -r id; do
-    [[ $id == "$$" || $(ps -o args= -p "$id") != *dev*long* ]] || give_up "a long run is still active. Wait for it, or end it with: kill -- -$id"
+    [[ $id == "$$" || ! $(ps -o args= -p "$id") =~ dev.*(long|qualify) ]] || give_up "a long run is still active. Wait for it, or end it with: kill -- -$id"
   done <$long_processes
 }
 

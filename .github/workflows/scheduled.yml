@@ -1,0 +1,55 @@
+# Checked with actionlint, but not yet run. See docs/internals/releasing.md.
+name: Long tests and new seeds
+on:
+  schedule:
+    - cron: '17 2 * * 6'
+  workflow_dispatch:
+permissions:
+  contents: read
+defaults:
+  run:
+    shell: bash
+
+jobs:
+  long:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [tests, seeds]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 350
+    # As for the gate.
+    container:
+      image: debian:12
+      options: --privileged --init --shm-size=2g
+    env:
+      LANG: C.UTF-8
+    steps:
+      - run: |
+          apt-get update
+          apt-get install -y git procps openjdk-17-jdk-headless maven
+          git config --system --add safe.directory '*'
+      - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0 # Some tests build earlier releases.
+          persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - if: matrix.part == 'tests'
+        run: JAVA_HOME=/usr/lib/jvm/java-17-openjdk-amd64 ./dev test long
+      # Each run has its own seeds.
+      - if: matrix.part == 'seeds'
+        run: ./dev sim 20000 "$((1000000000 + GITHUB_RUN_NUMBER * 20000))"
+      - if: failure()
+        uses: actions/upload-artifact@v6
+        with:
+          name: reports-${{ matrix.part }}
+          path: |
+            */target/*-reports
+            target/long
+            target/sim
