@@ -17,7 +17,7 @@ final class UsualRecords {
   /** The fields up to the key are read before their end is checked, each with a whole int. */
   private static final int SLACK_BYTES = 16;
 
-  /** As a size, this leads beyond any record that a varint of three bytes allows. */
+  /** Every record that is passed is shorter, so this size or position is beyond its end. */
   private static final int TOO_LONG = 1 << 21;
 
   private long maxTimestamp;
@@ -46,12 +46,12 @@ final class UsualRecords {
     for (; index < count && start < lastEnd; index++) {
       int word = bytes.getInt(start);
       int bodyBytes = value(word);
+      // Positions count from the record's start, so that they cannot overflow.
       int body = size(word);
-      if (bodyBytes <= 0 || bodyBytes > maxBodyBytes || body + bodyBytes > lastEnd - start) {
+      int end = body + bodyBytes;
+      if (bodyBytes <= 0 || bodyBytes > maxBodyBytes || end >= TOO_LONG || end > lastEnd - start) {
         break;
       }
-      // From here on, positions count from the record's start, so that they cannot overflow.
-      int end = body + bodyBytes;
       word = bytes.getInt(start + body + 1);
       int timestampDelta = value(word);
       int at = body + 1 + size(word);

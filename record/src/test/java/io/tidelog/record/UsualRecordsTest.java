@@ -80,6 +80,22 @@ class UsualRecordsTest {
     }
   }
 
+  /** The loop gives a long varint the size 2 MiB, and a large batch has room for that. */
+  @Test
+  void a_long_varint_does_not_hide_the_bytes_before_something_that_looks_like_a_record() {
+    byte[] record = {12, 0, 0, 0, 1, 1, 0};
+    for (int field = 0; field < record.length; field++) {
+      ByteBuffer records = ByteBuffer.allocate(3 << 20).put(record, 0, field);
+      records.put((byte) (record[field] | 0x80)).put(new byte[] {-128, -128, -128, -128, -128});
+      records.position(field + (1 << 21)).put(record, field + 1, record.length - field - 1);
+      RecordBatch batch = new RecordBatchWriter(codecs).begin().append(NOW, null, null).finish();
+
+      assertThat(new UsualRecords().pass(records.clear(), 0, batch, BatchRules.DEFAULT, NOW))
+          .as("field %d", field)
+          .isZero();
+    }
+  }
+
   @ParameterizedTest
   @EnumSource(Compression.class)
   void an_objection_is_found_wherever_the_window_of_a_large_batch_ends(Compression codec) {
