@@ -17,6 +17,7 @@ import java.util.Collection;
 import java.util.List;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.FetchRequest;
+import org.apache.kafka.common.requests.ProduceRequest;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -77,12 +78,20 @@ final class StandbyDispatcher implements Dispatcher {
   @Override
   public void dispatch(Request request, Responder responder) {
     if (!(isFromFollower(request) && awaitsFollowers()) && !isFromHealth(request)) {
-      request.releaseBuffer();
+      if (expectsNoResponse(request)) {
+        responder.closeConnection(); // Otherwise its producer would go on, and lose all it sends.
+      } else {
+        request.releaseBuffer();
+      }
     } else if (request.apiKey() == ApiKeys.METADATA && node.cluster().isPresent()) {
       request.loop().schedule(() -> resume(request, responder), METADATA_DELAY_MS);
     } else {
       next.dispatch(request, responder);
     }
+  }
+
+  private static boolean expectsNoResponse(Request request) {
+    return request.apiKey() == ApiKeys.PRODUCE && request.body(ProduceRequest.class).acks() == 0;
   }
 
   /** A broker's SASL login begins with ApiVersions, which has no client id. */

@@ -90,6 +90,10 @@ class HungDiskHealthTest {
         bystander.send(new ApiVersionsRequestData(), 0);
         assertNamesTheDirectory(address(1));
         views.show(ExitCode.FAILED, "offline-partitions", "sync-stalled", "loop-blocked");
+        try (RawClient withoutAcks = RawClient.connect(address(1))) {
+          withoutAcks.send(produce().setAcks((short) 0), 7);
+          assertThat(withoutAcks.isClosedByBroker()).as("as after any failed acks=0").isTrue();
+        }
 
         released.complete(null);
 
