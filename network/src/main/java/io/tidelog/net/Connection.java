@@ -11,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
@@ -502,7 +503,7 @@ final class Connection implements Loop.Selectable {
 
   /** Closes at once, with one log line. */
   void lost(IOException cause) {
-    String reason = String.valueOf(cause.getMessage());
+    String reason = Objects.requireNonNullElseGet(cause.getMessage(), cause::toString);
     if (key.channel() instanceof SocketChannel socket && socket.socket().isOutputShutdown()) {
       closeSilent("the client was disconnected while its event loop was blocked");
     } else if (PEER_GONE.stream().anyMatch(reason::startsWith)) {
