@@ -3,7 +3,7 @@
 
 # One line for each run of a part: class, result, commit and seconds. The last line of a class counts.
 long_results=target/long/results.tsv
-# While reports may be unrecorded, this file has the commit that they are from.
+# While reports may be unrecorded, this file has the commit that they are from, and the file that gets them.
 long_running=target/long/running
 # The ids of the run's two processes. The second has a group of its own, and survives a SIGKILL of the first.
 long_processes=target/long/processes
@@ -12,7 +12,7 @@ require_no_long_run() {
   local id
   [ -e $long_processes ] || return 0
   while read -r id; do
-    [[ $id == "$$" || ! $(ps -o args= -p "$id") =~ dev.*(long|qualify) ]] || give_up "a long run is still active. Wait for it, or end it with: kill -- -$id"
+    [[ $id == "$$" || $(ps -o args= -p "$id") != *dev*long* ]] || give_up "a long run is still active. Wait for it, or end it with: kill -- -$id"
   done <$long_processes
 }
 
@@ -26,9 +26,11 @@ current_commit() {
 
 # Maven writes a report after each class, so this also records a run that was killed.
 record_long_results() {
+  local commit results
   [ -e $long_running ] || return 0
+  read -r commit results <$long_running
   # shellcheck disable=SC2016,SC2038 # a program for awk, and names of classes
-  find ./*/target/long*-reports -name 'TEST-*.xml' 2>/dev/null | xargs awk -v commit="$(cat $long_running)" '
+  find ./*/target/long*-reports -name 'TEST-*.xml' 2>/dev/null | xargs awk -v commit="$commit" '
     FNR == 1 { class = FILENAME; sub(/.*TEST-/, "", class); is_outer = class !~ /[$]/; sub(/([$].*)?[.]xml$/, "", class) }
     is_outer && /^<testsuite / { time = $0; sub(/.* time="/, "", time); sub(/".*/, "", time); gsub(/,/, "", time) }
     is_outer && /^<\/testsuite>/ { seconds[class] = time }
@@ -36,7 +38,7 @@ record_long_results() {
     /^ *<skipped/ { has_skipped[class] = 1 }
     END { for (class in seconds)
       printf "%s\t%s\t%s\t%d\n", class, (class in has_failed) ? "failed" : (class in has_skipped) ? "skipped" : "passed", commit, seconds[class] }
-  ' /dev/null | sort >>$long_results
+  ' /dev/null | sort >>"$results"
   rm $long_running
 }
 
@@ -60,7 +62,7 @@ run_long_lane() {
 
 # run_long FILES KEPT: runs these test files, except those that have passed at a commit that matches the pattern KEPT.
 run_long() {
-  local left simulated status=0
+  local left simulated commit status=0
   mkdir -p target/long
   require_no_long_run
   echo $$ >$long_processes
@@ -75,9 +77,10 @@ run_long() {
     install_tools_for "$left"
     maven -q -Pbench -pl "$(modules_of "$left")" -am package -DskipTests
     rm -rf ./*/target/long*-reports
-    current_commit >$long_running
+    commit=$(current_commit)
+    echo "$commit $long_results" >$long_running
     # A class whose JVM ends leaves no report, and its earlier result must not count.
-    classes_in "$left" | tr /, '.\n' | awk -v commit="$(cat $long_running)" '{ sub(/[.]java$/, ""); print $0 "\tunfinished\t" commit "\t0" }' >>$long_results
+    classes_in "$left" | tr /, '.\n' | awk -v commit="$commit" '{ sub(/[.]java$/, ""); print $0 "\tunfinished\t" commit "\t0" }' >>$long_results
     simulated=$(xargs grep -l '^@Tag("simulated")' <<<"$left" || true)
     in_idle_time 19 ./dev --built long-simulated "$simulated" "$untimed" -Dtest.fork.timeout.seconds=21600
     echo "${idle_groups[0]}" >>$long_processes

@@ -9,22 +9,29 @@ qualify_parts=(seeds long conformance power image release)
 seed_blocks=20 seeds_per_block=1000
 
 # What users get. A commit that changes only tests or docs keeps the results.
-product_paths=(':(glob)*/src/main/**' ':(glob)*/pom.xml' pom.xml tidelog Dockerfile dist
-  ':!bench' ':!conformance' ':!coverage' ':!it' ':!lint' ':!testkit')
+product_paths=(':(glob)*/src/main/**' ':(glob)*/pom.xml' pom.xml tidelog Dockerfile .dockerignore dist examples LICENSE NOTICE
+  ':!bench' ':!conformance' ':!coverage' ':!it' ':!lint' ':!testkit' ':!dist/check-release' ':!dist/image' ':!dist/platforms')
 
 product_commit() { git log -1 --format=%H -- "${product_paths[@]}" | cut -c 1-8; }
+
+# Results count for the commit with which the run began.
+require_frozen() {
+  [ -z "$(git status --porcelain -- "${product_paths[@]}")" ] || give_up "the product has uncommitted changes; commit them first"
+  [ "$(product_commit)" = "$frozen" ] || give_up "a commit has changed the product during the run"
+}
 
 # steps_of PART: the names of its lines in the results.
 steps_of() {
   case $1 in
     seeds) seq -f seeds-%02g 0 $((seed_blocks - 1)) ;;
     long) test_files ;;
+    image) echo "$image_step" ;;
     *) echo "$1" ;;
   esac
 }
 
 # Each commit has its own seeds, far above those that tests and people choose.
-first_seed() { echo $(((16#$(product_commit) + 1) * 100000 + $1 * seeds_per_block)); }
+first_seed() { echo $(((16#$frozen + 1) * 100000 + $1 * seeds_per_block)); }
 
 run_seed_block() {
   local block=$((10#${1#seeds-})) kind=()
@@ -37,19 +44,21 @@ run_seed_block() {
 }
 
 run_step() {
-  local out
+  local out status=0
   case $1 in
     seeds-*) run_seed_block "$1" ;;
     conformance)
       # Only an interrupted run of this commit continues.
-      out=target/qualify/conformance-$(product_commit)
+      out=target/qualify/conformance-$frozen
       [ ! -e "$out/ended" ] || rm -rf "$out"
       mkdir -p "$out"
-      ./dev conformance --resume "--out=$out" || { touch "$out/ended"; return 1; }
+      ./dev conformance --resume "--out=$out" || status=$?
       touch "$out/ended"
+      return $status
       ;;
     power) ./dev power ;;
-    image) if docker info >/dev/null 2>&1; then ./dev image; else ./dev image stand-ins; fi ;;
+    image) ./dev image ;;
+    image-stand-ins) ./dev image stand-ins ;;
     release) ./dev release check ;;
   esac
 }
@@ -60,25 +69,40 @@ record_step() {
   say "running $1; its output is in $log"
   # In a ./dev of its own, a skip is a failure.
   CI=true TIDELOG_SKIPPED='' JAVA_HOME=$users_java_home run_step "$1" >"$log" 2>&1 </dev/null || result=failed
-  printf '%s\t%s\t%s\t%d\n' "$1" $result "$(product_commit)" $((SECONDS - begun)) >>$qualified
+  require_frozen
+  printf '%s\t%s\t%s\t%d\n' "$1" $result "$frozen" $((SECONDS - begun)) >>$qualified
+}
+
+# qualify_classes FILES KEPT: the long run, with the results and the commit of the qualification.
+qualify_classes() {
+  long_results=$qualified
+  # shellcheck disable=SC2317 # run_long calls it
+  current_commit() { product_commit; }
+  run_long "$@"
+}
+
+# record_classes FILES KEPT: the summary shows a class that has failed or has not run.
+record_classes() {
+  JAVA_HOME=$users_java_home ./dev qualify-long "$@" || true
+  require_frozen
 }
 
 # Keeps the last line of each step that still exists.
 tidy_qualified() {
-  local part
+  local part image_step=$'image\nimage-stand-ins'
   for part in "${qualify_parts[@]}"; do steps_of "$part"; done | sed 's|.*/java/||; s/[.]java$//; y|/|.|' |
     awk -v results=$qualified 'FILENAME == results { last[$1] = $0; next } $1 in last { print last[$1] }' $qualified - >target/qualify/tidy
   cp target/qualify/tidy $qualified
 }
 
-# Fails unless every step has passed.
+# summarize_qualified KEPT: fails unless every step has passed at a commit that matches this pattern.
 summarize_qualified() {
   local part states status=0
-  say "the product is at commit $(product_commit). The steps by part, result and commit:"
+  say "the product is at commit $frozen. The steps by part, result and commit:"
   for part in "${qualify_parts[@]}"; do
     states=$(long_states "$(steps_of "$part")")
-    cut -d ' ' -f 2- <<<"$states" | sort | uniq -c | sed "s/^/$(printf '%-12s' "$part")/"
-    ! grep -qv ' passed ' <<<"$states" || status=1
+    cut -d ' ' -f 2- <<<"$states" | sort | uniq -c | sed "s/^/$(printf '%-16s' "${part/image/$image_step}")/"
+    ! grep -qv " passed ${1/\*/.*}$" <<<"$states" || status=1
   done
   grep -E $'\t(failed|skipped)\t' $qualified || true
   return $status
@@ -86,16 +110,17 @@ summarize_qualified() {
 
 # run_qualify ARGUMENT...: the verb qualify.
 run_qualify() {
-  local argument parts=() names='' kept step result commit
-  [ -z "$(git status --porcelain -- "${product_paths[@]}")" ] || give_up "the product has uncommitted changes; commit them first"
-  kept=$(product_commit)
-  long_results=$qualified
-  # shellcheck disable=SC2317 # the long run calls it
-  current_commit() { product_commit; }
+  local argument parts=() names='' image_step=image is_summary='' frozen kept step result commit
+  frozen=$(product_commit)
+  kept=$frozen long_results=$qualified
+  mkdir -p target/qualify
+  touch $qualified
+  trap 'exit 130' INT # An interrupted step has no result.
   for argument; do
     case $argument in
       --resume) kept='*' ;;
-      summary) summarize_qualified; return ;;
+      --stand-ins) image_step='image-stand-ins' ;;
+      summary) is_summary=yes ;;
       *)
         if [[ " ${qualify_parts[*]} " == *" $argument "* ]]; then
           parts+=("$argument")
@@ -108,13 +133,13 @@ run_qualify() {
         ;;
     esac
   done
+  [ -z "$is_summary" ] || { summarize_qualified "$kept"; return; }
   [ -n "$names${parts[*]:-}" ] || parts=("${qualify_parts[@]}")
-  mkdir -p target/qualify
-  touch $qualified
-  [ -z "$names" ] || qualify_classes "${names%$'\n'}" "$kept"
+  require_frozen
+  [ -z "$names" ] || record_classes "${names%$'\n'}" "$kept"
   for argument in ${parts[@]+"${parts[@]}"}; do
     if [ "$argument" = long ]; then
-      qualify_classes "$(steps_of long)" "$kept"
+      record_classes "$(steps_of long)" "$kept"
       continue
     fi
     while read -r step result commit; do
@@ -123,11 +148,5 @@ run_qualify() {
     done < <(long_states "$(steps_of "$argument")")
   done
   tidy_qualified
-  summarize_qualified
-}
-
-# A class that fails is in the results, and must not end the run.
-qualify_classes() {
-  (trap stop_idle_work EXIT; run_long "$@") &
-  wait $! || true
+  summarize_qualified "$kept"
 }

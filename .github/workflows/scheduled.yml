@@ -45,7 +45,7 @@ jobs:
       # Each run has its own seeds.
       - if: matrix.part == 'seeds'
         run: ./dev sim 20000 "$((1000000000 + GITHUB_RUN_NUMBER * 20000))"
-      - if: failure()
+      - if: failure() || cancelled()
         uses: actions/upload-artifact@v6
         with:
           name: reports-${{ matrix.part }}
