@@ -75,6 +75,8 @@ record_step() {
 
 # qualify_classes FILES KEPT: the long run, with the results and the commit of the qualification.
 qualify_classes() {
+  trap stop_idle_work EXIT
+  trap 'exit 130' INT
   long_results=$qualified
   # shellcheck disable=SC2317 # run_long calls it
   current_commit() { product_commit; }
@@ -83,8 +85,9 @@ qualify_classes() {
 
 # record_classes FILES KEPT: the summary shows a class that has failed or has not run.
 record_classes() {
+  cp $qualified target/qualify/before
   JAVA_HOME=$users_java_home ./dev qualify-long "$@" || true
-  require_frozen
+  (require_frozen) || { cp target/qualify/before $qualified; rm -f "$long_running"; exit 3; }
 }
 
 # Keeps the last line of each step that still exists.
@@ -136,6 +139,7 @@ run_qualify() {
   [ -z "$is_summary" ] || { summarize_qualified "$kept"; return; }
   [ -n "$names${parts[*]:-}" ] || parts=("${qualify_parts[@]}")
   require_frozen
+  require_no_long_run
   [ -z "$names" ] || record_classes "${names%$'\n'}" "$kept"
   for argument in ${parts[@]+"${parts[@]}"}; do
     if [ "$argument" = long ]; then
