@@ -21,8 +21,8 @@ class ChoiceTest {
         .containsExactly("start", "idle", "restart", "crash");
     assertThat(all.ofRequests())
         .extracting(Load::name)
-        .hasSize(28)
-        .contains("large-requests")
+        .hasSize(38)
+        .contains("large-requests", "small-raw", "small-rdkafka-consume-lz4")
         .startsWith("produce-1k")
         .endsWith("delete-records");
   }
