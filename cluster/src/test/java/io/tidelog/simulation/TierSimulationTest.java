@@ -65,6 +65,14 @@ class TierSimulationTest {
 
   @Test
   @Tag("long")
+  void a_follower_whose_only_batch_is_corrupt_returns_to_the_isr() {
+    Simulation sim = TierWorkload.simulation(Scenario.of(207399979901107L), Flaw.NONE);
+
+    assertThat(Seeds.violationOf(sim)).isNull();
+  }
+
+  @Test
+  @Tag("long")
   void no_abandoned_record_returns_after_a_take_over() {
     Map<String, Integer> counts = new TreeMap<>();
     List<String> failures = new ArrayList<>();

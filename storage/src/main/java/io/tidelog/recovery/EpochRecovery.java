@@ -88,10 +88,7 @@ final class EpochRecovery {
     long first = segments.get(0).baseOffset();
     int known = epochs.at(first);
     for (int i = 0; i < segments.size(); i++) {
-      Segment segment = segments.get(i);
-      long next = i + 1 < segments.size() ? segments.get(i + 1).baseOffset() : log.end();
-      SoundWalk walk =
-          segment.batches().walkFrom(segment.baseOffset(), new Extent(segment.sizeBytes(), next));
+      SoundWalk walk = walk(segments, i, log);
       while (walk.next()) {
         epochs.learn(walk.batch().leaderEpoch(), walk.batch().baseOffset());
       }
@@ -105,6 +102,32 @@ final class EpochRecovery {
     if (state == State.MISSING && epochs.at(first) != known) {
       repairs.accept(path + " is missing; the leader epochs were rebuilt from the batches");
     }
+  }
+
+  /**
+   * Begins epoch 0 at the log start offset if no epoch is known and every batch is corrupt, and
+   * returns whether it has. Otherwise the next append would write the first entry, which the next
+   * startup would take for a later log start offset. Reads up to the first valid batch.
+   */
+  boolean guessIfAllCorrupt(List<Segment> segments, OffsetRange log) throws IOException {
+    if (epochs.latest() >= 0
+        || log.start() >= log.end()
+        || segments.stream().allMatch(segment -> segment.batches().damage().isEmpty())) {
+      return false;
+    }
+    for (int i = 0; i < segments.size(); i++) {
+      if (walk(segments, i, log).next()) {
+        return false;
+      }
+    }
+    epochs.note(0, log.start());
+    return true;
+  }
+
+  private static SoundWalk walk(List<Segment> segments, int i, OffsetRange log) throws IOException {
+    Segment segment = segments.get(i);
+    long next = i + 1 < segments.size() ? segments.get(i + 1).baseOffset() : log.end();
+    return segment.batches().walkFrom(segment.baseOffset(), new Extent(segment.sizeBytes(), next));
   }
 
   /** Whether batches at the start have an epoch that the file does not have. */

@@ -180,6 +180,11 @@ public final class LogOpener {
       } else if (!settings.compacts()) {
         losses.watchForGaps(segments, partition);
       }
+      // Remote segments supply the true epochs, and a guess would contradict them.
+      boolean hasGuessed = logStart == start && epochRecovery.guessIfAllCorrupt(segments, offsets);
+      if (hasGuessed && lost.isReplica()) {
+        lost.doubtEnd(end); // So that no other replica truncates its copy because of the guess.
+      }
       long durableTo = isClean ? end : Math.min(state.recoveryPoint(), end);
       PartitionLog log =
           new PartitionLog(
