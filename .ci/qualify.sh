@@ -6,7 +6,7 @@
 qualified=.ci/qualified.tsv
 
 qualify_parts=(seeds long conformance power image release)
-seed_blocks=20 seeds_per_block=1000
+seed_blocks=10 seeds_per_block=2000
 
 # What users get. A commit that changes only tests or docs keeps the results.
 product_paths=(':(glob)*/src/main/**' ':(glob)*/pom.xml' pom.xml tidelog Dockerfile .dockerignore dist examples LICENSE NOTICE
@@ -35,7 +35,7 @@ first_seed() { echo $(((16#$frozen + 1) * 100000 + $1 * seeds_per_block)); }
 
 run_seed_block() {
   local block=$((10#${1#seeds-})) kind=()
-  case $((block % 10)) in
+  case $block in
     1) kind=(-Dsim.tiered=true) ;;
     2) kind=(-Dsim.backup=true) ;;
     3) kind=(-Dsim.hangs=true) ;;
