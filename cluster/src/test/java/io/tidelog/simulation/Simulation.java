@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.IsolationLevel;
@@ -246,7 +247,8 @@ final class Simulation {
                     !partition.isSole()
                         || faults.broken == null
                         || !partitionsOf(faults.broken).contains(partition))
-            .toList());
+            .toList(),
+        workload::waitsForOperator);
     if (events.percent(25)) {
       // Nobody acts for a while. Whoever is stuck then needs a finding.
       long untilMs = events.nowMs() + Health.STALL_MS + 1000;
@@ -260,18 +262,24 @@ final class Simulation {
   }
 
   void writeTo(List<History> targets) {
+    writeTo(targets, partition -> false);
+  }
+
+  private void writeTo(List<History> targets, Predicate<History> mayWait) {
     Set<History> waiting = new LinkedHashSet<>(targets);
     targets.forEach(
         partition ->
             new PlainProducer(this, partition, -1).writeOne(() -> waiting.remove(partition)));
-    await(() -> "a write to " + waiting, waiting::isEmpty);
+    await(() -> "a write to " + waiting, () -> waiting.stream().allMatch(mayWait));
   }
 
   private void checkRecovery() {
     events.note("---- All disks are repaired");
     await("the brokers to start", () -> machines.stream().allMatch(Machine::isServing));
     List<History> incomplete =
-        userPartitions().stream().filter(partition -> !partition.destroyed.isEmpty()).toList();
+        userPartitions().stream()
+            .filter(each -> !each.destroyed.isEmpty() || workload.waitsForOperator(each))
+            .toList();
     operator.allowGivingUp();
     writeTo(incomplete);
     awaitClients();

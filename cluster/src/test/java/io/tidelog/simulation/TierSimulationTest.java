@@ -73,6 +73,22 @@ class TierSimulationTest {
 
   @Test
   @Tag("long")
+  void a_tiered_partition_takes_writes_after_lost_offsets_of_its_metadata_are_given_up() {
+    Simulation sim = TierWorkload.simulation(Scenario.of(171796703002437L), Flaw.NONE);
+
+    assertThat(Seeds.violationOf(sim)).isNull();
+  }
+
+  @Test
+  @Tag("long")
+  void an_upload_that_is_announced_again_after_its_deletion_is_no_orphan() {
+    Simulation sim = TierWorkload.simulation(Scenario.of(171796703002848L), Flaw.NONE);
+
+    assertThat(Seeds.violationOf(sim)).isNull();
+  }
+
+  @Test
+  @Tag("long")
   void no_abandoned_record_returns_after_a_take_over() {
     Map<String, Integer> counts = new TreeMap<>();
     List<String> failures = new ArrayList<>();

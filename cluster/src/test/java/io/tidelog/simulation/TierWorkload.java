@@ -3,8 +3,11 @@ package io.tidelog.simulation;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.metrics.RemoteProbe;
 import io.tidelog.tiered.metadata.MetadataRecords;
+import io.tidelog.tiered.metadata.RemoteSegment;
+import io.tidelog.tiered.metadata.RemoteSegments;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -15,7 +18,9 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
+import java.util.stream.LongStream;
 import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.metadata.RemoveTopicRecord;
 import org.apache.kafka.metadata.PartitionRegistration;
@@ -34,6 +39,7 @@ import org.apache.kafka.server.log.remote.storage.RemoteLogSegmentState;
  */
 final class TierWorkload implements Workload {
   private static final long DELETE_DELAY_MS = SimStore.MAX_LATE_MS + 500;
+  private static final Uuid METADATA_ID = new Uuid(7, 21);
 
   final Simulation sim;
   final SimStore store;
@@ -127,7 +133,7 @@ final class TierWorkload implements Workload {
             "1",
             "segment.bytes",
             "5000");
-    return List.of(new Scenario.TopicPlan(MetadataRecords.TOPIC, new Uuid(7, 21), 1, kept), topic);
+    return List.of(new Scenario.TopicPlan(MetadataRecords.TOPIC, METADATA_ID, 1, kept), topic);
   }
 
   @Override
@@ -139,6 +145,12 @@ final class TierWorkload implements Workload {
           events.random.nextInt(6000),
           () -> store.downUntilMs = events.nowMs() + events.random.nextInt(4000));
     }
+  }
+
+  /** A leader that may lack records must first read the list of the remote segments. */
+  @Override
+  public boolean waitsForOperator(History partition) {
+    return partition == history && !sim.partition(METADATA_ID, 0).destroyed.isEmpty();
   }
 
   void uploading(RemoteLogSegmentMetadata segment) {
@@ -156,6 +168,7 @@ final class TierWorkload implements Workload {
     deletedMs.forEach(
         (id, atMs) -> {
           if (hasUploaderEnded.getOrDefault(id, () -> false).getAsBoolean()
+              && !isReadable(id)
               && store
                   .objects
                   .keySet()
@@ -163,6 +176,18 @@ final class TierWorkload implements Workload {
             events.count("orphan of an ended upload");
           }
         });
+  }
+
+  /** A retried announcement can follow the deletion, and then the upload finishes as usual. */
+  private boolean isReadable(Uuid id) {
+    History metadata = sim.partition(METADATA_ID, 0);
+    RemoteSegments segments = new RemoteSegments(new TopicIdPartition(topic.id(), 0, topic.name()));
+    LongStream.range(0, metadata.end())
+        .mapToObj(metadata::at)
+        .filter(Objects::nonNull)
+        .map(entry -> MetadataRecords.decode(StandardCharsets.ISO_8859_1.encode(entry.value())))
+        .forEach(segments::apply);
+    return segments.find(id).filter(RemoteSegment::isFinished).isPresent();
   }
 
   /** A broker deletes the objects of a segment. */

@@ -25,6 +25,11 @@ interface Workload {
     return true;
   }
 
+  /** Whether a partition may reject writes until the operator gives up offsets of another. */
+  default boolean waitsForOperator(History partition) {
+    return false;
+  }
+
   /** Waits out a pause that the brokers make on purpose, and that they report. */
   default void awaitPause() {}
 
