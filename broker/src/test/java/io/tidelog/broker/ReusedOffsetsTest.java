@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -211,6 +213,46 @@ class ReusedOffsetsTest {
       assertThat(readTo(consumer, 14)).startsWith(5L);
     }
     assertThat(broker.log(topic, 0).losses().all()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "3, 10, commit, true",
+    "3, 10, abort, false",
+    "3, 10, open, true",
+    "10, 3, commit, false",
+    "10, 3, abort, true",
+    "10, 3, open, true"
+  })
+  void the_offset_of_a_transaction_counts_unless_it_has_aborted(
+      long earlier, long inTransaction, String outcome, boolean maySkip) throws IOException {
+    try (var consumer = consumer("readers");
+        var producer =
+            TestClients.bytesProducer(
+                "127.0.0.1:" + broker.broker().port(), Map.of("transactional.id", "copier"))) {
+      consumer.commitSync(Map.of(JOBS, new OffsetAndMetadata(earlier)));
+      producer.initTransactions();
+      producer.beginTransaction();
+      producer.sendOffsetsToTransaction(
+          Map.of(JOBS, new OffsetAndMetadata(inTransaction)), consumer.groupMetadata());
+      switch (outcome) {
+        case "commit" -> producer.commitTransaction();
+        case "abort" -> producer.abortTransaction();
+        default -> producer.close(Duration.ZERO);
+      }
+      if (!outcome.equals("open")) {
+        consumer.committed(Set.of(JOBS)); // Waits for the marker.
+      }
+    }
+    crash(bytesOfFive);
+
+    try (var consumer = consumer("others")) {
+      consumer.committed(Set.of(JOBS)); // Loads the coordinator.
+    }
+    restart();
+
+    assertThat(broker.log(topic, 0).losses().reused())
+        .containsExactlyElementsOf(maySkip ? List.of(new OffsetRange(5, 10)) : List.of());
   }
 
   @Test

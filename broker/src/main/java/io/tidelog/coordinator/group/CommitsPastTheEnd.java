@@ -3,17 +3,21 @@ package io.tidelog.coordinator.group;
 import io.tidelog.config.Printable;
 import io.tidelog.coordinator.group.ReusedOffsets.Commit;
 import io.tidelog.coordinator.group.ReusedOffsets.CrashEpochs;
+import io.tidelog.record.RecordBatch;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.Leaders;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BinaryOperator;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
@@ -29,11 +33,16 @@ import org.slf4j.LoggerFactory;
 final class CommitsPastTheEnd {
   private static final Logger LOG = LoggerFactory.getLogger(CommitsPastTheEnd.class);
   private static final int MAX_COMMITS_PER_CALL = 1_000;
+  private static final BinaryOperator<Commit> HIGHER =
+      BinaryOperator.maxBy(Comparator.comparingLong(Commit::offset));
 
   private final CombinedNode node;
   private final ReusedOffsets reused;
   private final CrashEpochs crashes;
   private final Map<OffsetCommitKey, Commit> unchecked = new LinkedHashMap<>();
+
+  /** The commits of each producer's open transaction. */
+  private final Map<Long, Map<OffsetCommitKey, CoordinatorRecord>> pending = new HashMap<>();
 
   CommitsPastTheEnd(CombinedNode node, ReusedOffsets reused, CrashEpochs crashes) {
     this.node = node;
@@ -41,11 +50,37 @@ final class CommitsPastTheEnd {
     this.crashes = crashes;
   }
 
-  void note(CoordinatorRecord record) {
+  void note(long producerId, CoordinatorRecord record) {
     if (!(record.key() instanceof OffsetCommitKey key)) {
       return;
     }
+    if (producerId == RecordBatch.NO_PRODUCER_ID) {
+      pending.values().forEach(earlier -> earlier.remove(key));
+      replace(key, record);
+    } else {
+      pending.computeIfAbsent(producerId, first -> new HashMap<>()).put(key, record);
+    }
+  }
+
+  void endTransaction(long producerId, boolean isCommitted) {
+    Map<OffsetCommitKey, CoordinatorRecord> commits = pending.remove(producerId);
+    if (commits != null && isCommitted) {
+      commits.forEach(this::replace);
+    }
+  }
+
+  /** An open transaction may still commit, so its offsets count, but they hide no earlier ones. */
+  void endLoad() {
+    pending.values().forEach(commits -> commits.forEach(this::addIfItMaySkip));
+    pending.clear();
+  }
+
+  private void replace(OffsetCommitKey key, CoordinatorRecord record) {
     unchecked.remove(key);
+    addIfItMaySkip(key, record);
+  }
+
+  private void addIfItMaySkip(OffsetCommitKey key, CoordinatorRecord record) {
     if (record.value() != null
         && record.value().message() instanceof OffsetCommitValue value
         && value.leaderEpoch() < 0) {
@@ -55,7 +90,7 @@ final class CommitsPastTheEnd {
           .filter(id -> value.topicId().equals(Uuid.ZERO_UUID) || value.topicId().equals(id))
           .map(id -> new Commit(id, key.partition(), value.offset(), value.commitTimestamp()))
           .filter(this::maySkip)
-          .ifPresent(commit -> unchecked.put(key, commit));
+          .ifPresent(commit -> unchecked.merge(key, commit, HIGHER));
     }
   }
 
@@ -68,7 +103,7 @@ final class CommitsPastTheEnd {
   }
 
   /**
-   * Asks each leader once. Call it after the load, and repeat it until {@link #isDone}.
+   * Asks each leader once. Call it after {@link #endLoad}, and repeat it until {@link #isDone}.
    *
    * @param executor takes the responses
    */
@@ -120,7 +155,7 @@ final class CommitsPastTheEnd {
     long offset = unchecked.remove(key).offset();
     if (safeOffset < offset) {
       LOG.warn(
-          "Group {} has committed offset {} of {} without a leader epoch, but the log ended at {} after a crash. Reset the group to that offset, or it skips new records.",
+          "Group {} has committed offset {} of {} without a leader epoch, but the log ended at {} after a crash. If the group is past that offset, reset it to there, or it skips new records.",
           Printable.of(key.group()),
           offset,
           key.topic() + "-" + key.partition(),

@@ -4,7 +4,9 @@ import io.tidelog.coordinator.StateLoader;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.requests.TransactionResult;
@@ -18,7 +20,10 @@ import org.jspecify.annotations.Nullable;
  * Loads the group coordinator's state and counts it. Loaded offsets share their equal parts, so
  * that they take no more heap than before the restart.
  */
-record GroupLoader(StateLoader<Stored> logs, GroupLimits limits)
+record GroupLoader(
+    StateLoader<Stored> logs,
+    GroupLimits limits,
+    Function<TopicPartition, Optional<CommitsPastTheEnd>> pastTheEnd)
     implements CoordinatorLoader<CoordinatorRecord> {
 
   /** A record and its bytes. */
@@ -33,7 +38,12 @@ record GroupLoader(StateLoader<Stored> logs, GroupLimits limits)
   public CompletableFuture<LoadSummary> load(
       TopicPartition partition, CoordinatorPlayback<CoordinatorRecord> shard) {
     return logs.load(
-        partition, new Playback(shard, limits.loading(partition.partition()), new HashMap<>()));
+        partition,
+        new Playback(
+            shard,
+            limits.loading(partition.partition()),
+            pastTheEnd.apply(partition),
+            new HashMap<>()));
   }
 
   @Override
@@ -42,7 +52,10 @@ record GroupLoader(StateLoader<Stored> logs, GroupLimits limits)
   }
 
   private record Playback(
-      CoordinatorPlayback<CoordinatorRecord> shard, GroupLedger ledger, Map<Uuid, Uuid> topicIds)
+      CoordinatorPlayback<CoordinatorRecord> shard,
+      GroupLedger ledger,
+      Optional<CommitsPastTheEnd> past,
+      Map<Uuid, Uuid> topicIds)
       implements CoordinatorPlayback<Stored> {
     @Override
     public void replay(long offset, long producerId, short producerEpoch, Stored stored) {
@@ -52,12 +65,14 @@ record GroupLoader(StateLoader<Stored> logs, GroupLimits limits)
         commit.setTopicId(topicIds.computeIfAbsent(commit.topicId(), first -> first));
       }
       ledger.count(producerId, stored.key, stored.value);
+      past.ifPresent(check -> check.note(producerId, stored.record));
       shard.replay(offset, producerId, producerEpoch, stored.record);
     }
 
     @Override
     public void replayEndTransactionMarker(long producerId, short epoch, TransactionResult result) {
       ledger.endTransaction(producerId, result == TransactionResult.COMMIT);
+      past.ifPresent(check -> check.endTransaction(producerId, result == TransactionResult.COMMIT));
       shard.replayEndTransactionMarker(producerId, epoch, result);
     }
 

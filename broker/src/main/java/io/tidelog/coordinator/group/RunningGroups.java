@@ -1,7 +1,5 @@
 package io.tidelog.coordinator.group;
 
-import static org.apache.kafka.common.internals.Topic.GROUP_METADATA_TOPIC_NAME;
-
 import com.yammer.metrics.core.Gauge;
 import com.yammer.metrics.core.MetricsRegistry;
 import io.tidelog.coordinator.ClockTime;
@@ -29,7 +27,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.metrics.Metrics;
@@ -105,8 +102,9 @@ final class RunningGroups implements GroupGauges, LazyCoordinator.Hosted {
                 new StateWriter(led, admission, limits::written),
                 new GroupLoader(
                     new StateLoader<GroupLoader.Stored>(
-                        led, executor, time, config.offsetsLoadBufferSize(), this::deserializerOf),
-                    limits));
+                        led, executor, time, config.offsetsLoadBufferSize(), deserializer()),
+                    limits,
+                    partition -> led.find(partition).flatMap(this::pastTheEnd)));
     feed = new MetadataFeed("group coordinator", this::apply, executor);
   }
 
@@ -177,17 +175,12 @@ final class RunningGroups implements GroupGauges, LazyCoordinator.Hosted {
     }
   }
 
-  /** Reads the records of one load. */
-  private Deserializer<GroupLoader.Stored> deserializerOf(int partition) {
+  private Deserializer<GroupLoader.Stored> deserializer() {
     Deserializer<CoordinatorRecord> records =
         missed == null ? new GroupCoordinatorRecordSerde() : missed;
-    Optional<CommitsPastTheEnd> past =
-        led.find(new TopicPartition(GROUP_METADATA_TOPIC_NAME, partition))
-            .flatMap(this::pastTheEnd);
     return (key, value) -> {
       CoordinatorRecord record =
           records.deserialize(key.duplicate(), value == null ? null : value.duplicate());
-      past.ifPresent(check -> check.note(record));
       return new GroupLoader.Stored(record, key, value);
     };
   }
@@ -199,7 +192,10 @@ final class RunningGroups implements GroupGauges, LazyCoordinator.Hosted {
             crashes -> {
               CommitsPastTheEnd past = new CommitsPastTheEnd(node, reused, crashes);
               CompletableFuture<?> unused =
-                  loading.settled().thenRun(() -> check(past, loading.partition()));
+                  loading
+                      .settled()
+                      .thenRun(past::endLoad)
+                      .thenRun(() -> check(past, loading.partition()));
               return past;
             });
   }

@@ -189,7 +189,8 @@ final class LedgerLoad implements AutoCloseable {
     for (Sent each : sent) {
       each.result.get(); // An abort would drop a record that is not sent yet.
     }
-    long offset = commit ? commits + 1 : Long.MAX_VALUE;
+    // No commit has offset 0. Health would report an offset past the end in an open transaction.
+    long offset = commit ? commits + 1 : 0;
     transactional.sendOffsetsToTransaction(
         Map.of(LoadTopic.PLAIN_1.id(), new OffsetAndMetadata(offset)),
         new ConsumerGroupMetadata(ID));
