@@ -229,6 +229,16 @@ public class ProcessCluster extends ClusterHarness implements AutoCloseable {
     if (new ProcessBuilder("sh", "-c", "kill -s " + name + " " + pid(id)).start().waitFor() != 0) {
       throw new IOException("Could not send SIG" + name + " to node " + id);
     }
+    if (name.equals("STOP")) { // The other threads run on until one has taken the signal.
+      await().atMost(Duration.ofMinutes(1)).pollDelay(Duration.ZERO).until(() -> isPaused(id));
+    }
+  }
+
+  private boolean isPaused(int id) throws IOException {
+    Process ps = new ProcessBuilder("ps", "-o", "state=", "-p", Long.toString(pid(id))).start();
+    try (var state = ps.getInputStream()) {
+      return state.read() == 'T';
+    }
   }
 
   /** The id of the quorum's leader. */
