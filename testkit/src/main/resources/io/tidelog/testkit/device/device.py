@@ -57,6 +57,13 @@ def remove_loop(control, index):
     raise TimeoutError(f"/dev/loop{index} is still in use")
 
 
+def unmount(directory):
+    """Another test's mount namespace may have copied the mount. Removing the mount point detaches that copy too."""
+    run("umount", "--lazy", directory)
+    os.rmdir(directory)
+    os.mkdir(directory)
+
+
 def write_back(directory, loop):
     """Every 30 s, as Linux does by default, whatever vm.dirty_expire_centisecs is on this machine."""
     begin = ctypes.CDLL(None).sync_file_range
@@ -72,7 +79,7 @@ def main(directory, request_kib):
         loop = add_loop(undo, serve_image(undo), request_kib)
         run("mkfs.ext4", "-q", "-N", "30000", "-E", "nodiscard,lazy_itable_init=0,lazy_journal_init=1", loop)
         run("mount", loop, directory)
-        undo.callback(run, "umount", "--lazy", directory)
+        undo.callback(unmount, directory)
         os.rmdir(f"{directory}/lost+found")  # Kafka would take it for a partition.
         writer = threading.Thread(target=write_back, args=(directory, loop))
         writer.start()
