@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -169,13 +170,23 @@ class SickDiskIT {
     try (TimedProducers producers = new TimedProducers(cluster.bootstrap(), view.topic())) {
       producers.start();
 
+      Set<Integer> fenced = new HashSet<>();
       for (int node : List.of(3, 2)) {
         devices.get(node - 1).hang();
         if (node == 2 && controller == Program.TIDELOG) {
           within(60).until(() -> view.isServedWithout(node));
           producers.awaitResponses();
         } else {
-          throughout(20, view::hasItsFirstLeaders);
+          // Nothing is handed over. But a hang can stop the heartbeats, and then leaders change.
+          throughout(
+              20,
+              () -> {
+                boolean hasFirstLeaders = view.hasItsFirstLeaders();
+                if (view.isFenced(node)) {
+                  fenced.add(node);
+                }
+                return hasFirstLeaders || !fenced.isEmpty();
+              });
         }
         devices.get(node - 1).resume();
         producers.awaitResponses();

@@ -4,6 +4,7 @@ import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Predicate;
+import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 import org.apache.kafka.common.requests.MetadataRequest;
 import org.apache.kafka.common.requests.MetadataResponse;
@@ -12,10 +13,10 @@ import org.jspecify.annotations.NullMarked;
 /** A topic as one broker describes it. An admin client might ask the broker that hangs. */
 @NullMarked
 public record TopicView(String address, String topic) {
-  private List<MetadataResponsePartition> partitions() throws IOException {
+  private MetadataResponseData metadata() throws IOException {
     try (RawClient client = RawClient.connect(address)) {
       MetadataRequest request = new MetadataRequest.Builder(List.of(topic), false).build();
-      return client.call(request, MetadataResponse.class).data().topics().find(topic).partitions();
+      return client.call(request, MetadataResponse.class).data();
     }
   }
 
@@ -28,12 +29,16 @@ public record TopicView(String address, String topic) {
     return isLedAnd(one -> one.leaderId() != node && !one.isrNodes().contains(node));
   }
 
+  public boolean isFenced(int node) throws IOException {
+    return metadata().brokers().find(node) == null;
+  }
+
   public boolean hasItsFirstLeaders() throws IOException {
     return isLedAnd(one -> one.leaderEpoch() == 0);
   }
 
   private boolean isLedAnd(Predicate<MetadataResponsePartition> property) throws IOException {
-    List<MetadataResponsePartition> all = partitions();
+    List<MetadataResponsePartition> all = metadata().topics().find(topic).partitions();
     return !all.isEmpty() && all.stream().allMatch(property.and(one -> one.leaderId() >= 0));
   }
 }
