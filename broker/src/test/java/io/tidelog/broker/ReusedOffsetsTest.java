@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.InitializeShareGroupStateRequestData;
 import org.apache.kafka.common.protocol.Errors;
@@ -227,12 +228,8 @@ class ReusedOffsetsTest {
   void the_offset_of_a_transaction_counts_unless_it_has_aborted(
       long earlier, long inTransaction, String outcome, boolean maySkip) throws IOException {
     try (var consumer = consumer("readers");
-        var producer =
-            TestClients.bytesProducer(
-                "127.0.0.1:" + broker.broker().port(), Map.of("transactional.id", "copier"))) {
+        var producer = transactional("copier")) {
       consumer.commitSync(Map.of(JOBS, new OffsetAndMetadata(earlier)));
-      producer.initTransactions();
-      producer.beginTransaction();
       producer.sendOffsetsToTransaction(
           Map.of(JOBS, new OffsetAndMetadata(inTransaction)), consumer.groupMetadata());
       switch (outcome) {
@@ -244,15 +241,43 @@ class ReusedOffsetsTest {
         consumer.committed(Set.of(JOBS)); // Waits for the marker.
       }
     }
-    crash(bytesOfFive);
 
+    assertThat(reusedAfterCrash())
+        .containsExactlyElementsOf(maySkip ? List.of(new OffsetRange(5, 10)) : List.of());
+  }
+
+  @Test
+  void the_later_offset_counts_even_if_its_transaction_commits_first() throws IOException {
+    try (var consumer = consumer("readers");
+        var first = transactional("first");
+        var second = transactional("second")) {
+      var group = consumer.groupMetadata();
+      first.sendOffsetsToTransaction(Map.of(JOBS, new OffsetAndMetadata(3)), group);
+      second.sendOffsetsToTransaction(Map.of(JOBS, new OffsetAndMetadata(10)), group);
+      second.commitTransaction();
+      first.commitTransaction();
+      assertThat(consumer.committed(Set.of(JOBS)).get(JOBS).offset()).isEqualTo(10);
+    }
+
+    assertThat(reusedAfterCrash()).containsExactly(new OffsetRange(5, 10));
+  }
+
+  private Producer<?, ?> transactional(String id) {
+    var producer =
+        TestClients.bytesProducer(
+            "127.0.0.1:" + broker.broker().port(), Map.of("transactional.id", id));
+    producer.initTransactions();
+    producer.beginTransaction();
+    return producer;
+  }
+
+  private List<OffsetRange> reusedAfterCrash() throws IOException {
+    crash(bytesOfFive);
     try (var consumer = consumer("others")) {
       consumer.committed(Set.of(JOBS)); // Loads the coordinator.
     }
     restart();
-
-    assertThat(broker.log(topic, 0).losses().reused())
-        .containsExactlyElementsOf(maySkip ? List.of(new OffsetRange(5, 10)) : List.of());
+    return broker.log(topic, 0).losses().reused();
   }
 
   @Test

@@ -42,7 +42,10 @@ final class CommitsPastTheEnd {
   private final Map<OffsetCommitKey, Commit> unchecked = new LinkedHashMap<>();
 
   /** The commits of each producer's open transaction. */
-  private final Map<Long, Map<OffsetCommitKey, CoordinatorRecord>> pending = new HashMap<>();
+  private final Map<Long, Map<OffsetCommitKey, Written>> pending = new HashMap<>();
+
+  /** A record and its offset in {@code __consumer_offsets}. */
+  private record Written(long offset, CoordinatorRecord record) {}
 
   CommitsPastTheEnd(CombinedNode node, ReusedOffsets reused, CrashEpochs crashes) {
     this.node = node;
@@ -50,20 +53,20 @@ final class CommitsPastTheEnd {
     this.crashes = crashes;
   }
 
-  void note(long producerId, CoordinatorRecord record) {
+  void note(long offset, long producerId, CoordinatorRecord record) {
     if (!(record.key() instanceof OffsetCommitKey key)) {
       return;
     }
+    Written written = new Written(offset, record);
     if (producerId == RecordBatch.NO_PRODUCER_ID) {
-      pending.values().forEach(earlier -> earlier.remove(key));
-      replace(key, record);
+      replace(key, written);
     } else {
-      pending.computeIfAbsent(producerId, first -> new HashMap<>()).put(key, record);
+      pending.computeIfAbsent(producerId, first -> new HashMap<>()).put(key, written);
     }
   }
 
   void endTransaction(long producerId, boolean isCommitted) {
-    Map<OffsetCommitKey, CoordinatorRecord> commits = pending.remove(producerId);
+    Map<OffsetCommitKey, Written> commits = pending.remove(producerId);
     if (commits != null && isCommitted) {
       commits.forEach(this::replace);
     }
@@ -75,12 +78,17 @@ final class CommitsPastTheEnd {
     pending.clear();
   }
 
-  private void replace(OffsetCommitKey key, CoordinatorRecord record) {
+  /** As in the coordinator, the later record wins, whichever transaction commits first. */
+  private void replace(OffsetCommitKey key, Written written) {
+    for (Map<OffsetCommitKey, Written> open : pending.values()) {
+      open.computeIfPresent(key, (same, other) -> other.offset > written.offset ? other : null);
+    }
     unchecked.remove(key);
-    addIfItMaySkip(key, record);
+    addIfItMaySkip(key, written);
   }
 
-  private void addIfItMaySkip(OffsetCommitKey key, CoordinatorRecord record) {
+  private void addIfItMaySkip(OffsetCommitKey key, Written written) {
+    CoordinatorRecord record = written.record;
     if (record.value() != null
         && record.value().message() instanceof OffsetCommitValue value
         && value.leaderEpoch() < 0) {

@@ -65,7 +65,7 @@ record GroupLoader(
         commit.setTopicId(topicIds.computeIfAbsent(commit.topicId(), first -> first));
       }
       ledger.count(producerId, stored.key, stored.value);
-      past.ifPresent(check -> check.note(producerId, stored.record));
+      past.ifPresent(check -> check.note(offset, producerId, stored.record));
       shard.replay(offset, producerId, producerEpoch, stored.record);
     }
 
