@@ -177,12 +177,12 @@ class SickDiskIT {
           within(60).until(() -> view.isServedWithout(node));
           producers.awaitResponses();
         } else {
-          // Nothing is handed over. But a hang can stop the heartbeats, and then leaders change.
+          // Nothing is handed over. But 0.6 can miss its heartbeats, and then leaders change.
           throughout(
               20,
               () -> {
                 boolean hasFirstLeaders = view.hasItsFirstLeaders();
-                if (view.isFenced(node)) {
+                if (node == 3 && view.isFenced(node)) {
                   fenced.add(node);
                 }
                 return hasFirstLeaders || !fenced.isEmpty();
