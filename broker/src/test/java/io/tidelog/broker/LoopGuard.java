@@ -29,6 +29,7 @@ final class LoopGuard implements DiskCalls.Observer {
   static final Set<String> ALLOWED =
       Set.of(
           "write",
+          "freezeAccessTime",
           "truncate",
           "read",
           "readFirst",

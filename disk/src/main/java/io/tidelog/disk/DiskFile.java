@@ -55,6 +55,13 @@ public interface DiskFile extends Closeable {
    */
   ByteBuffer map(long position, long sizeBytes) throws IOException;
 
+  /**
+   * Keeps reads from updating the file's access time, where the system allows that. Otherwise a
+   * read of cached bytes can wait for a hung disk. The file's only writer calls it after a write.
+   */
+  @Internal
+  default void freezeAccessTime() {}
+
   /** Cuts the file to this length; no effect if it is shorter. */
   void truncate(long sizeBytes) throws IOException;
 

@@ -50,6 +50,11 @@ public abstract class ForwardingFile implements DiskFile {
   }
 
   @Override
+  public void freezeAccessTime() {
+    file.freezeAccessTime();
+  }
+
+  @Override
   public void truncate(long sizeBytes) throws IOException {
     file.truncate(sizeBytes);
   }

@@ -14,7 +14,9 @@ import java.nio.file.Files;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributeView;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileTime;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -44,6 +46,7 @@ import java.util.concurrent.locks.ReentrantLock;
 final class NioFile implements DiskFile {
   private static final int HEAP_PIECE_BYTES = 256 * 1024;
   private static final long GATHER_WAIT_MS = 10;
+  private static final long FROZEN_MS = TimeUnit.DAYS.toMillis(365);
 
   private final Path path;
   private final OpenOption[] options;
@@ -175,6 +178,23 @@ final class NioFile implements DiskFile {
       leftBytes -= file.write(sources);
     }
     return 0;
+  }
+
+  /**
+   * With Linux's default, {@code relatime}, the first read after each write updates the access
+   * time, which goes through the journal. Java has no {@code O_NOATIME}, but Linux leaves an access
+   * time in the future alone.
+   */
+  @Override
+  public void freezeAccessTime() {
+    try {
+      FileTime modified = Files.getLastModifiedTime(path);
+      FileTime future = FileTime.fromMillis(modified.toMillis() + FROZEN_MS);
+      Files.getFileAttributeView(path, BasicFileAttributeView.class)
+          .setTimes(modified, future, null);
+    } catch (IOException notPermitted) {
+      // Only the owner may set the times, and the file is usable without.
+    }
   }
 
   @Override

@@ -42,6 +42,8 @@ final class IndexFile {
   /** Whether the file still belongs to the index that this one will replace. */
   private boolean awaitsFile;
 
+  private boolean isAccessTimeFrozen;
+
   /** The number of entries when the file was opened; -1 if this process created it. */
   private volatile int foundEntries = -1;
 
@@ -333,6 +335,10 @@ final class IndexFile {
       if (now.written == 0) {
         file.truncate((long) tailEntries * entryBytes); // The old contents may be longer.
       }
+      if (!isAccessTimeFrozen) { // A fetch may read these entries while the disk hangs.
+        isAccessTimeFrozen = true;
+        file.freezeAccessTime();
+      }
     }
     contents = new Contents(now.pages, now.written + tailEntries, NO_TAIL);
   }
@@ -418,6 +424,7 @@ final class IndexFile {
       file.write(bytes, 0);
     }
     disk.rename(fresh, path());
+    isAccessTimeFrozen = false;
     shrunkTo(kept);
   }
 

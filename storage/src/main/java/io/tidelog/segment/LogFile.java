@@ -40,6 +40,8 @@ final class LogFile implements DiskFile {
   /** The end of the last write, even of one that failed. */
   private volatile int writtenTo;
 
+  private boolean isAccessTimeFrozen;
+
   private volatile int syncedTo;
 
   /** Unsynced bytes below this position were written through a descriptor that is closed. */
@@ -381,6 +383,7 @@ final class LogFile implements DiskFile {
     try {
       writtenTo = Math.toIntExact(position + source.remaining());
       open.file.write(source, position);
+      afterWrite(open.file);
     } finally {
       open.release();
     }
@@ -396,8 +399,17 @@ final class LogFile implements DiskFile {
     try {
       writtenTo = Math.toIntExact(end);
       open.file.write(sources, position);
+      afterWrite(open.file);
     } finally {
       open.release();
+    }
+  }
+
+  /** Followers must be able to fetch the last records from a leader whose disk hangs. */
+  private void afterWrite(DiskFile file) {
+    if (!isAccessTimeFrozen) {
+      isAccessTimeFrozen = true;
+      file.freezeAccessTime();
     }
   }
 

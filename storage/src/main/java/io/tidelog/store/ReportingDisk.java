@@ -136,6 +136,16 @@ final class ReportingDisk extends ForwardingDisk {
     }
 
     @Override
+    public void freezeAccessTime() {
+      AtomicInteger pending = calls.begin();
+      try {
+        super.freezeAccessTime();
+      } finally {
+        pending.decrementAndGet();
+      }
+    }
+
+    @Override
     public void truncate(long sizeBytes) throws IOException {
       AtomicInteger pending = calls.begin();
       try {

@@ -41,6 +41,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
@@ -95,23 +96,30 @@ class SickDiskIT {
     }
   }
 
-  /** Large batches share a write, and some acknowledged ones are always on their way. */
-  @Test
-  void a_leader_under_a_fast_producer_with_acks_1_hands_over() throws Exception {
+  /**
+   * Large batches share a write. With small ones, some acknowledged records are always on their
+   * way. A node that is no voter seldom syncs, so it notices nothing before its loop blocks.
+   */
+  @ParameterizedTest
+  @CsvSource({"3, 5, 40000, 100", "1, 1, 50, 1"})
+  void a_leader_under_a_fast_producer_with_acks_1_hands_over(
+      int voters, int burstRecords, int valueBytes, int pauseMs) throws Exception {
+    cluster = new ProcessCluster(root, voters, SETTINGS);
     start(Speed.CLOUD);
     int node = HungRole.LEADER.node(cluster.activeController());
     TopicView view = create(HungRole.LEADER, node);
     Set<String> acknowledged = ConcurrentHashMap.newKeySet();
     AtomicInteger sent = new AtomicInteger();
-    Map<String, String> configs = Map.of("acks", "1", "batch.size", "65536");
+    Map<String, String> configs =
+        Map.of("acks", "1", "batch.size", "65536", "linger.ms", burstRecords > 1 ? "5" : "0");
     try (var producer = TestClients.producer(cluster.bootstrap(), configs)) {
       Runnable burst =
           () -> {
-            for (int i = 0; i < 5; i++) {
+            for (int i = 0; i < burstRecords; i++) {
               String key = "" + sent.incrementAndGet();
               Future<?> unused =
                   producer.send(
-                      new ProducerRecord<>(view.topic(), node - 1, key, "x".repeat(40_000)),
+                      new ProducerRecord<>(view.topic(), node - 1, key, "x".repeat(valueBytes)),
                       (stored, error) -> {
                         if (error == null) {
                           acknowledged.add(key);
@@ -119,7 +127,7 @@ class SickDiskIT {
                       });
             }
           };
-      Future<?> sending = threads.scheduleWithFixedDelay(burst, 0, 100, TimeUnit.MILLISECONDS);
+      Future<?> sending = threads.scheduleWithFixedDelay(burst, 0, pauseMs, TimeUnit.MILLISECONDS);
       within(60).until(() -> acknowledged.size() > 200);
 
       devices.get(node - 1).hang();
