@@ -322,6 +322,11 @@ final class Damage {
       partition.hasLostMarker = true;
     }
     partition.destroyed.addAll(lastCopies);
+    hit.stream()
+        .filter(
+            stored ->
+                ReplicaFiles.placesOf(List.of(stored)).stream().anyMatch(lastCopies::contains))
+        .forEach(stored -> partition.producersOfDestroyed.add(stored.batch().producerId()));
     partition.damagedOn.add(machine.id);
     events.count(lastCopies.isEmpty() ? "damage" : "damage to a last copy");
     machine.note(

@@ -33,6 +33,9 @@ final class History {
   /** The records whose last valid copy a fault has destroyed. */
   final Set<Place> destroyed = new HashSet<>();
 
+  /** Includes the producers of records that were destroyed before they got an entry. */
+  final Set<Long> producersOfDestroyed = new HashSet<>();
+
   /** The records of the only replica that a restore point has had. */
   final Set<Place> backedUp = new HashSet<>();
 
@@ -169,6 +172,7 @@ final class History {
         || topic.isCompacted()
         || topic.configs().containsKey("remote.storage.enable")
         || lostRecords.stream().anyMatch(lost -> lost.producerId() == producerId)
+        || (isSole() && producersOfDestroyed.contains(producerId))
         || (isSole()
             && destroyed.stream()
                 .map(place -> at(place.offset))

@@ -37,6 +37,15 @@ class SimulationTest {
   }
 
   @Test
+  @Tag("long")
+  void a_retry_may_be_rejected_if_its_only_copy_was_destroyed_before_its_commit() {
+    Simulation sim = new Simulation(Seeds.scenario(395590401814494L), Flaw.NONE);
+
+    assertThat(Seeds.violationOf(sim)).isNull();
+    assertThat(sim.events.counts()).containsKey("explained sequence error");
+  }
+
+  @Test
   void nothing_committed_is_lost_or_changed_and_the_cluster_recovers() {
     Map<String, Integer> counts = new TreeMap<>();
     List<String> failures = new ArrayList<>();
