@@ -422,9 +422,9 @@ final class IndexFile {
     }
     try (DiskFile file = disk.create(fresh)) {
       file.write(bytes, 0);
+      file.freezeAccessTime();
     }
     disk.rename(fresh, path());
-    isAccessTimeFrozen = false;
     shrunkTo(kept);
   }
 
