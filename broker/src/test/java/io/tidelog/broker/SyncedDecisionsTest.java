@@ -92,6 +92,25 @@ class SyncedDecisionsTest {
   }
 
   @Test
+  void a_commit_that_a_power_cut_took_does_not_end_the_next_transaction_after_a_clean_restart()
+      throws IOException {
+    try (Run run = new Run(KEEPS_EPOCH).withNewProducer()) {
+      run.write("first").commit().writeBack(ORDERS);
+      clock.advanceMs(1);
+      // After a lost record, the next sequence number would be rejected.
+      assertThat(run.producer.add(new TopicPartition(ORDERS, 0))).isEqualTo(Errors.NONE);
+      run.commit().writeBack(STATES).cutPower();
+    }
+    try (Run run = new Run(KEEPS_EPOCH)) {
+      run.write("aborted");
+    }
+    try (Run run = new Run(KEEPS_EPOCH)) {
+      assertThat(run.transactions.hasUndecided()).isFalse();
+      assertThat(run.abort().committed()).containsExactly("first");
+    }
+  }
+
+  @Test
   void a_killed_broker_continues_a_transaction_whose_previous_marker_is_deleted()
       throws IOException {
     try (Run run = new Run(KEEPS_EPOCH).withNewProducer()) {

@@ -38,6 +38,14 @@ class SimulationTest {
 
   @Test
   @Tag("long")
+  void the_transaction_after_one_that_a_power_cut_took_survives_a_clean_restart() {
+    Simulation sim = new Simulation(Seeds.scenario(395590401814598L), Flaw.NONE);
+
+    assertThat(Seeds.violationOf(sim)).isNull();
+  }
+
+  @Test
+  @Tag("long")
   void a_retry_may_be_rejected_if_its_only_copy_was_destroyed_before_its_commit() {
     Simulation sim = new Simulation(Seeds.scenario(395590401814494L), Flaw.NONE);
 

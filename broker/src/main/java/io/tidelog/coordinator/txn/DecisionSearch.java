@@ -54,6 +54,12 @@ final class DecisionSearch {
   /** Whether the last decision for the partition is a commit without a marker, or may be gone. */
   private boolean mayHaveCommitted;
 
+  /** Whether each decision since the previous marker is a commit. */
+  private boolean hasOnlyCommits = true;
+
+  /** Whether each of them is older than the timestamp of the first batch. */
+  private boolean areAllTooEarly = true;
+
   /** Whether the coordinator has every state that a partition or a client has acted on. */
   private boolean hasAllDecisions;
 
@@ -178,12 +184,16 @@ final class DecisionSearch {
       byEpoch = outcome;
     } else if (isEarlier(ending)) {
       notBegunYet();
-    } else if (!hasEnded) {
+    } else {
       // A transaction that wrote nothing here, and lost its marker, precedes the wanted one.
       boolean isTooEarly = ending.txnLastUpdateTimestamp() + slackMs < inquiry.firstMs();
-      outcomes.add(isTooEarly ? Verdict.UNKNOWN : outcome);
-      hasEnded = endedLater(ending);
-      hasBegunLater = !beganEarlier(ending);
+      areAllTooEarly &= isTooEarly;
+      hasOnlyCommits &= outcome == Verdict.COMMITTED;
+      if (!hasEnded) {
+        outcomes.add(isTooEarly ? Verdict.UNKNOWN : outcome);
+        hasEnded = endedLater(ending);
+        hasBegunLater = !beganEarlier(ending);
+      }
     }
   }
 
@@ -224,6 +234,8 @@ final class DecisionSearch {
   private void notBegunYet() {
     outcomes.clear();
     hasEnded = false;
+    hasOnlyCommits = true;
+    areAllTooEarly = true;
     isComplete = true;
   }
 
@@ -255,6 +267,9 @@ final class DecisionSearch {
     if (isCurrent && ongoing != null && bumpsEpoch(ongoing)) {
       return Verdict.OPEN;
     }
+    if (isCurrent && followsLostTransactions()) {
+      return Verdict.OPEN;
+    }
     if (hasEnded && (hasOneClock() || !isCurrent)) {
       return isComplete && outcomes.size() == 1 ? outcomes.iterator().next() : Verdict.UNKNOWN;
     }
@@ -265,6 +280,20 @@ final class DecisionSearch {
     return isCurrent && !mayBeLater && !isEarlier(last) && !mayFollowLostMarker()
         ? Verdict.OPEN
         : Verdict.UNKNOWN;
+  }
+
+  /**
+   * An earlier crash can take whole transactions, whose decisions then have no marker. The next one
+   * is still open after a clean restart. In a cluster the timestamps must agree, because this
+   * leader may have copied a log that lost its marker.
+   */
+  private boolean followsLostTransactions() {
+    return hasEnded
+        && hasOnlyCommits
+        && (hasOneClock() || (areAllTooEarly && isCompleteSinceFirst))
+        && hasAllDecisions
+        && inquiry.lostMarker() == LostMarker.NONE
+        && !inquiry.hasGap();
   }
 
   /**

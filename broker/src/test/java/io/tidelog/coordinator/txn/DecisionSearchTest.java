@@ -125,6 +125,23 @@ class DecisionSearchTest {
     assertThat(verdict(history, hasGap, skewMs, LostMarker.COMMIT, true)).isEqualTo(expected);
   }
 
+  /** A first batch that is dated before the lost commit has an event-time timestamp. */
+  @ParameterizedTest
+  @CsvSource({
+    "E5 O5 C5 | c5 O5 C5 c5 * O5, false, -1, OPEN",
+    "E5 O5 C5 | c5 O5 C5 c5 * O5 A5, false, 0, OPEN",
+    "* E5 O5 C5 | c5 O5 C5 c5 O5, false, -1, OPEN",
+    "* E5 O5 C5 | c5 O5 C5 c5 O5, false, 0, UNKNOWN",
+    "E5 O5 C5 | c5 O5 C5 c5 * O5 C5 c5 O5, false, 0, UNKNOWN",
+    "E5 O5 C5 | c5 O5 C5 c5 * ... O5, false, 0, UNKNOWN",
+    "E5 O5 C5 | c5 O5 C5 c5 O5 A5 a5 * O5, false, -1, UNKNOWN",
+    "E5 O5 C5 | c5 O5 C5 c5 * O5, true, -1, UNKNOWN"
+  })
+  void after_a_clean_restart_a_commit_that_an_earlier_crash_took_ends_no_later_transaction(
+      String history, boolean hasGap, long skewMs, Verdict expected) {
+    assertThat(verdict(history, hasGap, skewMs, LostMarker.NONE, true)).isEqualTo(expected);
+  }
+
   private static Verdict verdict(
       String history, boolean hasGap, long skewMs, LostMarker lost, boolean hasAllDecisions) {
     String[] steps = history.split(" ", -1);
