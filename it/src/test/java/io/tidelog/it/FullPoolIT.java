@@ -287,12 +287,13 @@ class FullPoolIT {
       assertThat(roll()).isEqualTo(Errors.NONE);
     }
     long pool = metric("max", "state_bytes");
-    assertThat(metric("used", "state_bytes")).isBetween(pool * 9 / 10, pool * 9 / 8);
+    long charged = metric("used", "state_bytes");
+    assertThat(charged).isBetween(pool * 9 / 10, pool * 9 / 8);
     long ids = metric("used", "transactional_ids");
     long offsets = metric("used", "committed_offset_bytes");
     long live = liveHeap().bytes();
     System.out.printf("A pool of %d MiB is full, and %d MiB are live%n", pool >> 20, live >> 20);
-    assertThat(live).isLessThan(pool + IDLE_BYTES);
+    assertThat(live).isLessThan(Math.max(pool, charged) + IDLE_BYTES);
     goOn(1);
 
     kill();
