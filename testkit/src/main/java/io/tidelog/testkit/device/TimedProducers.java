@@ -93,6 +93,11 @@ public final class TimedProducers implements Closeable {
     return number;
   }
 
+  /** The partition that the record with this key was sent to. */
+  public static int partitionOf(String key) {
+    return Integer.parseInt(key.substring(key.indexOf('-') + 1)) % PARTITIONS;
+  }
+
   private void send(int number) throws IOException {
     int partition = number % PARTITIONS;
     for (Client client : Client.values()) {
