@@ -57,6 +57,14 @@ class TierSimulationTest {
 
   @Test
   @Tag("long")
+  void an_upload_that_fails_during_its_deletion_leaves_no_object() {
+    Simulation sim = TierWorkload.simulation(Scenario.of(34652232603043L), Flaw.NONE);
+
+    assertThat(Seeds.violationOf(sim)).isNull();
+  }
+
+  @Test
+  @Tag("long")
   void a_follower_does_not_join_the_isr_with_a_lost_tail_that_no_replica_has() {
     Simulation sim = TierWorkload.simulation(Scenario.of(144796543401940L), Flaw.NONE);
 

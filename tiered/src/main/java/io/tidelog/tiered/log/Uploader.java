@@ -12,12 +12,15 @@ import io.tidelog.objectstore.StoreWatch;
 import io.tidelog.replica.Partition;
 import io.tidelog.segment.CorruptLogException;
 import io.tidelog.segment.SegmentFiles;
+import io.tidelog.tiered.metadata.RemoteSegment;
 import java.io.IOException;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.server.log.remote.storage.LogSegmentData;
@@ -255,10 +258,23 @@ final class Uploader {
     return services
         .catchUp(log)
         .thenCompose(
-            segments ->
-                segments.find(segment.remoteLogSegmentId().id()).isPresent()
-                    ? CompletableFuture.<Void>completedFuture(null)
-                    : services.metadata.write(segment))
+            segments -> {
+              Optional<RemoteSegment> known = segments.find(segment.remoteLogSegmentId().id());
+              if (known.isEmpty()) {
+                return services.metadata.write(segment);
+              }
+              if (Deleter.isMarked(known.get())) {
+                // The deletion may miss the last object, and ignores announcements until it ends.
+                Future<?> unused =
+                    services.timer.schedule(
+                        () -> {
+                          Future<?> unusedCheck = announceIfForgotten(segment);
+                        },
+                        services.setting(Tier.INTERVAL),
+                        TimeUnit.MILLISECONDS);
+              }
+              return CompletableFuture.<Void>completedFuture(null);
+            })
         .exceptionally(failure -> null); // Then only verify finds the objects.
   }
 
