@@ -327,6 +327,11 @@ final class Damage {
             stored ->
                 ReplicaFiles.placesOf(List.of(stored)).stream().anyMatch(lastCopies::contains))
         .forEach(stored -> partition.producersOfDestroyed.add(stored.batch().producerId()));
+    if (partition.isSole()) {
+      hit.stream()
+          .filter(stored -> !stored.batch().iterator().hasNext())
+          .forEach(stored -> partition.destroyedEmptyBatches.add(stored.batch().baseOffset()));
+    }
     partition.damagedOn.add(machine.id);
     events.count(lastCopies.isEmpty() ? "damage" : "damage to a last copy");
     machine.note(

@@ -33,6 +33,9 @@ final class History {
   /** The records whose last valid copy a fault has destroyed. */
   final Set<Place> destroyed = new HashSet<>();
 
+  /** The base offsets of the only replica's damaged batches that compaction had emptied. */
+  final Set<Long> destroyedEmptyBatches = new HashSet<>();
+
   /** Includes the producers of records that were destroyed before they got an entry. */
   final Set<Long> producersOfDestroyed = new HashSet<>();
 

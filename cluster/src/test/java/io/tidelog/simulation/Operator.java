@@ -144,6 +144,7 @@ final class Operator {
   private boolean needsDecision(History partition) {
     return (mayGiveUp
             && (!partition.destroyed.isEmpty()
+                || lacksEmptyBatch(partition)
                 || hasRestarted(partition)
                 || isCompactedPastBackup(partition)
                 || hasUnprovenGapsInBackup(partition)))
@@ -151,6 +152,14 @@ final class Operator {
             && !partition.isSole()
             && Arrays.stream(sim.controller.state(partition).replicas)
                 .allMatch(id -> partition.damagedOn.contains(id) || hasLostRange(id, partition)));
+  }
+
+  /** The broker cannot know that a corrupt batch had no record. Giving up may skip none. */
+  private boolean lacksEmptyBatch(History partition) {
+    PartitionLog log = sim.machine(sim.controller.state(partition).replicas[0]).log(partition);
+    return log != null
+        && partition.destroyedEmptyBatches.stream()
+            .anyMatch(base -> OffsetRanges.of(log.lostRanges()).overlaps(base, base + 1));
   }
 
   /** Such a log cannot know that its backup had all its records. */
