@@ -46,6 +46,20 @@ class BackedUpSimulationTest {
   }
 
   @Test
+  void giving_up_a_corrupt_empty_batch_skips_no_record() {
+    Simulation sim = BackupWorkload.simulation(Scenario.of(34652232605867L), Flaw.NONE);
+
+    assertThat(Seeds.violationOf(sim)).isNull();
+  }
+
+  @Test
+  void a_flipped_epoch_is_corrected_in_a_segment_that_begins_with_a_gap() {
+    Simulation sim = BackupWorkload.simulation(Scenario.of(34652232604111L), Flaw.NONE);
+
+    assertThat(Seeds.violationOf(sim)).isNull();
+  }
+
+  @Test
   void health_warns_before_an_older_backup_brings_a_deleted_key_back() {
     Simulation sim = BackupWorkload.simulation(Scenario.of(239369344302800L), Flaw.NONE);
 

@@ -74,15 +74,19 @@ final class BatchEpochs implements SegmentBatches.EpochCheck {
   private Neighbours neighbours(long offset) throws IOException {
     LogView view = log.view();
     int before = 0;
-    for (int i = view.floor(Math.max(view.localStart(), offset - 1));
-        i < view.segmentCount();
-        i++) {
+    // After a compaction, a segment can begin with a gap, or be empty.
+    int first = Math.max(0, view.floor(Math.max(view.localStart(), offset)) - 1);
+    while (first > 0 && view.publishedBytes(first) == 0) {
+      first--;
+    }
+    for (int i = first; i < view.segmentCount(); i++) {
       Segment segment = view.segment(i);
       if (!segment.pin()) {
         return new Neighbours(Integer.MAX_VALUE, -1); // Proves nothing.
       }
       try {
-        SoundWalk walk = segment.batches().headersFrom(offset - 1, view.extent(i));
+        SoundWalk walk =
+            segment.batches().headersFrom(Math.min(offset, view.endOf(i)) - 1, view.extent(i));
         while (walk.next()) {
           if (walk.batch().baseOffset() > offset) {
             return new Neighbours(before, walk.batch().leaderEpoch());
