@@ -41,6 +41,13 @@ class HangSimulationTest {
   }
 
   @Test
+  void a_coordinator_that_has_handed_over_fails_no_new_producer() {
+    Simulation sim = new Simulation(Scenario.hangs(34652232606057L), Flaw.NONE);
+
+    assertThat(Seeds.violationOf(sim)).isNull();
+  }
+
+  @Test
   void a_disk_that_hangs_again_keeps_its_broker_away_for_longer() {
     Simulation sim = new Simulation(only(0), Flaw.NONE);
     List<Long> awayMs = new ArrayList<>();
