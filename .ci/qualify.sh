@@ -30,8 +30,11 @@ steps_of() {
   esac
 }
 
-# Each commit has its own seeds, far above those that tests and people choose.
-first_seed() { echo $(((16#$frozen + 1) * 100000 + $1 * seeds_per_block)); }
+# The seeds follow from this id, and are far above those that tests and people choose. Set it to the frozen commit when
+# a release's qualification begins. It stays after a fix, so that the seeds that have failed must pass.
+seeds_commit=14a782d5
+
+first_seed() { echo $(((16#$seeds_commit + 1) * 100000 + $1 * seeds_per_block)); }
 
 run_seed_block() {
   local block=$((10#${1#seeds-})) kind=()
