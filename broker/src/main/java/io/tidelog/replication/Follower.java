@@ -21,6 +21,7 @@ import io.tidelog.segment.CorruptLogException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -58,6 +59,15 @@ public final class Follower {
    * offset and deleted, like a stale one.
    */
   private OptionalLong divergedAt = OptionalLong.empty();
+
+  /**
+   * The offsets that the leader counts to an earlier epoch than this log did, until a response
+   * shows whether it has a batch there. A replica never learns an epoch whose batches were all
+   * compacted before it copied them, so a gap there is no sign of another history.
+   *
+   * <p>The invariant: the loss is on record before the truncation, and only that gap withdraws it.
+   */
+  private Optional<OffsetRange> disputed = Optional.empty();
 
   /** Whether the log has reached the leader's end, which {@link #sync} has yet to record. */
   private boolean hasFoundEnd;
@@ -241,6 +251,7 @@ public final class Follower {
         switch (Errors.forCode(response.errorCode())) {
           case NONE ->
               checkedTo >= 0
+                  || disputed.isPresent()
                   || isOutOfSpace
                   || fetchOffset != log.view().end()
                   || response.divergingEpoch().epoch() >= 0
@@ -296,6 +307,9 @@ public final class Follower {
     leaderHighWatermark = response.highWatermark();
     ByteBuffer records =
         response.records() instanceof MemoryRecords memory ? memory.buffer() : null;
+    if (records != null && disputed.isPresent()) {
+      settleDispute(disputed.get(), fetchOffset, records);
+    }
     if (isChecking()) {
       if (records != null && records.hasRemaining()) {
         checkedTo = Math.max(fetchOffset, CompactedCopy.validEnd(records));
@@ -482,10 +496,26 @@ public final class Follower {
               .formatted(offset, log.view().end()));
     }
     if (offset < leaders.endOffset()) {
+      disputed =
+          log.losses().hasRestarted()
+              ? Optional.empty()
+              : Optional.of(new OffsetRange(offset, leaders.endOffset()));
       log.losses().willReplaceFrom(offset); // Records of an earlier epoch return in their place.
     }
     return truncate(
         offset, "the leader ends epoch " + leaders.epoch() + " at " + leaders.endOffset());
+  }
+
+  private void settleDispute(OffsetRange range, long fetchOffset, ByteBuffer records)
+      throws IOException {
+    OptionalLong next = CompactedCopy.batchFrom(range.start(), records);
+    if (next.isEmpty()) {
+      return;
+    }
+    if (fetchOffset <= range.start() && next.getAsLong() >= range.end()) {
+      log.losses().wasNotReplaced(range);
+    }
+    disputed = Optional.empty();
   }
 
   private void followStart(long leaderStart) throws IOException {

@@ -254,6 +254,51 @@ class FollowerTest {
     assertThat(copy(0)).isEqualTo(1);
   }
 
+  @ParameterizedTest
+  @CsvSource({"2, 1, true", "7, 1, true", "8, 3, false"})
+  void truncated_records_are_a_loss_only_if_the_leader_has_an_earlier_epoch_in_their_place(
+      long leadersNext, int itsEpoch, boolean isLoss) throws IOException {
+    divergeFromALeaderWithoutEpochTwo();
+
+    follower.onFetch(follower.fetchOffset(), response(MemoryRecords.EMPTY));
+    assertThat(log.losses().restartedAt()).hasValue(2);
+    follower.onFetch(follower.fetchOffset(), response(batch(leadersNext, itsEpoch)));
+
+    assertThat(log.losses().hasRestarted()).isEqualTo(isLoss);
+  }
+
+  @Test
+  void a_gap_in_the_leaders_log_does_not_withdraw_an_earlier_loss() throws IOException {
+    divergeFromALeaderWithoutEpochTwo();
+    respond(2, 1);
+    respond(3, 2);
+    log.replica().raiseHighWatermark(3, 4);
+    leaderEndsEpochOneAt(8);
+
+    follower.onFetch(follower.fetchOffset(), response(batch(8, 3)));
+
+    assertThat(log.losses().restartedAt()).hasValue(2);
+  }
+
+  /** Offsets 2 and 3 are committed in epoch 2, and the leader counts them to epoch 1. */
+  private void divergeFromALeaderWithoutEpochTwo() throws IOException {
+    followCompacted();
+    follower.close();
+    follower = Follower.begin(log, 3);
+    for (int offset = 0; offset < 4; offset++) {
+      respond(offset, 1 + offset / 2);
+    }
+    log.replica().raiseHighWatermark(3, 4);
+    leaderEndsEpochOneAt(8);
+    assertThat(log.view().end()).isEqualTo(2);
+  }
+
+  private void leaderEndsEpochOneAt(long offset) throws IOException {
+    FetchResponseData.PartitionData diverging = new FetchResponseData.PartitionData();
+    diverging.divergingEpoch().setEpoch(1).setEndOffset(offset);
+    follower.onFetch(follower.fetchOffset(), diverging);
+  }
+
   @Test
   void a_new_copy_remembers_what_its_leader_had_removed_also_after_a_restart() throws IOException {
     followCompacted();

@@ -54,6 +54,14 @@ class SimulationTest {
   }
 
   @Test
+  @Tag("long")
+  void an_epoch_that_compaction_has_removed_is_no_loss() {
+    Simulation sim = new Simulation(Seeds.scenario(34652232618103L), Flaw.NONE);
+
+    assertThat(Seeds.violationOf(sim)).isNull();
+  }
+
+  @Test
   void nothing_committed_is_lost_or_changed_and_the_cluster_recovers() {
     Map<String, Integer> counts = new TreeMap<>();
     List<String> failures = new ArrayList<>();

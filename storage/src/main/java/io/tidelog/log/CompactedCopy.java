@@ -7,6 +7,7 @@ import io.tidelog.segment.Segment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.InstantSource;
+import java.util.OptionalLong;
 
 /**
  * Decides whether a follower of a compacted log can continue where it stopped. After
@@ -135,6 +136,14 @@ public final class CompactedCopy {
         .mapToLong(RecordBatch::nextOffset)
         .max()
         .orElse(-1);
+  }
+
+  /** The base offset of the first valid batch of fetched records that ends after an offset. */
+  public static OptionalLong batchFrom(long offset, ByteBuffer records) {
+    return FetchedBatches.of(records, Integer.MAX_VALUE).stream()
+        .filter(batch -> batch.nextOffset() > offset)
+        .mapToLong(RecordBatch::baseOffset)
+        .findFirst();
   }
 
   /** The log has caught up, or a full disk has held it up, so its speed was not the problem. */

@@ -103,6 +103,11 @@ public final class LogLosses {
     }
   }
 
+  /** Withdraws {@link #willReplaceFrom}, because the other history has no batch in this range. */
+  public void wasNotReplaced(OffsetRange range) throws IOException {
+    lost.forgetRestartIn(OffsetRanges.of(List.of(range)));
+  }
+
   /** The skipped offsets, the blocking gaps, and the first one of a log that has restarted. */
   public OffsetRanges damage() {
     return skipped()
