@@ -10,6 +10,9 @@ final class PendingTransaction {
   private short epoch;
   private int lowestSequence;
 
+  /** Batches of several epochs may share the guard. */
+  private short lowestEpoch;
+
   /** The client that the producer's future state is charged to, or null. */
   String holder;
 
@@ -17,6 +20,7 @@ final class PendingTransaction {
     this.sinceMs = sinceMs;
     this.protocol = first.protocol();
     this.epoch = first.epoch();
+    this.lowestEpoch = first.epoch();
     this.lowestSequence = first.baseSequence();
   }
 
@@ -33,6 +37,7 @@ final class PendingTransaction {
 
   /** Notes another first batch. Several may be in flight at once, and may be reordered. */
   void note(FirstBatch batch) {
+    lowestEpoch = (short) Math.min(lowestEpoch, batch.epoch());
     if (batch.epoch() > epoch) {
       epoch = batch.epoch();
       lowestSequence = batch.baseSequence();
@@ -63,10 +68,13 @@ final class PendingTransaction {
   }
 
   /**
-   * Whether a marker ends the previous transaction rather than this one. A producer may begin its
-   * next transaction before the marker that bumps the epoch has arrived.
+   * Whether a marker ends an earlier transaction rather than this one. No batch may be written
+   * after its own transaction's marker, which never has a lower epoch than the batch.
+   *
+   * <p>A copy of an earlier epoch's marker may arrive late. A producer may also begin its next
+   * transaction before the marker that bumps the epoch has arrived.
    */
   boolean isAfter(short markerEpoch) {
-    return raisesEpochs() && epoch == markerEpoch;
+    return markerEpoch < lowestEpoch || (raisesEpochs() && epoch == markerEpoch);
   }
 }

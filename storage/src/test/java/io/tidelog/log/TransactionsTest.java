@@ -34,6 +34,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The rules by which transactions begin and end in a partition. */
@@ -229,6 +230,40 @@ class TransactionsTest {
     assertRefused(Reason.OUT_OF_ORDER_SEQUENCE, "expected 0", () -> append(next, 1, guard));
     append(next, 0, guard);
     assertThat(log.view().stable()).isEqualTo(2);
+  }
+
+  @ParameterizedTest
+  @EnumSource(TransactionProtocol.class)
+  void a_guard_outlives_a_late_copy_of_the_marker_of_an_earlier_epoch(TransactionProtocol protocol)
+      throws IOException {
+    begin(FIRST);
+    EndTransactionMarker abort =
+        new EndTransactionMarker(FIRST.id(), (short) 5, 7, Outcome.ABORT, protocol);
+    log.appendMarker(abort, 0);
+    Producer restarted = new Producer(FIRST.id(), (short) 6);
+    FirstBatch batch = new FirstBatch(restarted.id(), restarted.epoch(), 0, protocol);
+    TransactionGuard guard = log.guardTransaction(batch).orElseThrow();
+
+    log.appendMarker(abort, 0);
+
+    assertThat(append(restarted, 0, guard).baseOffset()).isEqualTo(3);
+    assertThat(log.view().stable()).isEqualTo(3);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_batch_cannot_follow_its_marker_with_a_guard_that_a_later_epoch_shares(boolean isLaterFirst)
+      throws IOException {
+    Producer later = new Producer(FIRST.id(), (short) (FIRST.epoch() + 1));
+    if (isLaterFirst) {
+      assertThat(log.guardTransaction(firstOf(later))).isPresent();
+    }
+    TransactionGuard guard = log.guardTransaction(firstOf(FIRST)).orElseThrow();
+    assertThat(log.guardTransaction(firstOf(later))).containsSame(guard);
+
+    end(FIRST, Outcome.ABORT);
+
+    assertRefused(Reason.INVALID_TXN_STATE, "has not verified", () -> append(FIRST, 0, guard));
   }
 
   @Test

@@ -1,5 +1,7 @@
 package io.tidelog.producer;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.tidelog.producer.Batches.Sent;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -32,6 +34,9 @@ final class KafkaProducers {
   private VerificationGuard guard = new VerificationGuard();
   private long lastStable;
 
+  /** The lowest producer epoch for which each guard was given out. */
+  private final Map<VerificationGuard, Short> lowestEpochs = new HashMap<>();
+
   KafkaProducers(Path folder, int expirationMs) throws IOException {
     this.states =
         new ProducerStateManager(
@@ -61,6 +66,7 @@ final class KafkaProducers {
         states.maybeCreateVerificationStateEntry(
             sent.producerId(), sent.sequence(), sent.epoch(), supportsEpochBump);
     guard = verification.verificationGuard();
+    lowestEpochs.merge(guard, sent.epoch(), (known, next) -> next < known ? next : known);
     return "guarded";
   }
 
@@ -142,6 +148,7 @@ final class KafkaProducers {
 
   void takeIn(RecordBatch batch, AppendOrigin origin, TransactionProtocol protocol) {
     Map<Long, ProducerAppendInfo> updates = new HashMap<>();
+    VerificationStateEntry waiting = states.verificationStateEntry(batch.producerId());
     Optional<CompletedTxn> completed =
         UnifiedLog.updateProducers(
             states,
@@ -156,5 +163,25 @@ final class KafkaProducers {
           lastStable = states.lastStableOffset(transaction);
           states.completeTxn(transaction);
         });
+    if (batch.isControlBatch() && waiting != null) {
+      keepAfterOlderMarker(waiting, batch);
+    }
+  }
+
+  /** Not Kafka's rule: Kafka drops a guard at the marker of an earlier epoch, and we keep it. */
+  private void keepAfterOlderMarker(VerificationStateEntry waiting, RecordBatch marker) {
+    short lowestEpoch = lowestEpochs.get(waiting.verificationGuard());
+    if (marker.producerEpoch() >= lowestEpoch) {
+      return;
+    }
+    long producerId = marker.producerId();
+    assertThat(states.verificationStateEntry(producerId)).as("the guard in Kafka").isNull();
+    VerificationStateEntry kept =
+        states.maybeCreateVerificationStateEntry(
+            producerId, waiting.lowestSequence(), waiting.epoch(), waiting.supportsEpochBump());
+    lowestEpochs.put(kept.verificationGuard(), lowestEpoch);
+    if (guard == waiting.verificationGuard()) {
+      guard = kept.verificationGuard();
+    }
   }
 }
