@@ -1,6 +1,7 @@
 package io.tidelog.repair;
 
 import io.tidelog.checkpoint.MetaProperties;
+import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
 import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
@@ -9,6 +10,7 @@ import io.tidelog.producer.OffsetRange;
 import io.tidelog.producer.OffsetRanges;
 import io.tidelog.recovery.HeardStart;
 import io.tidelog.recovery.RecoveryRules;
+import io.tidelog.recovery.SavedOffsets;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.verify.Finding;
 import io.tidelog.verify.FindingKind;
@@ -176,12 +178,34 @@ final class Planner {
   }
 
   private boolean mayHaveGaps(Target target, Checkpoints checkpoints) {
-    boolean compacts =
-        topics
-            .flatMap(catalog -> catalog.find(target.partition().topic()))
-            .filter(topic -> topic.cleanup() == TopicCatalog.Cleanup.COMPACT)
-            .isPresent();
+    boolean compacts = compacts(topics, target.partition()).orElse(false);
     return RecoveryRules.mayHaveGaps(target.partition(), compacts, checkpoints.cleanerOffsets());
+  }
+
+  /** See {@link Repair#possiblyCompacted}. */
+  Set<Path> possiblyCompacted() throws IOException {
+    Optional<TopicCatalog> known = topics();
+    Map<TopicPartition, Long> cleaned =
+        SavedOffsets.read(disk, directory, (kind, reportedByVerify) -> {}).of(Kind.CLEANER);
+    Set<Path> folders = new HashSet<>();
+    PartitionFolder.live(disk, directory)
+        .forEach(
+            (partition, folder) -> {
+              boolean compacts = compacts(known, partition).orElse(true);
+              if (!partition.equals(TopicPartition.METADATA)
+                  && RecoveryRules.mayHaveGaps(partition, compacts, cleaned)) {
+                folders.add(folder);
+              }
+            });
+    return folders;
+  }
+
+  /** Empty if the metadata is unreadable, or does not have the topic. */
+  private static Optional<Boolean> compacts(
+      Optional<TopicCatalog> known, TopicPartition partition) {
+    return known
+        .flatMap(catalog -> catalog.find(partition.topic()))
+        .map(topic -> topic.cleanup() == TopicCatalog.Cleanup.COMPACT);
   }
 
   /** Records below an undisputed log start offset were deleted, so no step loses them. */

@@ -4,6 +4,7 @@ import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskLock;
 import io.tidelog.disk.DiskLockedException;
+import io.tidelog.disk.Internal;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.verify.Finding;
@@ -16,6 +17,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /**
@@ -97,6 +99,25 @@ public final class Repair {
       steps.forEach(ledger::add);
       return ledger.byPartition();
     }
+
+    /** The partition directories that lose records, also at unknown offsets, in step order. */
+    @Internal
+    public List<Path> partitionsWithLoss() {
+      return steps.stream()
+          .filter(step -> !step.lost().isEmpty() || step.hasUnknownLoss())
+          .map(step -> LossLedger.partitionOf(step.file()))
+          .distinct()
+          .toList();
+    }
+  }
+
+  /**
+   * The partition directories whose topic is or was compacted, or has an unknown cleanup policy.
+   * Call it before {@link #apply}, because a rebuilt metadata log can have other policies.
+   */
+  @Internal
+  public Set<Path> possiblyCompacted() throws IOException {
+    return planner(disk).possiblyCompacted();
   }
 
   /**

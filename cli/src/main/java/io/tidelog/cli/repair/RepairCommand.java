@@ -23,7 +23,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -125,8 +127,10 @@ public final class RepairCommand implements Callable<Integer> {
   private boolean plan(RepairOutput output) throws IOException {
     backup.run(disk, clock, directories, false, streams.err());
     List<Repair.Plan> plans = Repair.planAll(directories.stream().map(this::repair).toList());
+    Set<Path> compacted = possiblyCompacted();
     for (int i = 0; i < plans.size(); i++) {
       warnOfReplica(directories.get(i), plans.get(i).steps());
+      warnOfTombstones(compacted, plans.get(i).steps());
       if (!plans.get(i).isSound()) {
         backup.advise(disk, directories.get(i), streams.err());
       }
@@ -146,6 +150,7 @@ public final class RepairCommand implements Callable<Integer> {
       }
     }
     backup.run(disk, clock, directories, true, streams.err());
+    Set<Path> compacted = possiblyCompacted();
     boolean areValid = true;
     for (Path directory : directories) {
       List<RepairStep> done = new ArrayList<>();
@@ -162,12 +167,35 @@ public final class RepairCommand implements Callable<Integer> {
       } catch (IOException e) {
         output.interrupted(directory, done);
         throw e;
+      } finally {
+        warnOfTombstones(compacted, done); // The next run does not list the finished steps.
       }
       warnOfReplica(directory, done);
       output.applied(directory, new Repair.Plan(done, List.of()), left, quarantine(directory));
       areValid &= left.isSound();
     }
     return areValid;
+  }
+
+  private Set<Path> possiblyCompacted() throws IOException {
+    Set<Path> partitions = new HashSet<>();
+    for (Path directory : directories) {
+      partitions.addAll(repair(directory).possiblyCompacted());
+    }
+    return partitions;
+  }
+
+  private void warnOfTombstones(Set<Path> compacted, List<RepairStep> steps) {
+    for (Path partition : new Repair.Plan(steps, List.of()).partitionsWithLoss()) {
+      if (compacted.contains(partition)) {
+        streams.out().flush();
+        streams
+            .err()
+            .println(
+                partition
+                    + " loses records. If its topic is compacted, a deleted key can come back, because its tombstone may be lost. Delete such keys again.");
+      }
+    }
   }
 
   private void warnOfReplica(Path directory, List<RepairStep> steps) {

@@ -16,13 +16,19 @@ import io.tidelog.record.RecordBatchWriter;
 import io.tidelog.record.compress.KafkaCodecs;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.StoreSettings;
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.zip.CRC32C;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -113,12 +119,51 @@ class RepairCommandTest {
   }
 
   @Test
+  void it_warns_of_lost_tombstones_only_where_a_compacted_log_loses_records() throws Exception {
+    Path served = temporary.resolve("served");
+    try (Broker broker = Broker.start(BrokerSettings.embedded(served))) {
+      Map<String, Object> client = Map.of("bootstrap.servers", "127.0.0.1:" + broker.port());
+      try (Admin admin = Admin.create(client);
+          KafkaProducer<String, String> producer = TestClients.producer(client)) {
+        NewTopic table =
+            new NewTopic("table", 2, (short) 1).configs(Map.of("cleanup.policy", "compact"));
+        admin.createTopics(List.of(table, new NewTopic("events", 1, (short) 1))).all().get();
+        for (String topic : List.of("table", "events")) {
+          producer.send(new ProducerRecord<>(topic, 0, "key", "value")).get();
+          producer.send(new ProducerRecord<>(topic, 0, "key", null)).get();
+        }
+      }
+    }
+    for (String partition : List.of("table-0", "events-0")) {
+      log = served.resolve(partition).resolve(log.getFileName());
+      flip((int) Files.size(log) - 2);
+    }
+    String warning =
+        served.resolve("table-0")
+            + " loses records. If its topic is compacted, a deleted key can come back, because its"
+            + " tombstone may be lost. Delete such keys again.";
+
+    assertThat(CommandRun.of("repair", served.toString()).err().lines()).containsExactly(warning);
+    assertThat(CommandRun.of("repair", "--apply", "--json", served.toString()).err().lines())
+        .containsExactly(warning);
+    assertThat(CommandRun.of("repair", served.toString()).err()).isEmpty();
+  }
+
+  @Test
+  void it_warns_of_lost_tombstones_if_the_cleanup_policy_is_unknown() throws IOException {
+    flip(BATCH_BYTES + 68);
+
+    assertThat(CommandRun.of("repair", data.toString()).err())
+        .contains("orders-0", "a deleted key can come back");
+  }
+
+  @Test
   void applied_it_leaves_two_sound_logs_and_the_damaged_bytes() throws IOException {
     flip(BATCH_BYTES + 68);
 
     CommandRun run = CommandRun.of("repair", "--apply", data.toString());
 
-    assertThat(run.err()).isEmpty();
+    assertThat(run.err().lines()).singleElement().asString().contains("deleted key");
     assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
     assertThat(run.lines().get(0)).startsWith("does step=bracket ");
     assertThat(run.lines().get(run.lines().size() - 1)).startsWith("sound directory=");
