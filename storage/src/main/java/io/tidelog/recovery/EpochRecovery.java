@@ -5,6 +5,7 @@ import io.tidelog.checkpoint.MalformedFileException;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.log.LeaderEpochs;
+import io.tidelog.log.LostRanges;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.segment.Extent;
 import io.tidelog.segment.Segment;
@@ -105,14 +106,31 @@ final class EpochRecovery {
   }
 
   /**
-   * Begins epoch 0 at the log start offset if no epoch is known and every batch is corrupt, and
-   * returns whether it has. Otherwise the next append would write the first entry, which the next
-   * startup would take for a later log start offset. Reads up to the first valid batch.
+   * Begins epoch 0 at the log start offset if no epoch is known, and either every batch is corrupt
+   * or the last ones await a restore. Otherwise the next append would write the first entry, which
+   * the next startup would take for a later log start offset. Reads up to the first valid batch.
+   *
+   * @param local the offsets of the local segments
+   * @param logStart below those if the log has remote segments. They supply the true epochs, and a
+   *     guess would contradict them.
    */
-  boolean guessIfAllCorrupt(List<Segment> segments, OffsetRange log) throws IOException {
-    if (epochs.latest() >= 0
-        || log.start() >= log.end()
-        || segments.stream().allMatch(segment -> segment.batches().damage().isEmpty())) {
+  void guessIfUnknown(List<Segment> segments, OffsetRange local, long logStart, LostRanges lost)
+      throws IOException {
+    if (epochs.latest() >= 0 || local.start() >= local.end() || logStart < local.start()) {
+      return;
+    }
+    boolean awaitsTail = lost.restores() && MissingRanges.lacksTail(lost, local);
+    if (awaitsTail || isAllCorrupt(segments, local)) {
+      epochs.note(0, logStart);
+      if (lost.isReplica()) {
+        // So that no other replica truncates its copy because of the guess.
+        lost.doubtEnd(local.end());
+      }
+    }
+  }
+
+  private static boolean isAllCorrupt(List<Segment> segments, OffsetRange log) throws IOException {
+    if (segments.stream().allMatch(segment -> segment.batches().damage().isEmpty())) {
       return false;
     }
     for (int i = 0; i < segments.size(); i++) {
@@ -120,7 +138,6 @@ final class EpochRecovery {
         return false;
       }
     }
-    epochs.note(0, log.start());
     return true;
   }
 

@@ -172,19 +172,14 @@ public final class LogOpener {
         boolean flushesCommits =
             settings.durability() == Durability.FSYNC
                 && around.host().replicaHost().filter(ReplicaHost::forcesFsync).isEmpty();
-        MissingRanges.checkEnd(
-            lost, offsets, known, flushesCommits, epochRecovery.wasRead(), epochs);
+        MissingRanges.checkEnd(lost, offsets, known, flushesCommits, epochRecovery.wasRead());
         if (!lost.isReplica()) {
           lost.setSole(true, end);
         }
       } else if (!settings.compacts()) {
         losses.watchForGaps(segments, partition);
       }
-      // Remote segments supply the true epochs, and a guess would contradict them.
-      boolean hasGuessed = logStart == start && epochRecovery.guessIfAllCorrupt(segments, offsets);
-      if (hasGuessed && lost.isReplica()) {
-        lost.doubtEnd(end); // So that no other replica truncates its copy because of the guess.
-      }
+      epochRecovery.guessIfUnknown(segments, offsets, logStart, lost);
       long durableTo = isClean ? end : Math.min(state.recoveryPoint(), end);
       PartitionLog log =
           new PartitionLog(

@@ -1,6 +1,5 @@
 package io.tidelog.recovery;
 
-import io.tidelog.log.LeaderEpochs;
 import io.tidelog.log.LostRanges;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.segment.CorruptLogException;
@@ -108,23 +107,20 @@ final class MissingRanges {
    * @param flushesCommits whether the records below the high watermark were flushed
    */
   static void checkEnd(
-      LostRanges lost,
-      OffsetRange log,
-      KnownState known,
-      boolean flushesCommits,
-      boolean hasEpochs,
-      LeaderEpochs epochs)
+      LostRanges lost, OffsetRange log, KnownState known, boolean flushesCommits, boolean hasEpochs)
       throws IOException {
-    OffsetRange last = log.start() < log.end() ? lost.missingAfter(log.end() - 1) : null;
-    boolean lacksTail = last != null && last.start() < log.end();
+    boolean lacksTail = lacksTail(lost, log);
     boolean hasCrashed = known.stop() != KnownState.Stop.CLEAN;
     boolean isBelowFlushed = known.highWatermark() > log.end() && flushesCommits;
     if (hasCrashed ? lacksTail || isBelowFlushed : lacksTail && !hasEpochs) {
       lost.doubtEnd(log.end());
     }
-    if (lacksTail && epochs.latest() < 0) {
-      epochs.note(0, log.start()); // The first entry is evidence of the log start offset.
-    }
+  }
+
+  /** Whether the last offset of a log is missing. */
+  static boolean lacksTail(LostRanges lost, OffsetRange log) {
+    OffsetRange last = log.start() < log.end() ? lost.missingAfter(log.end() - 1) : null;
+    return last != null && last.start() < log.end();
   }
 
   private static boolean reaches(Segment segment, long offset, long next) throws IOException {

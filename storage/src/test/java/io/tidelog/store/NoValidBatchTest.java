@@ -3,10 +3,12 @@ package io.tidelog.store;
 import static io.tidelog.testkit.SimClock.START_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.checkpoint.LeaderEpochCheckpoint;
 import io.tidelog.checkpoint.TieredMarker;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.log.AppendSource;
+import io.tidelog.log.LogTier.RemoteEnd;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.record.Compression;
 import io.tidelog.record.RecordBatch;
@@ -15,6 +17,7 @@ import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -77,6 +80,29 @@ class NoValidBatchTest {
       assertThat(lab.orders().view().start()).isZero();
       assertThat(lab.orders().view().end()).isEqualTo(2);
       assertThat(lab.orders().latestEpoch()).isEqualTo(RecordBatch.NO_LEADER_EPOCH);
+    }
+  }
+
+  @Test
+  void a_tiered_replica_that_has_lost_its_local_records_takes_the_remote_epochs()
+      throws IOException {
+    try (Replica replica = Replica.open(disk, DATA, Map.of("segment.bytes", "100"))) {
+      replica.log.replica().becomeLeader(5);
+      replica.log.append(Lab.batch(Compression.NONE, START_MS, "remote"), 5, AppendSource.CLIENT);
+      replica.log.append(Lab.batch(Compression.NONE, START_MS, "lost"), 5, AppendSource.CLIENT);
+    }
+    new TieredMarker(disk, PARTITION).create();
+    disk.delete(SegmentFiles.path(PARTITION, 0, SegmentFiles.LOG));
+    disk.delete(PARTITION.resolve(LeaderEpochCheckpoint.FILE_NAME));
+    try (DiskFile file = disk.open(SegmentFiles.path(PARTITION, 1, SegmentFiles.LOG))) {
+      file.truncate(0);
+    }
+
+    try (Replica replica = Replica.open(disk, DATA, Map.of())) {
+      replica.log.tier().restoreEpochs(new RemoteEnd(1, List.of(new EpochEntry(5, 0)), null));
+
+      assertThat(replica.log.epochAt(0)).isEqualTo(5);
+      assertThat(replica.log.healing().hasOpenEnd()).isTrue();
     }
   }
 }
