@@ -20,7 +20,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs a coordinator's events, one at a time and in order for each partition. A pool of threads
- * runs them, except for those of {@link #runOnCaller}. Thread-safe.
+ * runs them, except for those of {@link #runOnCaller}. A request for a partition that was handed
+ * over gets NOT_COORDINATOR. Thread-safe.
  */
 public final class EventQueues implements CoordinatorEventProcessor {
   private static final Logger LOG = LoggerFactory.getLogger(EventQueues.class);
@@ -35,6 +36,7 @@ public final class EventQueues implements CoordinatorEventProcessor {
   private static final String INTERNAL_EVENT = "CoordinatorInternalEvent";
 
   private final Map<Integer, PartitionQueue> queues = new ConcurrentHashMap<>();
+  private final LedPartitions led;
   private final Platform platform;
   private final Platform.Pool pool;
   private volatile boolean isClosed;
@@ -44,7 +46,8 @@ public final class EventQueues implements CoordinatorEventProcessor {
    */
   private record Queued(CoordinatorEvent event, boolean isFromCaller) {}
 
-  public EventQueues(Platform platform, String threadPrefix, int threads) {
+  public EventQueues(LedPartitions led, Platform platform, String threadPrefix, int threads) {
+    this.led = led;
     this.platform = platform;
     pool = platform.newPool(threadPrefix, threads);
     // A thread that failed to start later would leave its partition busy for good.
@@ -114,16 +117,24 @@ public final class EventQueues implements CoordinatorEventProcessor {
 
   private void run(CoordinatorEvent event) {
     try {
-      if (!isClosed) {
+      if (isClosed) {
+        if (!isInternal(event)) {
+          // Clients retry NOT_COORDINATOR, but not UNKNOWN_SERVER_ERROR.
+          event.complete(new NotCoordinatorException("The coordinator is shutting down."));
+        }
+      } else if (led.isDeposed(event.key().partition()) && !isInternal(event)) {
+        event.complete(new NotCoordinatorException("This broker has handed over " + event.key()));
+      } else {
         event.run();
-      } else if (!event.getClass().getSimpleName().equals(INTERNAL_EVENT)) {
-        // Clients retry NOT_COORDINATOR, but not UNKNOWN_SERVER_ERROR.
-        event.complete(new NotCoordinatorException("The coordinator is shutting down."));
       }
     } catch (Throwable thrown) {
       LOG.error("{} of a coordinator failed", event, thrown);
       event.complete(thrown);
     }
+  }
+
+  private static boolean isInternal(CoordinatorEvent event) {
+    return event.getClass().getSimpleName().equals(INTERNAL_EVENT);
   }
 
   private final class PartitionQueue {

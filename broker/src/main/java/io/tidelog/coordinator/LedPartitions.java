@@ -97,6 +97,15 @@ public final class LedPartitions {
     return led != null && led.settled.isDone() && led.partition.canAppendAtOnce(maxBytes);
   }
 
+  /**
+   * Whether this partition was handed over. Its shard stays loaded until the disk takes the new
+   * metadata, but does not know the producers, members and offsets that its successor has accepted.
+   */
+  public boolean isDeposed(int index) {
+    Led led = byIndex.get(index);
+    return led != null && led.partition.isDeposed();
+  }
+
   public Optional<Led> find(TopicPartition partition) {
     return Optional.ofNullable(byIndex.get(partition.partition()));
   }

@@ -20,7 +20,8 @@ import org.junit.jupiter.api.Test;
 class EventQueuesTest {
   private static final String POOL = "tidelog-group-events-";
 
-  private final EventQueues queues = new EventQueues(Platform.SYSTEM, "tidelog-group-events-", 2);
+  private final EventQueues queues =
+      new EventQueues(new LedPartitions(), Platform.SYSTEM, "tidelog-group-events-", 2);
   private final CompletableFuture<Void> release = new CompletableFuture<>();
 
   /**

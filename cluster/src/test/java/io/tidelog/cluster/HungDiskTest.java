@@ -9,6 +9,7 @@ import io.tidelog.disk.DiskFile;
 import io.tidelog.disk.ForwardingDisk;
 import io.tidelog.disk.ForwardingFile;
 import io.tidelog.disk.NioDisk;
+import io.tidelog.replica.MetadataCache;
 import io.tidelog.testkit.CapturedLog;
 import io.tidelog.testkit.WatchedSyncs;
 import io.tidelog.testkit.kafka.RawClient;
@@ -31,13 +32,20 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.HeartbeatRequestData;
+import org.apache.kafka.common.message.ListTransactionsRequestData;
+import org.apache.kafka.common.message.ListTransactionsResponseData;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.AbstractResponse;
@@ -192,6 +200,66 @@ class HungDiskTest {
         }
       }
     }
+  }
+
+  /** Its state is outdated: a consumer would repeat records, or leave its group. */
+  @Test
+  void a_group_coordinator_that_has_handed_over_returns_not_coordinator() throws Exception {
+    try (TestCluster cluster = new TestCluster(root, 3, withOnePartitionOf("offsets.topic"))) {
+      start(cluster);
+      var offsets = Map.of(new TopicPartition("t", 0), new OffsetAndMetadata(1));
+      cluster.admin().alterConsumerGroupOffsets("g", offsets).all().get();
+      var fetch = new OffsetFetchRequestData().setGroupId("g").setTopics(null);
+      var heartbeat = new HeartbeatRequestData().setGroupId("g").setMemberId("joined-since");
+
+      try (RawClient client = deposeLeaderOf("__consumer_offsets", cluster)) {
+        var fetched = (OffsetFetchResponseData) client.call(fetch, 7).data();
+        assertThat(List.of(Errors.forCode(fetched.errorCode()), client.errorOf(heartbeat, 4)))
+            .containsOnly(Errors.NOT_COORDINATOR);
+      } finally {
+        released.complete(null);
+      }
+
+      eventually().until(() -> !image(cluster, hung).cluster().broker(hung).fenced());
+      var listed = cluster.admin().listConsumerGroupOffsets("g");
+      assertThat(listed.partitionsToOffsetAndMetadata().get()).isEqualTo(offsets);
+    }
+  }
+
+  @Test
+  void a_coordinator_that_has_handed_over_lists_no_transactions() throws Exception {
+    try (TestCluster cluster =
+        new TestCluster(root, 3, withOnePartitionOf("transaction.state.log"))) {
+      start(cluster);
+      try (KafkaProducer<String, String> producer =
+          Clients.producer(cluster.bootstrap(), Map.of("transactional.id", "id"))) {
+        producer.initTransactions();
+      }
+
+      try (RawClient client = deposeLeaderOf("__transaction_state", cluster)) {
+        AbstractResponse response = client.call(new ListTransactionsRequestData());
+        assertThat(response.data()).isEqualTo(new ListTransactionsResponseData());
+      } finally {
+        released.complete(null);
+      }
+    }
+  }
+
+  private static Map<String, String> withOnePartitionOf(String prefix) {
+    Map<String, String> settings = new HashMap<>(SETTINGS);
+    settings.put(prefix + ".num.partitions", "1");
+    settings.put(prefix + ".replication.factor", "3");
+    return settings;
+  }
+
+  /** Returns a client of the former leader, whose metadata still names it as the leader. */
+  private RawClient deposeLeaderOf(String topic, TestCluster cluster) throws IOException {
+    eventually().until(() -> image(cluster, 1).topics().getTopic(topic) != null);
+    hung = image(cluster, 1).topics().getTopic(topic).partitions().get(0).leader;
+    cluster.admin().createTopics(List.of(new NewTopic("blocks-the-metadata", 3, (short) 3)));
+    MetadataCache cache = cluster.broker(hung).internals().node().cache();
+    eventually().until(() -> cache.find(topic).orElseThrow().hasDeposedLeader());
+    return RawClient.connect("127.0.0.1:" + cluster.broker(hung).port());
   }
 
   private static void readTo(KafkaConsumer<String, String> consumer, long offset) {

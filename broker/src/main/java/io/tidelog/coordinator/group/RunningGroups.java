@@ -83,7 +83,7 @@ final class RunningGroups implements GroupGauges, LazyCoordinator.Hosted {
     timer = new ClockTimer(time, around.scheduler(), node.stalls()::totalMs);
     limits = new GroupLimits(topics.limits(), led, partitionCount, timer::nowMs);
     EventQueues events =
-        new EventQueues(around.platform(), "tidelog-group-events-", config.numThreads());
+        new EventQueues(led, around.platform(), "tidelog-group-events-", config.numThreads());
     commits = new QuickCommits(events, led, partitionCount, config);
     coordinator =
         new GroupServices(

@@ -88,7 +88,7 @@ final class RunningShareState implements LazyCoordinator.Hosted {
     timer = new ClockTimer(time, around.scheduler());
     events =
         new EventQueues(
-            around.platform(), "tidelog-share-events-", config.shareCoordinatorNumThreads());
+            led, around.platform(), "tidelog-share-events-", config.shareCoordinatorNumThreads());
     CompressionType codec = config.shareCoordinatorStateTopicCompressionType();
     hasQuickWrites =
         config.shareCoordinatorAppendLingerMs().isEmpty() && codec == CompressionType.NONE;

@@ -98,7 +98,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
         .withTime(time)
         .withTimer(timer)
         .withWriteTimeout(WRITE_TIMEOUT)
-        .withEventProcessor(new EventQueues(time.platform(), THREAD, 1))
+        .withEventProcessor(new EventQueues(led, time.platform(), THREAD, 1))
         .withPartitionWriter(
             new StateWriter(
                 led,
@@ -199,12 +199,10 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
    */
   <T> CompletableFuture<T> change(
       String what, String transactionalId, Function<TransactionShard, Decision<T>> decide) {
-    TopicPartition partition = partitionOf(transactionalId);
     return runtime.scheduleWriteOperation(
         what,
-        partition,
+        partitionOf(transactionalId),
         shard -> {
-          requireNotDeposed(partition);
           Decision<T> decision = decide.apply(shard);
           return completing(
               shard, decision.next().stream().toList(), decision.records(), decision.response());
@@ -233,24 +231,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
       String what,
       String transactionalId,
       CoordinatorReadOperation<TransactionShard, T> operation) {
-    TopicPartition partition = partitionOf(transactionalId);
-    return runtime.scheduleReadOperation(
-        what,
-        partition,
-        (shard, committed) -> {
-          requireNotDeposed(partition);
-          return operation.generateResponse(shard, committed);
-        });
-  }
-
-  /**
-   * After a hand-over, a shard stays loaded until the disk takes the new metadata. It does not know
-   * the producers that have started since, and its rejection would be fatal for them.
-   */
-  private void requireNotDeposed(TopicPartition name) {
-    if (led.find(name).filter(one -> one.partition().isDeposed()).isPresent()) {
-      throw Errors.NOT_COORDINATOR.exception();
-    }
+    return runtime.scheduleReadOperation(what, partitionOf(transactionalId), operation);
   }
 
   /** Reads the committed state of every shard. */
