@@ -89,6 +89,7 @@ class LauncherIT {
       assertThat(process.info().command())
           .hasValueSatisfying(it -> assertThat(it).endsWith("java"));
       assertThat(process.info().arguments().orElseThrow())
+          .contains("-XX:+PerfDisableSharedMem")
           .filteredOn(option -> option.startsWith("-XX:CompileCommandFile="))
           .singleElement()
           .satisfies(option -> assertThat(Path.of(option.split("=", 2)[1])).isRegularFile());
