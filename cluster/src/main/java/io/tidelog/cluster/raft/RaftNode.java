@@ -163,9 +163,7 @@ public final class RaftNode implements MetadataSource, Closeable {
     scheduler.startup();
     closeLater(scheduler::shutdown);
     KafkaRaftLog log =
-        KafkaRaftLog.createLog(
-            PARTITION,
-            Uuid.METADATA_TOPIC_ID,
+        UnmappedRaftLog.open(
             logDirectory.toFile(),
             context.time(),
             scheduler,
