@@ -94,8 +94,8 @@ start_java() {
     serve)
       archive=$serve_archive
       if runs_cluster_node "$@" && [ -s "$cluster_archive" ]; then archive=$cluster_archive; fi
-      # The collector would write to a mapped file in /tmp, and wait with all threads if that disk hangs.
-      options=(-XX:+PerfDisableSharedMem "${options[@]}")
+      # The collector would write to a mapped file in /tmp, and a hang of that disk would stop the hand-over.
+      if runs_cluster_node "$@"; then options=(-XX:+PerfDisableSharedMem "${options[@]}"); fi
       # Returns the memory that the compiler has freed; the C library would keep it.
       if [ "$java_version" -ge 22 ]; then options=(-XX:TrimNativeHeapInterval=5000 "${options[@]}"); fi
       # Java's default, by name. Otherwise the first socket opens every jar to search for another one.

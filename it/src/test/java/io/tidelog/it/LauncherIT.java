@@ -72,6 +72,19 @@ class LauncherIT {
   }
 
   @Test
+  void a_cluster_node_maps_no_statistics_file() throws Exception {
+    Process process =
+        start(
+            Map.of("TIDELOG_JAVA_OPTS", "-XX:+PrintCommandLineFlags"),
+            script("tidelog").toString(),
+            "serve",
+            "--set=tidelog.cluster.enable=true",
+            "--help");
+
+    assertThat(output(process)).contains("-XX:+PerfDisableSharedMem");
+  }
+
+  @Test
   void the_process_that_a_user_starts_becomes_the_broker_and_stops_on_sigterm() throws Exception {
     Process process =
         start(
@@ -89,7 +102,7 @@ class LauncherIT {
       assertThat(process.info().command())
           .hasValueSatisfying(it -> assertThat(it).endsWith("java"));
       assertThat(process.info().arguments().orElseThrow())
-          .contains("-XX:+PerfDisableSharedMem")
+          .doesNotContain("-XX:+PerfDisableSharedMem")
           .filteredOn(option -> option.startsWith("-XX:CompileCommandFile="))
           .singleElement()
           .satisfies(option -> assertThat(Path.of(option.split("=", 2)[1])).isRegularFile());
