@@ -162,7 +162,7 @@ final class CutLoop implements AutoCloseable {
 
     awaitProgress(line);
     audit(number, site.hasFsync || isPartial, line);
-    awaitHealth(site.hasFsync ? 0 : findings.size() + 1);
+    awaitHealth(site.hasFsync ? 0 : withoutPurges(findings).size() + 1);
     line.add("findings " + findings.stream().map(Finding::kind).toList());
     applications.forEach(Application::assertNoViolation);
   }
@@ -250,11 +250,24 @@ final class CutLoop implements AutoCloseable {
         .untilAsserted(
             () -> {
               findings = health();
-              assertThat(findings)
+              assertThat(maxFindings == 0 ? findings : withoutPurges(findings))
                   .as("the findings of health")
                   .hasSizeLessThanOrEqualTo(maxFindings)
                   .allMatch(finding -> finding.check().equals("offsets"), "reports a loss");
             });
+  }
+
+  /**
+   * Streams purges its repartition topic up to the position that it had before the cut. That can
+   * delete new records at reused offsets before it has read them, which is a true second finding.
+   */
+  private static List<Finding> withoutPurges(List<Finding> all) {
+    return all.stream()
+        .filter(
+            finding ->
+                !(finding.kind().equals("group-losing-records")
+                    && finding.detail().contains("-repartition has deleted")))
+        .toList();
   }
 
   private List<Finding> health() {
