@@ -1,6 +1,7 @@
 package io.tidelog.cluster.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidelog.cluster.TestCluster;
 import java.io.IOException;
@@ -31,8 +32,6 @@ import org.apache.kafka.server.common.OffsetAndEpoch;
 import org.apache.kafka.server.util.KafkaScheduler;
 import org.apache.kafka.snapshot.RawSnapshotWriter;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledOnOs;
-import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class UnmappedRaftLogTest {
@@ -51,7 +50,6 @@ class UnmappedRaftLogTest {
   private final KafkaScheduler scheduler = new KafkaScheduler(1);
 
   @Test
-  @EnabledOnOs(OS.LINUX)
   void a_running_node_touches_no_mapped_page_of_its_directory() throws Exception {
     try (TestCluster cluster = TestCluster.start(root, 1, Map.of())) {
       cluster.start(2);
@@ -68,7 +66,6 @@ class UnmappedRaftLogTest {
   }
 
   @Test
-  @EnabledOnOs(OS.LINUX)
   void rolls_truncations_and_reads_touch_no_mapped_page() throws IOException {
     try (RaftLog log = open("ours")) {
       for (int step = 0; step < 100; step++) {
@@ -185,10 +182,12 @@ class UnmappedRaftLogTest {
 
   /** The mappings of files below the directory that have had a page fault. */
   private static List<String> touchedMappings(Path directory) throws IOException {
+    Path mappings = Path.of("/proc/self/smaps");
+    assumeTrue(Files.exists(mappings), "needs Linux");
     String prefix = directory.toRealPath().toString();
     List<String> touched = new ArrayList<>();
     String mapping = "";
-    for (String line : Files.readAllLines(Path.of("/proc/self/smaps"))) {
+    for (String line : Files.readAllLines(mappings)) {
       if (!Character.isUpperCase(line.charAt(0))) {
         mapping = line;
       } else if (line.startsWith("Rss:") && !line.endsWith(" 0 kB") && mapping.contains(prefix)) {
