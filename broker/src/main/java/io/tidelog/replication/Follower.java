@@ -497,7 +497,7 @@ public final class Follower {
     }
     if (offset < leaders.endOffset()) {
       disputed =
-          log.losses().hasRestarted()
+          log.losses().hasRestarted() || log.view().highWatermark() > leaders.endOffset()
               ? Optional.empty()
               : Optional.of(new OffsetRange(offset, leaders.endOffset()));
       log.losses().willReplaceFrom(offset); // Records of an earlier epoch return in their place.

@@ -258,7 +258,7 @@ class FollowerTest {
   @CsvSource({"2, 1, true", "7, 1, true", "8, 3, false"})
   void truncated_records_are_a_loss_only_if_the_leader_has_an_earlier_epoch_in_their_place(
       long leadersNext, int itsEpoch, boolean isLoss) throws IOException {
-    divergeFromALeaderWithoutEpochTwo();
+    divergeFromALeaderThatEndsEpochOneAt(8);
 
     follower.onFetch(follower.fetchOffset(), response(MemoryRecords.EMPTY));
     assertThat(log.losses().restartedAt()).hasValue(2);
@@ -269,7 +269,7 @@ class FollowerTest {
 
   @Test
   void a_gap_in_the_leaders_log_does_not_withdraw_an_earlier_loss() throws IOException {
-    divergeFromALeaderWithoutEpochTwo();
+    divergeFromALeaderThatEndsEpochOneAt(8);
     respond(2, 1);
     respond(3, 2);
     log.replica().raiseHighWatermark(3, 4);
@@ -280,8 +280,18 @@ class FollowerTest {
     assertThat(log.losses().restartedAt()).hasValue(2);
   }
 
-  /** Offsets 2 and 3 are committed in epoch 2, and the leader counts them to epoch 1. */
-  private void divergeFromALeaderWithoutEpochTwo() throws IOException {
+  @Test
+  void a_gap_in_the_leaders_log_does_not_hide_that_a_later_epoch_replaces_committed_records()
+      throws IOException {
+    divergeFromALeaderThatEndsEpochOneAt(3);
+
+    follower.onFetch(follower.fetchOffset(), response(batch(3, 3)));
+
+    assertThat(log.losses().restartedAt()).hasValue(2);
+  }
+
+  /** Offsets 2 and 3 are committed in epoch 2, which the leader does not know. */
+  private void divergeFromALeaderThatEndsEpochOneAt(long end) throws IOException {
     followCompacted();
     follower.close();
     follower = Follower.begin(log, 3);
@@ -289,7 +299,7 @@ class FollowerTest {
       respond(offset, 1 + offset / 2);
     }
     log.replica().raiseHighWatermark(3, 4);
-    leaderEndsEpochOneAt(8);
+    leaderEndsEpochOneAt(end);
     assertThat(log.view().end()).isEqualTo(2);
   }
 
