@@ -1,11 +1,14 @@
 package io.tidelog.cluster.raft;
 
+import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import org.apache.kafka.storage.internals.log.AbstractIndex;
 import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A copy of one of Kafka's index files on the heap, which updates the file with ordinary writes.
@@ -14,6 +17,8 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class HeapIndex {
+  private static final Logger LOG = LoggerFactory.getLogger(HeapIndex.class);
+
   private final AbstractIndex mapped;
   private final int entryBytes;
   private final int offsetAt;
@@ -38,6 +43,9 @@ final class HeapIndex {
     try (RandomAccessFile file = new RandomAccessFile(mapped.file(), "rw")) {
       file.seek(sizeBytes());
       file.write(entry.array());
+    } catch (FileNotFoundException e) {
+      // Without a free descriptor the node must go on. Each startup rebuilds the file.
+      LOG.warn("An entry is missing from an index of the metadata log: {}", e.getMessage());
     }
     synchronized (this) {
       if (!entries.hasRemaining()) {

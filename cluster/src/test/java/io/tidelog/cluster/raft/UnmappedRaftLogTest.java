@@ -121,6 +121,27 @@ class UnmappedRaftLogTest {
     }
   }
 
+  @Test
+  void appends_continue_while_an_index_cannot_be_opened() throws IOException {
+    try (RaftLog kafkas = openWithKafka("kafkas")) {
+      try (RaftLog ours = open("ours")) {
+        Path index = files("ours", ".index").get(0);
+        Path aside = Files.move(index, root.resolve("aside"));
+        Files.createDirectory(index);
+        MemoryRecords records = batches(0, 20);
+        ours.appendAsFollower(records, EPOCH);
+        kafkas.appendAsFollower(records, EPOCH);
+        Files.delete(index);
+        Files.move(aside, index);
+
+        assertSameReads(ours, kafkas);
+      }
+      try (RaftLog restarted = open("ours")) {
+        assertSameReads(restarted, kafkas);
+      }
+    }
+  }
+
   private int positionOf(RaftLog log, long offset) throws IOException {
     var records = log.read(offset, Isolation.UNCOMMITTED, Integer.MAX_VALUE).records;
     return (int) Files.size(files("ours", ".log").get(0)) - records.sizeInBytes();
