@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.StringJoiner;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -50,6 +51,8 @@ final class CutLoop implements AutoCloseable {
   private static final String IDLE_GROUP = "idle-group";
 
   private static final TopicPartition IDLE_PARTITION = new TopicPartition(CountingLoad.INPUT, 0);
+
+  private static final Predicate<Finding> ANY = finding -> true;
 
   private final Site site;
   private final Random random;
@@ -109,7 +112,7 @@ final class CutLoop implements AutoCloseable {
     Map<Application, BooleanSupplier> waiting = goals();
     awaitGoals(waiting, Instant.now().plus(LIMIT.multipliedBy(3)));
     assertThat(namesOf(waiting.keySet())).as("without progress before the first cut").isEmpty();
-    awaitHealth(0);
+    awaitHealth(ANY, 0);
     applications.forEach(Application::takeFailures);
   }
 
@@ -161,8 +164,10 @@ final class CutLoop implements AutoCloseable {
     line.add("ready after %d s".formatted(secondsSince(cutAt)));
 
     awaitProgress(line);
-    audit(number, site.hasFsync || isPartial, line);
-    awaitHealth(site.hasFsync ? 0 : withoutPurges(findings).size() + 1);
+    boolean mustKeepAll = site.hasFsync || isPartial;
+    audit(number, mustKeepAll, line);
+    Predicate<Finding> counted = mustKeepAll ? ANY : finding -> !isPurge(finding);
+    awaitHealth(counted, site.hasFsync ? 0 : (int) findings.stream().filter(counted).count() + 1);
     line.add("findings " + findings.stream().map(Finding::kind).toList());
     applications.forEach(Application::assertNoViolation);
   }
@@ -244,14 +249,15 @@ final class CutLoop implements AutoCloseable {
   }
 
   /** Only reports of a loss may last. Nobody accepts them, so those of earlier cuts remain. */
-  private void awaitHealth(int maxFindings) {
+  private void awaitHealth(Predicate<Finding> counted, int maxFindings) {
     withinLimit()
         .pollInterval(Duration.ofSeconds(2))
         .untilAsserted(
             () -> {
               findings = health();
-              assertThat(maxFindings == 0 ? findings : withoutPurges(findings))
+              assertThat(findings)
                   .as("the findings of health")
+                  .filteredOn(counted)
                   .hasSizeLessThanOrEqualTo(maxFindings)
                   .allMatch(finding -> finding.check().equals("offsets"), "reports a loss");
             });
@@ -261,13 +267,9 @@ final class CutLoop implements AutoCloseable {
    * Streams purges its repartition topic up to the position that it had before the cut. That can
    * delete new records at reused offsets before it has read them, which is a true second finding.
    */
-  private static List<Finding> withoutPurges(List<Finding> all) {
-    return all.stream()
-        .filter(
-            finding ->
-                !(finding.kind().equals("group-losing-records")
-                    && finding.detail().contains("-repartition has deleted")))
-        .toList();
+  private static boolean isPurge(Finding finding) {
+    return finding.kind().equals("group-losing-records")
+        && finding.detail().contains("-repartition has deleted");
   }
 
   private List<Finding> health() {
