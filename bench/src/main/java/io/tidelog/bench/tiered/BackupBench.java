@@ -316,12 +316,14 @@ public final class BackupBench {
   }
 
   static double numberAfter(String label, String text) {
-    return Double.parseDouble(
+    String number =
         Pattern.compile(label + "(\\S+)")
             .matcher(text)
             .results()
             .findFirst()
             .orElseThrow()
-            .group(1));
+            .group(1);
+    // Prometheus has its own spelling for the age of a backup without a restore point.
+    return number.equals("+Inf") ? Double.POSITIVE_INFINITY : Double.parseDouble(number);
   }
 }
