@@ -182,6 +182,7 @@ public final class Node {
     try {
       if (handsOver) {
         broker.close();
+        Nodes.awaitMetadataOf(this);
       } else {
         broker.closeWithoutHandover();
       }
