@@ -61,8 +61,8 @@ final class Nodes {
   }
 
   /**
-   * Tests ask another broker right after a shutdown. Nothing but the duration of the
-   * shutdown lets it replay the handover. A broker that stays behind is left for the test to find.
+   * Tests ask another broker right after a shutdown. Nothing but the duration of the shutdown lets
+   * it replay the handover. A broker that stays behind is left for the test to find.
    */
   static void awaitMetadataOf(Node stopped) {
     if (!stopped.isBroker()) {
