@@ -20,7 +20,8 @@ public enum Cost {
   SOCKET_WRITE("SocketChannelImpl\\.write|NioSocketImpl\\.write"),
   WAITING("EPoll\\.wait|Unsafe\\.(un)?park|SelectorImpl\\.wakeup"),
   CRC("CRC32C"),
-  DIGESTS("MessageDigest\\."),
+  /** A sample in the JVM's intrinsic for SHA-256 often has no Java frames. */
+  DIGESTS("MessageDigest\\.|_implCompress"),
   UNPACKING("record/compress/"),
   ENCRYPTION("com/sun/crypto/"),
   RECORDS("BatchValidator\\.checkRecords"),
