@@ -57,6 +57,8 @@ record Scenario(
     OLD_BROKER,
     /** One replica is enough to commit. */
     MIN_ISR_1,
+    /** Fetches and periodic tasks have their default intervals. */
+    DEFAULT_INTERVALS,
     /** An {@link OrdinaryDay}. The extras below occur only with it. */
     ORDINARY_DAY,
     /** All topics have one replica, including those of the coordinators. */
@@ -358,6 +360,9 @@ record Scenario(
     values.put("log.cleaner.dedupe.buffer.size", "16384");
     values.put("log.cleaner.io.buffer.size", "8192");
     values.put("transaction.abort.timed.out.transaction.cleanup.interval.ms", "1000");
+    if (has(Extra.DEFAULT_INTERVALS)) {
+      values.keySet().removeIf(name -> name.matches("(replica|log|transaction)\\..*\\.ms"));
+    }
     if (has(Extra.TUNED)) {
       values.putAll(Tuning.settings(seed));
     }

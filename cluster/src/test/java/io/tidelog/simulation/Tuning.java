@@ -87,7 +87,7 @@ final class Tuning {
         .setValue(Integer.toString(value));
   }
 
-  private static ClientQuotaRecord quota() {
+  static ClientQuotaRecord quota() {
     return new ClientQuotaRecord()
         .setEntity(
             List.of(new ClientQuotaRecord.EntityData().setEntityType("user").setEntityName(null)))

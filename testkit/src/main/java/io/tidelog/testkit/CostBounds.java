@@ -20,6 +20,14 @@ public record CostBounds(String reads, String writes) {
 
   /** The rows below a heading, by operation. A row may list operations, with semicolons. */
   public static Map<String, CostBounds> table(String heading) throws IOException {
+    Map<String, CostBounds> table = new LinkedHashMap<>();
+    rows(heading)
+        .forEach((operation, row) -> table.put(operation, new CostBounds(row.get(0), row.get(1))));
+    return table;
+  }
+
+  /** The bounds of each operation below a heading, for a table with any columns. */
+  public static Map<String, List<String>> rows(String heading) throws IOException {
     List<String> rows =
         StandardCharsets.UTF_8
             .decode(new NioDisk().readFirst(PAGE, MAX_PAGE_BYTES))
@@ -30,11 +38,11 @@ public record CostBounds(String reads, String writes) {
             .skip(1)
             .takeWhile(line -> line.startsWith("|"))
             .toList();
-    Map<String, CostBounds> table = new LinkedHashMap<>();
+    Map<String, List<String>> table = new LinkedHashMap<>();
     for (String row : rows) {
       String[] cells = row.replace("`", "").split(" ?\\| ?", -1);
       for (String operation : cells[1].split("; ", -1)) {
-        if (table.put(operation, new CostBounds(cells[2], cells[3])) != null) {
+        if (table.put(operation, List.of(cells).subList(2, cells.length)) != null) {
           throw new AssertionError(PAGE + " has two rows for " + operation);
         }
       }
@@ -48,8 +56,8 @@ public record CostBounds(String reads, String writes) {
    * @param sizes the values of the names in the bounds
    */
   public Optional<String> check(String cell, CountingDisk.Cost cost, Map<String, Long> sizes) {
-    long maxRead = bytes(reads, sizes);
-    long maxWritten = bytes(writes, sizes);
+    long maxRead = evaluate(reads, sizes);
+    long maxWritten = evaluate(writes, sizes);
     String line =
         "%s | read %d of %d | wrote %d of %d"
             .formatted(cell, cost.readBytes(), maxRead, cost.writtenBytes(), maxWritten);
@@ -61,7 +69,8 @@ public record CostBounds(String reads, String writes) {
     return holds ? Optional.empty() : Optional.of(line);
   }
 
-  private static long bytes(String bound, Map<String, Long> sizes) {
+  /** The value of a bound for these values of its names. */
+  public static long evaluate(String bound, Map<String, Long> sizes) {
     double sum = 0;
     for (String term : bound.split(" \\+ ", -1)) {
       double product = 1;
