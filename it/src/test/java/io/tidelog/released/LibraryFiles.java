@@ -54,6 +54,9 @@ final class LibraryFiles {
       }
       outbox.deleteCursor("deleted");
       release.compress(data, "library-killed.zip");
+      Path snapshot = data.resolveSibling("snapshot");
+      directory.snapshot(snapshot);
+      release.compress(snapshot, "library-snapshot.zip");
     }
     release.compress(data, "library.zip");
     try (LogDirectory directory = LogDirectory.open(data)) {
@@ -76,7 +79,7 @@ final class LibraryFiles {
     return lines;
   }
 
-  private static String line(LogRecord record) {
+  static String line(LogRecord record) {
     return "  %d %s %s %s %s"
         .formatted(
             record.offset(),

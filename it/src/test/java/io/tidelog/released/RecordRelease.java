@@ -75,6 +75,7 @@ public final class RecordRelease implements Facts {
         case "clone" -> new ClonedNode(data).record(recorder.release, recorder);
         case "lag" -> LaggingGroup.exercise(data, recorder);
         case "operations" -> recorder.once("operations.txt", Names.ofScriptsMBeansAndCauses());
+        case "summaries" -> SummarizedNode.record(recorder.release, recorder, data);
         default -> throw new IllegalArgumentException("Unknown part: " + part);
       }
     }

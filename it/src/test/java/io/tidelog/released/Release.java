@@ -40,6 +40,9 @@ record Release(String commit) {
   /** The first one with options and cursors in the library, clones in rounds, and MBeans. */
   static final Release V0_6 = new Release("c7d0fa0f");
 
+  /** The first one with summaries of segments, and with snapshots in the library. */
+  static final Release V0_7 = new Release("c0a71152");
+
   /** The stored offsets and transactional ids must not expire as the recording gets older. */
   private static final String FOREVER = Integer.toString(Integer.MAX_VALUE);
 
@@ -47,7 +50,7 @@ record Release(String commit) {
   private static final String ANY_ROOT = "/ROOT";
 
   static List<Release> all() {
-    return List.of(new Release("10820a4"), E6884C6C, BF7BE024, CFA99913, V0_5, V0_6);
+    return List.of(new Release("10820a4"), E6884C6C, BF7BE024, CFA99913, V0_5, V0_6, V0_7);
   }
 
   /** This release and the later ones. */

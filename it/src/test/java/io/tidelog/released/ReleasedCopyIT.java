@@ -25,7 +25,10 @@ class ReleasedCopyIT {
     "88343cd8, stopped, 1",
     "c7d0fa0f, running, 1",
     "c7d0fa0f, running, 2",
-    "c7d0fa0f, stopped, 1"
+    "c7d0fa0f, stopped, 1",
+    "c0a71152, running, 1",
+    "c0a71152, running, 2",
+    "c0a71152, stopped, 1"
   })
   void a_point_restores_what_the_release_restored(Release release, String store, int point)
       throws Exception {

@@ -27,7 +27,9 @@ class ReleasedDirectoryIT {
     "88343cd8, clean-shutdown.zip",
     "88343cd8, killed.zip",
     "c7d0fa0f, clean-shutdown.zip",
-    "c7d0fa0f, killed.zip"
+    "c7d0fa0f, killed.zip",
+    "c0a71152, clean-shutdown.zip",
+    "c0a71152, killed.zip"
   })
   void clients_see_what_the_release_served_and_can_append(String commit, String recorded)
       throws Exception {

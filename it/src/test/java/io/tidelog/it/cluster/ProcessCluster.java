@@ -44,6 +44,7 @@ public class ProcessCluster extends ClusterHarness implements AutoCloseable {
     RELEASE_0_4,
     RELEASE_0_5,
     RELEASE_0_6,
+    RELEASE_0_7,
     KAFKA;
 
     /** Reads "tidelog", "kafka" or a release such as "0.4". */
@@ -59,6 +60,7 @@ public class ProcessCluster extends ClusterHarness implements AutoCloseable {
         case RELEASE_0_4 -> ReleasedBuild.jar("cfa99913").toString();
         case RELEASE_0_5 -> ReleasedBuild.jar("88343cd8").toString();
         case RELEASE_0_6 -> ReleasedBuild.jar("c7d0fa0f").toString();
+        case RELEASE_0_7 -> ReleasedBuild.jar("c0a71152").toString();
       };
     }
   }
