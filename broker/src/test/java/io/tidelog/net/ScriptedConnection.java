@@ -83,7 +83,8 @@ public final class ScriptedConnection implements AutoCloseable {
     Account account = TestGates.open().admit(peer).account();
     onLoop(
         () -> {
-          connection = new Connection(loops.first(), channel, key, account);
+          connection =
+              new Connection(loops.first(), channel, key, account, loops.first().load().add(0));
           connection.start();
         });
   }

@@ -170,31 +170,35 @@ final class Acceptor implements Loop.Selectable {
 
   private void welcome(SocketChannel client, Account account) {
     group.connectionOpened();
-    Loop loop = group.next();
+    long nowNanos = group.first().nanoTime();
+    Loop loop = group.next(nowNanos);
+    LoopLoad.Share share = loop.load().add(nowNanos);
     try {
       setUp(client);
       if (loop.isCurrent()) {
-        loop.adopt(client, account);
+        loop.adopt(client, account, share);
       } else {
-        loop.execute(() -> adopt(loop, client, account));
+        loop.execute(() -> adopt(loop, client, account, share));
       }
     } catch (IOException | RejectedExecutionException e) {
-      turnAway(client, account, e);
+      turnAway(client, account, share, e);
     }
   }
 
-  private void adopt(Loop loop, SocketChannel client, Account account) {
+  private void adopt(Loop loop, SocketChannel client, Account account, LoopLoad.Share share) {
     try {
-      loop.adopt(client, account);
+      loop.adopt(client, account, share);
     } catch (IOException e) {
-      turnAway(client, account, e);
+      turnAway(client, account, share, e);
     }
   }
 
-  private void turnAway(SocketChannel client, Account account, Exception cause) {
+  private void turnAway(
+      SocketChannel client, Account account, LoopLoad.Share share, Exception cause) {
     LOG.debug("Failed to set up a new connection", cause);
     close(client);
     account.close();
+    share.close();
     group.connectionClosed();
   }
 

@@ -50,6 +50,7 @@ final class Connection implements Loop.Selectable {
   private final SelectionKey key;
   private final Peer peer;
   private final Account account;
+  private final LoopLoad.Share share;
   private final FrameReader reader;
   private final Outbox outbox;
   private final ResponseQueue responses;
@@ -87,12 +88,14 @@ final class Connection implements Loop.Selectable {
 
   private boolean isOpen = true;
 
-  Connection(Loop loop, SocketChannel channel, SelectionKey key, Account account) {
+  Connection(
+      Loop loop, SocketChannel channel, SelectionKey key, Account account, LoopLoad.Share share) {
     this.loop = loop;
     this.service = loop.service();
     this.key = key;
     this.peer = account.peer();
     this.account = account;
+    this.share = share;
     ListenerSecurity security = service.security();
     SecurityProtocol protocol = security == null ? SecurityProtocol.PLAINTEXT : security.protocol();
     this.reader =
@@ -296,6 +299,7 @@ final class Connection implements Loop.Selectable {
     reader.close();
     responses.discard();
     account.leave();
+    share.close();
     loop.forget(this);
     peer.closed();
   }
@@ -443,6 +447,7 @@ final class Connection implements Loop.Selectable {
   }
 
   private void start(Request request) {
+    share.started(request.apiKey(), nowNanos);
     InFlightRequest inFlight = new InFlightRequest(request, this, nowNanos);
     account.waitsForNode();
     if (!account.admits(heapBytes() + inFlight.heapBytes())) {

@@ -55,6 +55,7 @@ final class Loop implements EventLoop, Runnable {
   private final Set<Connection> connections = new HashSet<>();
   private final Deque<Connection> queued = new ArrayDeque<>();
   private final Deque<Account> closed = new ArrayDeque<>();
+  private final LoopLoad load = new LoopLoad();
   private final StarvedConnections starved;
   private final Coalescing coalescing;
   private final RecentRequests smallRequests = new RecentRequests(MAX_SMALL_REQUEST_BYTES, 32);
@@ -86,6 +87,10 @@ final class Loop implements EventLoop, Runnable {
 
   Service service() {
     return service;
+  }
+
+  LoopLoad load() {
+    return load;
   }
 
   Selector selector() {
@@ -185,9 +190,9 @@ final class Loop implements EventLoop, Runnable {
   }
 
   /** Takes a new connection on. */
-  void adopt(SocketChannel channel, Account account) throws IOException {
+  void adopt(SocketChannel channel, Account account, LoopLoad.Share share) throws IOException {
     SelectionKey key = channel.register(selector, SelectionKey.OP_READ);
-    Connection connection = new Connection(this, channel, key, account);
+    Connection connection = new Connection(this, channel, key, account, share);
     key.attach(connection);
     connections.add(connection);
     service.events().connectionOpened();

@@ -1,10 +1,11 @@
 package io.tidelog.net;
 
+import io.tidelog.disk.GuardedBy;
 import java.io.IOException;
 import java.nio.channels.ClosedSelectorException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -20,9 +21,15 @@ final class LoopGroup {
   private static final long END_MS = 10_000;
 
   private final Service service;
-  private final List<Loop> loops = new ArrayList<>();
+  private final List<Loop> loops = new CopyOnWriteArrayList<>();
   private final AtomicInteger openConnections = new AtomicInteger();
-  private int nextLoop;
+  private int lastChosen;
+
+  /** So many loops, from the first, get new connections. The others serve those that they have. */
+  private volatile int size;
+
+  @GuardedBy("this")
+  private boolean isClosed;
 
   private LoopGroup(Service service) {
     this.service = service;
@@ -34,6 +41,7 @@ final class LoopGroup {
       for (int number = 0; number < size; number++) {
         group.loops.add(Loop.open(group, nanoClock, number));
       }
+      group.size = size;
       return group;
     } catch (IOException e) {
       for (Loop loop : group.loops) {
@@ -48,7 +56,18 @@ final class LoopGroup {
   }
 
   int size() {
-    return loops.size();
+    return size;
+  }
+
+  /** Starts the loops that are missing. It ends none, so no client is disconnected. */
+  synchronized void resize(int wanted) throws IOException {
+    while (!isClosed && loops.size() < wanted) {
+      Loop loop = Loop.open(this, first()::nanoTime, loops.size());
+      loop.start();
+      loops.add(loop);
+      size = loops.size();
+    }
+    size = Math.min(wanted, loops.size());
   }
 
   /** The loop that accepts. */
@@ -57,13 +76,23 @@ final class LoopGroup {
   }
 
   /**
-   * The loop for the next connection, in turn, but no blocked one. For the accepting loop alone.
+   * The loop for the next connection: the one with the least {@link LoopLoad} that is not blocked.
+   * Equal ones take turns. For the accepting loop alone.
    */
-  Loop next() {
-    do {
-      nextLoop = (nextLoop + 1) % loops.size();
-    } while (nextLoop != 0 && loops.get(nextLoop).isBlocked());
-    return loops.get(nextLoop);
+  Loop next(long nowNanos) {
+    int count = size;
+    int start = lastChosen + 1;
+    long least = Long.MAX_VALUE;
+    for (int i = 0; i < count; i++) {
+      int number = (start + i) % count;
+      Loop loop = loops.get(number);
+      long weight = loop.load().weight(nowNanos);
+      if (weight < least && (number == 0 || !loop.isBlocked())) {
+        least = weight;
+        lastChosen = number;
+      }
+    }
+    return loops.get(lastChosen);
   }
 
   /** Starts the threads. */
@@ -109,6 +138,9 @@ final class LoopGroup {
 
   /** Lets all loops drain and end, and waits for their threads. */
   void close() {
+    synchronized (this) {
+      isClosed = true;
+    }
     onEach(Loop::drain);
     boolean isInterrupted = false;
     for (Loop loop : loops) {

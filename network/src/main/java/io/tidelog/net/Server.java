@@ -80,6 +80,23 @@ public final class Server implements AutoCloseable {
     return group.first();
   }
 
+  /**
+   * Changes the number of loops that get new connections. Open connections stay on their loops. If
+   * the system cannot start all loops, those that have started are used.
+   */
+  public void resize(int loops) {
+    try {
+      group.resize(loops);
+    } catch (IOException | OutOfMemoryError e) {
+      LOG.error(
+          "Listener {} has {} of {} network threads: {}. Lower num.network.threads",
+          settings.listenerName(),
+          group.size(),
+          loops,
+          e.toString());
+    }
+  }
+
   /** Connections that are open now. */
   public int openConnections() {
     return group.openConnections();

@@ -10,11 +10,11 @@
  * SslTransportLayer}, slf4j.
  *
  * <p>Threads: each loop is one thread that owns its selector, connections and timers. It never
- * hands a request to another thread, and a connection stays on one loop. Any thread may respond or
- * release a buffer; a response from another thread is queued, and wakes the loop only if it sleeps.
- * All loops share the buffer pool, but each reuses its last buffers without the pool's lock. TLS
- * handshakes and SASL steps run on the workers of a {@link io.tidelog.net.ListenerSecurity}, one at
- * a time per connection.
+ * hands a request to another thread, and a connection stays on the loop that had the least {@code
+ * LoopLoad} when it was accepted. Any thread may respond or release a buffer; a response from
+ * another thread is queued, and wakes the loop only if it sleeps. All loops share the buffer pool,
+ * but each reuses its last buffers without the pool's lock. TLS handshakes and SASL steps run on
+ * the workers of a {@link io.tidelog.net.ListenerSecurity}, one at a time per connection.
  *
  * <h2>Authentication</h2>
  *
