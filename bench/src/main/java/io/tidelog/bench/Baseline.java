@@ -25,6 +25,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -110,6 +111,16 @@ public final class Baseline {
   }
 
   private Baseline() {}
+
+  /** The first commit in the changelog's table of releases. */
+  static String lastRelease(String changelog) {
+    return Pattern.compile("(?m)^\\| \\[\\d[^|]*\\| `(\\w+)`")
+        .matcher(changelog)
+        .results()
+        .findFirst()
+        .orElseThrow()
+        .group(1);
+  }
 
   /** Measures beside another checkout, and returns the exit code. */
   static int beside(Path otherLauncher, List<String> arguments) throws Exception {

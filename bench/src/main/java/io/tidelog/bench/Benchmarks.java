@@ -114,11 +114,11 @@ public final class Benchmarks implements Callable<Integer> {
   @Command(description = "Produce, fetch, startup and verify beside another build of Tidelog.")
   int baseline(
       @Parameters(
-              paramLabel = "best|untuned|DIR",
+              paramLabel = "best|last|untuned|DIR",
               defaultValue = "best",
               description =
-                  "The release with the cheapest requests (the default), this checkout without the"
-                      + " launcher's compiler options, or another checkout.")
+                  "The release with the cheapest requests (the default), the last release, this"
+                      + " checkout without the launcher's compiler options, or another checkout.")
           String other,
       @Parameters(
               paramLabel = "quick|try|LOAD",
@@ -129,7 +129,12 @@ public final class Benchmarks implements Callable<Integer> {
     if (other.equals("untuned")) {
       return Baseline.besideUntuned(orNone(words));
     }
-    Path checkout = other.equals("best") ? sourcesOf(Baseline.BEST_RELEASE) : Path.of(other);
+    Path checkout =
+        switch (other) {
+          case "best" -> sourcesOf(Baseline.BEST_RELEASE);
+          case "last" -> sourcesOf(Baseline.lastRelease(Files.readString(Path.of("CHANGELOG.md"))));
+          default -> Path.of(other);
+        };
     return Baseline.beside(prepared(checkout.resolve("tidelog")), orNone(words));
   }
 
