@@ -98,6 +98,11 @@ start_java() {
       if runs_cluster_node "$@"; then options=(-XX:+PerfDisableSharedMem "${options[@]}"); fi
       # Returns the memory that the compiler has freed; the C library would keep it.
       if [ "$java_version" -ge 22 ]; then options=(-XX:TrimNativeHeapInterval=5000 "${options[@]}"); fi
+      # Two threads of an idle JVM would wake 25 times a second to find nothing. The young generation is
+      # too small to leave work for concurrent refinement. A later Java may drop a diagnostic option.
+      if [ "$java_version" -ge 21 ] && [ "$java_version" -le 25 ]; then
+        options=(-XX:+UnlockDiagnosticVMOptions -XX:-G1UseConcRefinement -XX:AsyncDeflationInterval=5000 "${options[@]}")
+      fi
       # Java's default, by name. Otherwise the first socket opens every jar to search for another one.
       case $OSTYPE in
         linux*) options=(-Djava.nio.channels.spi.SelectorProvider=sun.nio.ch.EPollSelectorProvider "${options[@]}") ;;

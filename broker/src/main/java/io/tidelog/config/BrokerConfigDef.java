@@ -60,6 +60,8 @@ public final class BrokerConfigDef {
           "true",
           "broker.heartbeat.interval.ms",
           "500",
+          "metadata.max.idle.interval.ms",
+          "5000",
           "replica.socket.receive.buffer.bytes",
           "-1");
 
@@ -1449,7 +1451,7 @@ public final class BrokerConfigDef {
         INT,
         "500",
         0,
-        "The time between the empty records that the active controller writes; 0 turns them off.");
+        "The time between the empty records that the active controller writes; 0 turns them off. The default in a cluster is 5000.");
     inCluster(
         "auto.leader.rebalance.enable",
         BOOLEAN,

@@ -34,7 +34,7 @@ class QuorumJoinTest {
 
   @BeforeEach
   void create() {
-    cluster = new TestCluster(root, 4, Map.of());
+    cluster = new TestCluster(root, 4, Map.of("metadata.max.idle.interval.ms", "500"));
   }
 
   @AfterEach

@@ -16,6 +16,7 @@ import java.util.function.BiConsumer;
 /** A small pool of named daemon threads. */
 public final class ThreadScheduler implements Scheduler {
   private static final long IDLE_SECONDS = 30;
+  private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final ScheduledThreadPoolExecutor pool;
   private final BiConsumer<String, Throwable> failures;
@@ -104,8 +105,29 @@ public final class ThreadScheduler implements Scheduler {
 
   @Override
   public void every(long periodMs, Runnable work) {
+    if (periodMs % 1000 == 0) {
+      repeatAtFullSeconds(TimeUnit.MILLISECONDS.toNanos(periodMs), SECOND_NANOS, guarded(work));
+    } else {
+      Future<?> unused =
+          pool.scheduleWithFixedDelay(guarded(work), periodMs, periodMs, TimeUnit.MILLISECONDS);
+    }
+  }
+
+  /**
+   * Tasks that are due in the same second share one wake-up of the pool.
+   *
+   * @param maxLateNanos how much the next run may be later than its period
+   */
+  private void repeatAtFullSeconds(long periodNanos, long maxLateNanos, Runnable work) {
+    long shiftNanos = maxLateNanos - Math.floorMod(System.nanoTime() + maxLateNanos, SECOND_NANOS);
     Future<?> unused =
-        pool.scheduleWithFixedDelay(guarded(work), periodMs, periodMs, TimeUnit.MILLISECONDS);
+        pool.schedule(
+            () -> {
+              work.run();
+              repeatAtFullSeconds(periodNanos, SECOND_NANOS / 2, work);
+            },
+            Math.min(periodNanos, Long.MAX_VALUE / 2) + shiftNanos,
+            TimeUnit.NANOSECONDS);
   }
 
   @Override

@@ -221,7 +221,11 @@ final class BrokerLifecycle {
   }
 
   private synchronized void schedule(long delayMs) {
-    next = context.after(delayMs, this::beat);
+    // A tick saves a wake-up, but would change any other interval.
+    next =
+        delayMs % NodeContext.TICK_MS == 0
+            ? context.atTickAfter(delayMs, this::beat)
+            : context.after(delayMs, this::beat);
   }
 
   private void beat() {

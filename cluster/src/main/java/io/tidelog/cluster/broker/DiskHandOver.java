@@ -14,7 +14,6 @@ import io.tidelog.store.PendingWrites;
 import io.tidelog.store.Scheduler;
 import java.nio.file.Path;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -24,7 +23,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
 import org.apache.kafka.common.message.BrokerHeartbeatResponseData;
 import org.apache.kafka.server.common.TopicIdPartition;
@@ -45,7 +43,7 @@ import org.slf4j.LoggerFactory;
 @NullMarked
 final class DiskHandOver {
   private static final Logger LOG = LoggerFactory.getLogger(DiskHandOver.class);
-  private static final long SAMPLE_MS = 250;
+  private static final long SAMPLE_MS = NodeContext.TICK_MS;
 
   /** A little less than a sample, whose timer is not exact. */
   private static final long SLOW_MS = 200;
@@ -111,7 +109,7 @@ final class DiskHandOver {
 
   void start() {
     if (timeoutMs > 0) {
-      context.after(SAMPLE_MS, this::sample);
+      context.atTickAfter(SAMPLE_MS, this::sample);
     }
   }
 
@@ -134,13 +132,13 @@ final class DiskHandOver {
   }
 
   private synchronized void sample() {
-    context.after(SAMPLE_MS, this::sample);
-    boolean hasSlowWrite =
-        Stream.of(writes.sampleMs(), raft.pendingSyncsMs())
-            .flatMap(waits -> waits.values().stream())
-            .anyMatch(ms -> ms >= SLOW_MS);
-    disks.forEach(disk -> disk.sample(hasSlowWrite));
-    DiskWatch worst = Collections.max(disks, Comparator.comparingLong(DiskWatch::stalledSamples));
+    context.atTickAfter(SAMPLE_MS, this::sample);
+    boolean hasSlowWrite = isSlow(writes.sampleMs()) || isSlow(raft.pendingSyncsMs());
+    DiskWatch worst = disks.get(0);
+    for (DiskWatch disk : disks) {
+      disk.sample(hasSlowWrite);
+      worst = disk.stalledSamples() > worst.stalledSamples() ? disk : worst;
+    }
     isStalled = worst.stalledSamples() > 0;
     long nowMs = context.time().hiResClockMs();
     if (worst.stalledSamples() * SAMPLE_MS >= timeoutMs) {
@@ -168,6 +166,10 @@ final class DiskHandOver {
         && feed.current().offset() >= returnOffset.getAsLong()) {
       stage = Stage.SERVING;
     }
+  }
+
+  private static boolean isSlow(Map<Path, Long> waitsMs) {
+    return !waitsMs.isEmpty() && Collections.max(waitsMs.values()) >= SLOW_MS;
   }
 
   @GuardedBy("this")

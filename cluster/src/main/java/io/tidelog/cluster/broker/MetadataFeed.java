@@ -76,7 +76,7 @@ final class MetadataFeed implements MetadataPublisher {
     waiters.forEach(this::check);
   }
 
-  /** An idle controller writes a record without content twice a second. */
+  /** An idle controller regularly writes a record without content. */
   private static boolean isEmpty(MetadataDelta delta) {
     return delta.topicsDelta() == null
         && delta.clusterDelta() == null

@@ -36,7 +36,9 @@ import org.slf4j.LoggerFactory;
  */
 final class BrokerSessions implements Closeable {
   private static final Logger LOG = LoggerFactory.getLogger(BrokerSessions.class);
-  private static final long CHECK_INTERVAL_MS = 100;
+
+  /** The controller's thread learns of an election at about the same time as the loader's. */
+  private static final long CLAIM_MS = 50;
 
   /** Long enough for the kernel to repeat a lost SYN, and too short for it to give up. */
   private static final int CONNECT_TIMEOUT_MS = 2000;
@@ -90,14 +92,23 @@ final class BrokerSessions implements Closeable {
             context.settings().number("broker.session.timeout.ms"),
             broker -> CompletableFuture.supplyAsync(() -> ports.probe(broker), probes),
             this::fence);
-    context.after(CHECK_INTERVAL_MS, this::check);
+    image.onElection(() -> context.after(CLAIM_MS, this::check));
+    context.atTickAfter(NodeContext.TICK_MS, this::tick);
   }
 
-  private void check() {
+  /** What must not wait for the next tick gets a check of its own. */
+  private void tick() {
     if (!probes.isShutdown()) {
-      detector.check(image.current().cluster().brokers(), controller.curClaimEpoch());
-      context.after(CHECK_INTERVAL_MS, this::check);
+      long waitMs = check();
+      if (waitMs < NodeContext.TICK_MS) {
+        context.after(waitMs, this::check);
+      }
+      context.atTickAfter(NodeContext.TICK_MS, this::tick);
     }
+  }
+
+  private long check() {
+    return detector.check(image.current().cluster().brokers(), controller.curClaimEpoch());
   }
 
   CompletableFuture<BrokerRegistrationReply> register(
@@ -107,6 +118,7 @@ final class BrokerSessions implements Closeable {
         && !old.incarnationId().equals(request.incarnationId())
         && !Collections.disjoint(old.directories(), request.logDirs())) {
       detector.restarted(old.id(), old.epoch());
+      context.after(0, this::check);
     }
     return controller.registerBroker(origin, request);
   }

@@ -24,6 +24,7 @@ import org.apache.kafka.image.loader.LoaderManifest;
 import org.apache.kafka.image.loader.LoaderManifestType;
 import org.apache.kafka.image.publisher.MetadataPublisher;
 import org.apache.kafka.metadata.authorizer.AclMutator;
+import org.apache.kafka.raft.LeaderAndEpoch;
 import org.apache.kafka.server.authorizer.AclCreateResult;
 import org.apache.kafka.server.authorizer.AclDeleteResult;
 import org.apache.kafka.server.common.KRaftVersion;
@@ -49,6 +50,7 @@ final class ControllerImage implements MetadataPublisher, BrokerFacts, Closeable
   private AclMutator aclMutator;
   private volatile long publishedOffset = -1;
   private volatile boolean isClosed;
+  private volatile Runnable onElection = () -> {};
 
   ControllerImage(NodeContext context, RaftNode raft) {
     this.context = context;
@@ -86,6 +88,16 @@ final class ControllerImage implements MetadataPublisher, BrokerFacts, Closeable
   @Override
   public String name() {
     return "ControllerImage";
+  }
+
+  /** Runs the action whenever the quorum's leader or epoch changes. It must not block. */
+  void onElection(Runnable action) {
+    onElection = action;
+  }
+
+  @Override
+  public void onControllerChange(LeaderAndEpoch leader) {
+    onElection.run();
   }
 
   @Override

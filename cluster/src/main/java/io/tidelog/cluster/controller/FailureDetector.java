@@ -102,12 +102,14 @@ final class FailureDetector {
    * Starts the probes that are due. A standby only finds out which ports it can reach.
    *
    * @param epoch in which this controller is active; -1 on a standby
+   * @return the time until a probe of a broker that is or may become suspect is due
    */
-  synchronized void check(Map<Integer, BrokerRegistration> registered, int epoch) {
+  synchronized long check(Map<Integer, BrokerRegistration> registered, int epoch) {
     brokers.keySet().retainAll(registered.keySet());
     long nowMs = clockMs.getAsLong();
     boolean isNewEpoch = epoch != controllerEpoch;
     controllerEpoch = epoch;
+    long waitMs = Long.MAX_VALUE;
     for (BrokerRegistration registration : registered.values()) {
       Watched broker = brokers.get(registration.id());
       if (broker == null || broker.registration.epoch() != registration.epoch()) {
@@ -123,7 +125,12 @@ final class FailureDetector {
       if (isDue && !broker.isProbing && nowMs >= broker.nextProbeMs) {
         startProbe(broker);
       }
+      if (broker.heardMs != NEVER) {
+        long dueMs = Math.max(broker.heardMs + broker.overdueMs + 1, broker.nextProbeMs);
+        waitMs = dueMs > nowMs ? Math.min(waitMs, dueMs - nowMs) : waitMs;
+      }
     }
+    return waitMs;
   }
 
   /** A new active controller has heard from no broker, and probes them all at once. */

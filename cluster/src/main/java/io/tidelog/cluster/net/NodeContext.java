@@ -32,6 +32,9 @@ public record NodeContext(
     ScheduledExecutorService timer) {
   private static final Logger LOG = LoggerFactory.getLogger(NodeContext.class);
 
+  /** The time between the samples of all watchers of a node. */
+  public static final long TICK_MS = 250;
+
   public ServerSettings settings() {
     return host.settings();
   }
@@ -74,6 +77,26 @@ public record NodeContext(
 
   /** Runs a task on the timer. An exception in it stops the node. */
   public ScheduledFuture<?> after(long delayMs, Runnable task) {
+    return afterNanos(TimeUnit.MILLISECONDS.toNanos(delayMs), task);
+  }
+
+  /**
+   * Like {@link #after}, at the tick that is nearest to the end of the delay. All tasks of a tick
+   * share one wake-up of the thread.
+   *
+   * @param delayMs a shorter one than {@link #TICK_MS} is kept exactly
+   */
+  public ScheduledFuture<?> atTickAfter(long delayMs, Runnable task) {
+    long delayNanos = TimeUnit.MILLISECONDS.toNanos(delayMs);
+    if (delayMs >= TICK_MS) {
+      long tickNanos = TimeUnit.MILLISECONDS.toNanos(TICK_MS);
+      long halfLaterNanos = time.nanoseconds() + delayNanos + tickNanos / 2;
+      delayNanos += tickNanos / 2 - Math.floorMod(halfLaterNanos, tickNanos);
+    }
+    return afterNanos(delayNanos, task);
+  }
+
+  private ScheduledFuture<?> afterNanos(long delayNanos, Runnable task) {
     return timer.schedule(
         () -> {
           try {
@@ -82,7 +105,7 @@ public record NodeContext(
             fatal().handleFault("A timer task failed", e);
           }
         },
-        delayMs,
-        TimeUnit.MILLISECONDS);
+        delayNanos,
+        TimeUnit.NANOSECONDS);
   }
 }

@@ -30,6 +30,14 @@ public interface MetadataSource {
     return false;
   }
 
+  /**
+   * Whether this node leads the quorum, or a leader has served it within this time. That does not
+   * depend on how long the controller takes for its requests.
+   */
+  default boolean heardFromQuorumWithin(long ms) {
+    return false;
+  }
+
   /** How long this copy has been waiting for its disk, by directory. */
   default Map<Path, Long> pendingSyncsMs() {
     return Map.of();

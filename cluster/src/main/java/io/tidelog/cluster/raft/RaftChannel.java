@@ -186,7 +186,8 @@ final class RaftChannel implements NetworkChannel {
     }
   }
 
-  private long sinceFetchMs() {
+  /** The time since a leader last served a fetch, or since startup. */
+  long sinceFetchMs() {
     return context.time().hiResClockMs() - fetchedMs;
   }
 

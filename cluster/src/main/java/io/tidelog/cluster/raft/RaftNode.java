@@ -76,6 +76,7 @@ public final class RaftNode implements MetadataSource, Closeable {
   private final VoteGuard votes;
   private final QuorumConfig quorumConfig;
   private final ListenerName listener;
+  private final KafkaRaftLog log;
   private final RaftChannel channel;
   private final KafkaRaftClient<ApiMessageAndVersion> client;
   private final MetadataLoader loader;
@@ -106,9 +107,9 @@ public final class RaftNode implements MetadataSource, Closeable {
     this.listener = new ListenerName(context.cluster().toControllers().listener());
     try {
       quorumConfig = new QuorumConfig(config(QuorumConfig.CONFIG_DEF));
-      KafkaRaftLog log = openLog();
+      log = openLog();
       channel = new RaftChannel(context, quorumConfig.requestTimeoutMs(), votes, log);
-      client = openClient(log, context.identity().directoryIds().get(directory));
+      client = openClient(context.identity().directoryIds().get(directory));
       loader = openLoader();
     } catch (IOException | RuntimeException e) {
       Utils.closeQuietly(parts, "the metadata log");
@@ -131,8 +132,14 @@ public final class RaftNode implements MetadataSource, Closeable {
         staleness.sample(
             context.time().hiResClockMs(), isBlocked, committedEnd, loader.lastAppliedOffset() + 1);
     if (!isStopped) {
-      context.after(Staleness.LATE_MS / 4, this::watchThread);
+      context.atTickAfter(NodeContext.TICK_MS, this::watchThread);
     }
+  }
+
+  /** A leader resigns soon after it has lost its majority, unless its thread is blocked. */
+  @Override
+  public boolean heardFromQuorumWithin(long ms) {
+    return leaderAndEpoch().isLeader(context.nodeId()) ? !isBlocked : channel.sinceFetchMs() <= ms;
   }
 
   @Override
@@ -162,18 +169,18 @@ public final class RaftNode implements MetadataSource, Closeable {
     KafkaScheduler scheduler = new KafkaScheduler(1, true, context.threadPrefix() + "raft-log-");
     scheduler.startup();
     closeLater(scheduler::shutdown);
-    KafkaRaftLog log =
+    KafkaRaftLog opened =
         UnmappedRaftLog.open(
             logDirectory.toFile(),
             context.time(),
             scheduler,
             new MetadataLogConfig(config(MetadataLogConfig.CONFIG_DEF)),
             context.nodeId());
-    closeLater(log);
-    return log;
+    closeLater(opened);
+    return opened;
   }
 
-  private KafkaRaftClient<ApiMessageAndVersion> openClient(KafkaRaftLog log, Uuid directoryId) {
+  private KafkaRaftClient<ApiMessageAndVersion> openClient(Uuid directoryId) {
     ClusterSettings cluster = context.cluster();
     closeLater(channel);
     KafkaRaftClient<ApiMessageAndVersion> opened =
@@ -217,10 +224,12 @@ public final class RaftNode implements MetadataSource, Closeable {
 
   private <T> CompletableFuture<T> failAfter(long timeoutMs) {
     CompletableFuture<T> future = new CompletableFuture<>();
+    Runnable expire = () -> future.completeExceptionally(new TimeoutException("The wait is over."));
+    // Idle fetches end at the last tick before their timeout, and so all at once.
     Future<?> task =
-        context.after(
-            timeoutMs,
-            () -> future.completeExceptionally(new TimeoutException("The wait is over.")));
+        timeoutMs >= 2 * NodeContext.TICK_MS
+            ? context.atTickAfter(timeoutMs - NodeContext.TICK_MS / 2, expire)
+            : context.after(timeoutMs, expire);
     future.whenComplete((value, failure) -> task.cancel(false));
     return future;
   }
@@ -287,11 +296,17 @@ public final class RaftNode implements MetadataSource, Closeable {
   }
 
   private void run() {
-    try {
+    // Whoever sets the interval of the controller's empty records also chooses that of the syncs.
+    boolean syncsWhenIdle =
+        !context.settings().explicit().containsKey("metadata.max.idle.interval.ms");
+    try (IdleSync idle = new IdleSync(logDirectory.getParent(), context.time().hiResClockMs())) {
       while (!isStopped && client.isRunning()) {
         client.poll();
         votes.persist(client.leaderAndEpoch().isLeader(context.nodeId()));
         committedEnd = client.highWatermark().orElse(0); // It can throw on another thread.
+        if (syncsWhenIdle) {
+          idle.syncIfDue(context.time().hiResClockMs(), log.endOffset().offset());
+        }
         stall.pollEnded();
       }
     } catch (IOException | RuntimeException | Error e) {

@@ -6,7 +6,7 @@ package io.tidelog.cluster.raft;
  * not apply what is committed. A node without a quorum is not stale. For one thread at a time.
  */
 final class Staleness {
-  /** An idle controller commits twice in this time. */
+  /** Half of the time after which the other voters replace a blocked leader. */
   static final long LATE_MS = 1000;
 
   /** A node that fetches nothing new for so long has no active controller, or an idle one. */

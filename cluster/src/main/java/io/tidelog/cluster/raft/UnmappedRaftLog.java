@@ -21,6 +21,7 @@ import org.apache.kafka.storage.internals.log.LogConfig;
 import org.apache.kafka.storage.internals.log.LogSegment;
 import org.apache.kafka.storage.internals.log.LogSegments;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
+import org.apache.kafka.storage.log.metrics.BrokerTopicStats;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -48,6 +49,8 @@ final class UnmappedRaftLog extends KafkaRaftLog {
         config,
         nodeId);
     UnifiedLog log = field(recovered, "log");
+    // Nothing reads these meters, and each would wake a thread every five seconds.
+    UnmappedRaftLog.<BrokerTopicStats>field(log, "brokerTopicStats").close();
     LocalLog localLog = field(log, "localLog");
     this.segments = localLog.segments();
     this.time = time;

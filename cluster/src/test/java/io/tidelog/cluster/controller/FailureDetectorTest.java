@@ -46,6 +46,19 @@ class FailureDetectorTest {
     }
   }
 
+  @Test
+  void a_check_names_the_moment_at_which_a_heartbeat_becomes_overdue() {
+    beat(3, 500);
+    detector.heard(1, broker.epoch());
+    port = CompletableFuture.completedFuture(Port.REFUSED);
+    long heardMs = nowMs;
+
+    nowMs += detector.check(Map.of(1, broker), controllerEpoch);
+    detector.check(Map.of(1, broker), controllerEpoch);
+
+    assertThat(deaths).containsExactly(heardMs + 1001);
+  }
+
   private void beat(int times, long intervalMs) {
     for (int i = 0; i < times; i++) {
       pass(intervalMs);
