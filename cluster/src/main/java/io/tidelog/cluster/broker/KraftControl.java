@@ -219,8 +219,7 @@ public final class KraftControl implements ClusterControl {
         return;
       } catch (TimeoutException | ExecutionException notYet) {
         long waitedMs = context.time().hiResClockMs() - startMs;
-        if (waitedMs > MAX_HANDOVER_MS
-            || lifecycle.silenceMs() > HANDOVER_SILENCE_MS + lifecycle.intervalMs()) {
+        if (waitedMs > MAX_HANDOVER_MS || isQuorumGone()) {
           LOG.warn(
               "Broker {} stops without handing over its partitions: the controller did not confirm that in time",
               context.nodeId());
@@ -231,6 +230,12 @@ public final class KraftControl implements ClusterControl {
         return;
       }
     }
+  }
+
+  /** Heartbeats alone do not show that: the one that moves all partitions can take long. */
+  private boolean isQuorumGone() {
+    return lifecycle.silenceMs() > HANDOVER_SILENCE_MS + lifecycle.intervalMs()
+        && !raft.heardFromQuorumWithin(HANDOVER_SILENCE_MS);
   }
 
   private void drain(ReplicaManager local) {
