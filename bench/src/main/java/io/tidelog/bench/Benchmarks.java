@@ -75,6 +75,7 @@ public final class Benchmarks implements Callable<Integer> {
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setStopAtPositional(true)
         .addSubcommand(new AgedBench())
+        .addSubcommand(new ClusterBench())
         .addSubcommand(new SwitchBench())
         .addSubcommand(new ActivityBench())
         .addSubcommand(new CommandLine(new CloneBench()).setCaseInsensitiveEnumValuesAllowed(true));
@@ -169,11 +170,6 @@ public final class Benchmarks implements Callable<Integer> {
   @Command(description = "SASL_SSL, the cost of an authorizer, and the accuracy of a quota.")
   int security(@Parameters(paramLabel = "try|tls|warm") List<String> words) throws Exception {
     return SecurityBench.run(orNone(words));
-  }
-
-  @Command(description = "Three nodes. The parts are produce, copy, failover and partitions.")
-  int cluster(@Parameters(paramLabel = "try|warm|PART") List<String> words) throws Exception {
-    return ClusterBench.run(orNone(words));
   }
 
   @Command(description = "Clients, topics and brokers with the settings of public tuning guides.")

@@ -3,23 +3,28 @@ package io.tidelog.bench.cluster;
 import io.tidelog.bench.server.ThreeNodes;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.locks.LockSupport;
-import java.util.stream.Collectors;
+import java.util.concurrent.TimeUnit;
+import javax.net.SocketFactory;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListTopicsOptions;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /** Three nodes as an administrator sees them. Closing it kills them. */
 public final class Cluster implements AutoCloseable {
@@ -28,23 +33,57 @@ public final class Cluster implements AutoCloseable {
   private static final long POLL_MS = 100;
 
   private final ThreeNodes nodes;
+  private final Map<String, String> security;
+  private final SocketFactory sockets;
   private final Admin admin;
-  private int topics;
+  private int names;
 
   /** A topic with a replica on every node, and as many leaders on each. */
   public record Topic(String name, int partitions) {}
 
+  /** A cluster without TLS. */
   public Cluster(ThreeNodes nodes) {
+    this(nodes, Map.of(), SocketFactory.getDefault());
+  }
+
+  /**
+   * @param security the settings with which Kafka's clients connect
+   * @param sockets the same for raw connections
+   */
+  Cluster(ThreeNodes nodes, Map<String, String> security, SocketFactory sockets) {
     this.nodes = nodes;
-    int timeoutMs = (int) TIMEOUT.toMillis();
-    this.admin =
-        Admin.create(
-            Map.of(
-                "bootstrap.servers", nodes.bootstrap(),
-                "request.timeout.ms", timeoutMs,
-                "default.api.timeout.ms", timeoutMs,
-                "reconnect.backoff.max.ms", POLL_MS,
-                "retry.backoff.max.ms", POLL_MS));
+    this.security = security;
+    this.sockets = sockets;
+    Map<String, Object> settings = clientSettings();
+    settings.put("request.timeout.ms", (int) TIMEOUT.toMillis());
+    settings.put("default.api.timeout.ms", (int) TIMEOUT.toMillis());
+    settings.put("reconnect.backoff.max.ms", POLL_MS);
+    settings.put("retry.backoff.max.ms", POLL_MS);
+    this.admin = Admin.create(settings);
+  }
+
+  /** A new map with the settings that every client needs. */
+  Map<String, Object> clientSettings() {
+    Map<String, Object> settings = new HashMap<>(security);
+    settings.put("bootstrap.servers", nodes.bootstrap());
+    settings.put("enable.metrics.push", false);
+    return settings;
+  }
+
+  /** A producer with these settings beside its defaults, which include acks=all. */
+  KafkaProducer<byte[], byte[]> producer(Map<String, Object> settings) {
+    Map<String, Object> all = clientSettings();
+    all.putAll(settings);
+    return new KafkaProducer<>(all, new ByteArraySerializer(), new ByteArraySerializer());
+  }
+
+  SocketFactory sockets() {
+    return sockets;
+  }
+
+  /** A name for a topic or a group that no other call returns. */
+  String newName() {
+    return "load-" + names++;
   }
 
   ThreeNodes nodes() {
@@ -61,7 +100,7 @@ public final class Cluster implements AutoCloseable {
 
   /** Returns when every partition is served. */
   Topic createTopic(int partitions) throws Exception {
-    Topic topic = new Topic("load-" + topics++, partitions);
+    Topic topic = new Topic(newName(), partitions);
     create(topic, Map.of("file.delete.delay.ms", "100"));
     return topic;
   }
@@ -75,9 +114,24 @@ public final class Cluster implements AutoCloseable {
     await("the new topic is served", () -> isInSync(topic) && records(topic) == 0);
   }
 
+  /** Creates topics in one request, and returns when their partitions have leaders. */
+  void createAll(List<Topic> topics) throws Exception {
+    admin
+        .createTopics(
+            topics.stream()
+                .map(topic -> new NewTopic(topic.name(), topic.partitions(), (short) REPLICAS))
+                .toList())
+        .all()
+        .get();
+    List<String> created = topics.stream().map(Topic::name).toList();
+    await(
+        "the new topics are known",
+        () -> describe(created).values().stream().allMatch(Cluster::isInSync));
+  }
+
   /** A topic of one partition that only node 1 has. */
   Topic createUnreplicatedTopic() throws Exception {
-    Topic topic = new Topic("load-" + topics++, 1);
+    Topic topic = new Topic(newName(), 1);
     NewTopic wanted =
         new NewTopic(topic.name(), Map.of(0, List.of(1)))
             .configs(Map.of("file.delete.delay.ms", "100"));
@@ -133,36 +187,87 @@ public final class Cluster implements AutoCloseable {
     await("all replicas are in sync", () -> isInSync(topic));
   }
 
+  void awaitAllInSync() throws Exception {
+    await("all replicas are in sync", this::areAllInSync);
+  }
+
+  boolean areAllInSync() throws Exception {
+    return describe(allTopics()).values().stream().allMatch(Cluster::isInSync);
+  }
+
   private boolean isInSync(Topic topic) throws Exception {
     return describe(topic).stream().allMatch(partition -> partition.isr().size() == REPLICAS);
   }
 
+  private static boolean isInSync(TopicPartitionInfo partition) {
+    return partition.leader() != null && partition.isr().size() == partition.replicas().size();
+  }
+
+  /** Returns when other nodes lead all partitions of a node that was killed. */
+  void awaitLeadersOtherThan(int killed) throws Exception {
+    poll(
+        "all partitions have new leaders",
+        () ->
+            describe(allTopics()).values().stream()
+                .map(TopicPartitionInfo::leader)
+                .allMatch(leader -> leader != null && !leader.isEmpty() && leader.id() != killed));
+  }
+
   /** Gives a node that has restarted its partitions back. */
   public void electPreferredLeaders(Topic topic) throws Exception {
+    electPreferredLeaders(List.of(topic.name()));
+  }
+
+  private void electPreferredLeaders(Collection<String> topics) throws Exception {
     await(
         "the preferred replicas lead",
         () -> {
-          Set<TopicPartition> moved =
-              describe(topic).stream()
-                  .filter(partition -> !partition.replicas().get(0).equals(partition.leader()))
-                  .map(partition -> new TopicPartition(topic.name(), partition.partition()))
-                  .collect(Collectors.toSet());
+          Map<TopicPartition, TopicPartitionInfo> moved = describe(topics);
+          moved.values().removeIf(each -> each.replicas().get(0).equals(each.leader()));
           if (!moved.isEmpty()) {
-            admin.electLeaders(ElectionType.PREFERRED, moved).partitions().get();
+            admin.electLeaders(ElectionType.PREFERRED, moved.keySet()).partitions().get();
           }
           return moved.isEmpty();
         });
   }
 
-  private List<TopicPartitionInfo> describe(Topic topic) throws Exception {
-    String name = topic.name();
-    return admin.describeTopics(List.of(name)).allTopicNames().get().get(name).partitions();
+  void electAllPreferredLeaders() throws Exception {
+    electPreferredLeaders(allTopics());
+  }
+
+  private Set<String> allTopics() throws Exception {
+    return admin.listTopics(new ListTopicsOptions().listInternal(true)).names().get();
+  }
+
+  List<TopicPartitionInfo> describe(Topic topic) throws Exception {
+    return List.copyOf(describe(List.of(topic.name())).values());
+  }
+
+  private Map<TopicPartition, TopicPartitionInfo> describe(Collection<String> topics)
+      throws Exception {
+    Map<TopicPartition, TopicPartitionInfo> partitions = new LinkedHashMap<>();
+    for (var topic : admin.describeTopics(topics).allTopicNames().get().values()) {
+      for (TopicPartitionInfo partition : topic.partitions()) {
+        partitions.put(new TopicPartition(topic.name(), partition.partition()), partition);
+      }
+    }
+    return partitions;
   }
 
   private void await(String what, Callable<Boolean> condition) throws Exception {
+    poll(
+        what,
+        () -> {
+          nodes.requireAlive();
+          return condition.call();
+        });
+  }
+
+  /** Describing thousands of partitions is work for a node, so slow checks are rarer. */
+  private static void poll(String what, Callable<Boolean> condition) throws Exception {
     long deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (System.nanoTime() < deadline) {
-      nodes.requireAlive();
+      long begunNs = System.nanoTime();
       try {
         if (condition.call()) {
           return;
@@ -172,7 +277,8 @@ public final class Cluster implements AutoCloseable {
           throw e;
         }
       }
-      LockSupport.parkNanos(Duration.ofMillis(POLL_MS).toNanos());
+      long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunNs);
+      Thread.sleep(Math.max(POLL_MS, Math.min(tookMs, 5 * POLL_MS)));
     }
     throw new IOException("timed out after " + TIMEOUT + ", waiting until " + what);
   }

@@ -1,116 +1,109 @@
 package io.tidelog.bench.cluster;
 
-import io.tidelog.bench.cluster.ReplicatedProduce.Saturated;
-import io.tidelog.bench.cluster.ReplicatedProduce.Steady;
-import io.tidelog.bench.result.Comparison;
-import io.tidelog.bench.result.Figure;
-import io.tidelog.bench.result.Report;
-import io.tidelog.bench.result.Sample;
+import io.tidelog.bench.cluster.Contenders.Broker;
+import io.tidelog.bench.result.ResultFile;
+import io.tidelog.bench.result.Surroundings;
 import io.tidelog.bench.run.Checkout;
-import io.tidelog.bench.run.Pairs;
-import io.tidelog.bench.run.Plan;
 import io.tidelog.bench.run.Scratch;
-import io.tidelog.bench.run.Subject;
-import io.tidelog.bench.server.ConfiguredTidelog;
-import io.tidelog.bench.server.KafkaServer;
-import io.tidelog.bench.server.ThreeNodes;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
 
-/** Measures three nodes of Tidelog beside three of Kafka, all on this machine. */
-public final class ClusterBench {
-  private static final List<String> PARTS = List.of("produce", "copy", "failover", "partitions");
-  private static final Figure JOINED = Figure.of("all nodes joined", "ms");
+/** Measures three nodes of Tidelog beside three of Kafka, one cluster at a time. */
+@Command(
+    name = "cluster",
+    sortOptions = false,
+    description = "Three nodes with three replicas: CPU, latency, memory and the highest rate.",
+    footer = {
+      "",
+      "The loads run in the given order on each cluster. The first seven are the default.",
+      "  steady          9,000 records/s of 1 KiB, 100 partitions, 4 consumers",
+      "  keyed           4,500 records/s with random keys, in many small batches",
+      "  single          150 records/s, one in each request",
+      "  groups-N        N groups (500) send heartbeats and commit 10 partitions",
+      "  transactions    12 producers commit one record each, as fast as they can",
+      "  idle            no clients",
+      "  highest         steady, as fast as the consumers get the records",
+      "  transactions-N  N transactions a second",
+      "  bulk            36,000 records/s in large batches",
+      "  fanout-N        N groups read 3,000 records/s",
+      "  waiters-N       N connections whose fetches wait 500 ms on an empty topic",
+      "  grow-N          adds idle partitions until there are N",
+      "  partitions-N    grow-N, then single, then idle",
+      "  copy            a reassignment copies 4 GiB",
+      "  rolling         restarts the nodes one by one",
+      "  failover        kills a node; failover-controller kills the active controller",
+      "Put highest, copy, rolling and failover last: they leave dirty pages or cold",
+      "nodes. The exit code is 1 if a sample is invalid."
+    })
+public final class ClusterBench implements Callable<Integer> {
+  private static final List<String> DEFAULT_LOADS =
+      List.of("steady", "keyed", "single", "groups-500", "transactions", "idle", "highest");
 
-  /**
-   * How much is done.
-   *
-   * @param warmUp of each cluster, before the first load
-   * @param burstBytes in a sample of the saturated load
-   * @param kills of Tidelog's nodes, for each kind of node. Kafka's are slow, so it gets one.
-   */
-  private record Sizes(Plan plan, Duration warmUp, long burstBytes, int kills, int partitions) {
-    static final Sizes FULL = new Sizes(Plan.FULL, Duration.ofSeconds(50), 96 << 20, 3, 3000);
+  @Parameters(paramLabel = "try|LOAD")
+  List<String> words = new ArrayList<>();
 
-    /** On two processors, three JVMs still compile for minutes after the ordinary warm-up. */
-    static final Sizes WARM = new Sizes(Plan.FULL, Duration.ofMinutes(4), 96 << 20, 3, 3000);
+  @Mixin ClusterOptions options = new ClusterOptions();
 
-    static final Sizes TRY = new Sizes(Plan.TRY, Plan.TRY.warmUp(), 8 << 20, 1, 100);
-  }
-
-  private final Sizes sizes;
-  private final Report report;
-
-  private ClusterBench(Sizes sizes, Report report) {
-    this.sizes = sizes;
-    this.report = report;
-  }
-
-  /** Measures, and returns the exit code. */
-  public static int run(List<String> arguments) throws Exception {
-    List<String> parts = new ArrayList<>(arguments);
-    boolean isTrial = parts.remove("try");
-    boolean isWarm = !isTrial && parts.remove("warm");
-    if (!PARTS.containsAll(parts)) {
-      System.err.println(
-          "unknown arguments " + parts + "; expected try or warm, and any of " + PARTS);
+  @Override
+  public Integer call() throws Exception {
+    List<String> names = new ArrayList<>(words);
+    boolean isTrial = names.remove("try");
+    if (isTrial) {
+      options.shortenForTrial();
+    }
+    List<ClusterLoad> loads = new ArrayList<>();
+    for (String name : names.isEmpty() ? DEFAULT_LOADS : names) {
+      Optional<ClusterLoad> load = ClusterLoad.parse(name).filter(each -> !loads.contains(each));
+      if (load.isEmpty()) {
+        System.err.println(
+            "the load " + name + " is unknown or repeated; ./dev bench cluster --help lists them");
+        return 2;
+      }
+      loads.add(load.get());
+    }
+    if (!options.areInRange()) {
+      System.err.println("counts, windows and --speed must be positive, and no time negative");
       return 2;
     }
-    Sizes sizes = isTrial ? Sizes.TRY : isWarm ? Sizes.WARM : Sizes.FULL;
-    Path java = Checkout.JAVA;
-    Report report =
-        Report.begin(
-            java,
-            "cluster, %d pairs after %d s of warm-up; %d kills and 1 for each failover row"
-                .formatted(sizes.plan.pairs(), sizes.warmUp.toSeconds(), sizes.kills));
-    try (Scratch scratch = new Scratch()) {
-      new ClusterBench(sizes, report)
-          .run(parts.isEmpty() ? PARTS : parts, Checkout.LAUNCHER, java, scratch);
-    } catch (Exception e) {
-      report.failed("the run", e);
-    }
-    if (!isTrial && !report.isEmpty()) {
-      report.write(Checkout.RESULTS, "cluster");
-    }
-    return report.isWhole() ? 0 : 1;
+    Map<String, String> facts = Surroundings.look(Checkout.JAVA);
+    facts.put("plan", options.describe());
+    Path directory = isTrial ? Path.of("bench/target/trials") : Checkout.RESULTS;
+    ClusterResults results =
+        new ClusterResults(
+            ResultFile.stem(directory, "cluster" + options.suffix()), options.suffix(), facts);
+    runPairs(loads, results);
+    results.finish();
+    return results.areAllValid() ? 0 : 1;
   }
 
-  /** The same processes serve all parts, except for the nodes that a part kills. */
-  private void run(List<String> parts, Path launcher, Path java, Scratch scratch) throws Exception {
-    String classPath = System.getProperty("java.class.path");
-    createClassArchive(launcher);
-    try (Cluster tidelog =
-        new Cluster(
-            ThreeNodes.start(
-                node -> new ConfiguredTidelog(launcher, node), scratch.folder("tidelog")))) {
-      Sample ourStart = started(tidelog);
-      Sample theirPartitions = null;
-      try (Cluster kafka =
-          new Cluster(
-              ThreeNodes.start(
-                  node -> new KafkaServer(java, classPath, node), scratch.folder("kafka")))) {
-        add("start", List.of(JOINED, ReplicatedProduce.MEMORY), ourStart, started(kafka));
-        if (parts.contains("produce")) {
-          produce(tidelog, kafka);
+  private void runPairs(List<ClusterLoad> loads, ClusterResults results) throws Exception {
+    // The clients' JVM is cold only for the first cluster. That must not favor Tidelog.
+    List<Broker> order = new ArrayList<>(List.of(Broker.TIDELOG));
+    if (!options.isOnlyTidelog) {
+      order.add(Broker.KAFKA);
+    }
+    try (Scratch keys = new Scratch()) {
+      Contenders contenders = new Contenders(options, keys.folder("keys"));
+      for (int pair = 1; pair <= options.pairs; pair++) {
+        for (Broker broker : order) {
+          results.say("starting " + broker.label() + " " + pair);
+          try (Scratch scratch = new Scratch();
+              Cluster cluster = contenders.start(broker, scratch.folder("nodes"))) {
+            new ClusterRun(cluster, broker, pair, options, results).run(loads, scratch);
+          } catch (Exception e) {
+            results.failed(broker, pair, "the remaining loads", e);
+          }
         }
-        if (parts.contains("copy")) {
-          copy(tidelog, kafka);
-        }
-        if (parts.contains("failover")) {
-          failover("failover-broker", false, tidelog, kafka);
-          failover("failover-controller", true, tidelog, kafka);
-        }
-        if (parts.contains("partitions")) {
-          theirPartitions = partitions(kafka);
-        }
-      }
-      // With so many partitions an idle Kafka would take CPU time from Tidelog.
-      if (theirPartitions != null) {
-        String name = "partitions-" + sizes.partitions;
-        add(name, ManyPartitions.FIGURES, partitions(tidelog), theirPartitions);
+        Collections.reverse(order);
       }
     }
   }
@@ -122,68 +115,5 @@ public final class ClusterBench {
         .redirectError(ProcessBuilder.Redirect.INHERIT)
         .start()
         .waitFor();
-  }
-
-  private static Sample started(Cluster cluster) throws Exception {
-    cluster.awaitNodes();
-    return new Sample()
-        .with(JOINED, (System.nanoTime() - cluster.nodes().node(1).startedNs()) / 1e6)
-        .with(ReplicatedProduce.MEMORY, cluster.nodes().residentMiB());
-  }
-
-  private void produce(Cluster tidelog, Cluster kafka) throws Exception {
-    Plan plan = sizes.plan;
-    pairs(
-        "replicated-1k",
-        Steady.FIGURES,
-        new Steady(tidelog, plan, 1 << 10, sizes.warmUp),
-        new Steady(kafka, plan, 1 << 10, sizes.warmUp));
-    pairs(
-        "replicated-16k",
-        Steady.FIGURES,
-        new Steady(tidelog, plan, 16 << 10, plan.span()),
-        new Steady(kafka, plan, 16 << 10, plan.span()));
-    pairs(
-        "replicated-full",
-        Saturated.FIGURES,
-        new Saturated(tidelog, plan, sizes.burstBytes),
-        new Saturated(kafka, plan, sizes.burstBytes));
-  }
-
-  private void copy(Cluster tidelog, Cluster kafka) throws Exception {
-    long bytes = 2 * sizes.plan.sizes().mostBytes();
-    try (Scratch scratch = new Scratch();
-        Subject ours = new ReplicaCopy(tidelog, bytes);
-        Subject theirs = new ReplicaCopy(kafka, bytes);
-        Subject floor = new BareCopy(scratch.folder("floor"), bytes)) {
-      new Pairs(sizes.plan.withMaxPairs(3))
-          .run("replica-copy", ReplicaCopy.FIGURES, ours, theirs, floor)
-          .forEach(report::add);
-    }
-  }
-
-  private void pairs(String name, List<Figure> figures, Subject ours, Subject theirs)
-      throws Exception {
-    try (ours;
-        theirs) {
-      new Pairs(sizes.plan).run(name, figures, ours, theirs).forEach(report::add);
-    }
-  }
-
-  private void failover(String name, boolean ofController, Cluster tidelog, Cluster kafka)
-      throws Exception {
-    Sample ours = Failover.run(tidelog, ofController, sizes.kills);
-    add(name, Failover.FIGURES, ours, Failover.run(kafka, ofController, 1));
-  }
-
-  private Sample partitions(Cluster cluster) throws Exception {
-    return ManyPartitions.run(cluster, sizes.partitions, sizes.plan.span());
-  }
-
-  private void add(String name, List<Figure> figures, Sample ours, Sample theirs) {
-    for (Figure figure : figures) {
-      report.add(
-          new Comparison(name, figure, List.of(ours.value(figure)), List.of(theirs.value(figure))));
-    }
   }
 }

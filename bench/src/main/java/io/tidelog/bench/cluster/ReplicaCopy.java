@@ -15,13 +15,13 @@ final class ReplicaCopy implements Subject {
   static final Figure TIME = Figure.of("time", "s").atMost(0.5);
   private static final Figure CPU = Figure.of("all nodes' CPU", "s").atMost(1);
 
-  /** The time has two rows, and it is enough to meet one of them. */
-  static final List<Figure> FIGURES = List.of(TIME, TIME.besideFloor().atMost(1.25), CPU);
+  /** It is enough to meet this target or that of the time. */
+  private static final Figure FLOOR = Figure.of("time", "% of a bare copy").valueAtMost(125);
 
   private final Cluster cluster;
   private final Topic topic;
 
-  ReplicaCopy(Cluster cluster, long bytes) throws Exception {
+  private ReplicaCopy(Cluster cluster, long bytes) throws Exception {
     this.cluster = cluster;
     this.topic = cluster.createUnreplicatedTopic();
     try (Writer writer =
@@ -31,6 +31,17 @@ final class ReplicaCopy implements Subject {
             VALUE_BYTES,
             Map.of("batch.size", 128 << 10, "send.buffer.bytes", -1))) {
       writer.burst(bytes / VALUE_BYTES);
+    }
+  }
+
+  /** Copies twice, and measures the second time. */
+  static Sample besideBareCopy(Cluster cluster, Path directory, long bytes) throws Exception {
+    try (Subject replica = new ReplicaCopy(cluster, bytes);
+        Subject floor = new BareCopy(directory, bytes)) {
+      replica.sample();
+      floor.sample();
+      Sample sample = replica.sample();
+      return sample.with(FLOOR, 100 * sample.value(TIME) / floor.sample().value(TIME));
     }
   }
 

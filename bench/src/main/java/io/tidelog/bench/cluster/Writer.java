@@ -4,10 +4,8 @@ import io.tidelog.bench.cluster.Cluster.Topic;
 import io.tidelog.bench.wire.Payload;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Random;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
@@ -17,7 +15,6 @@ import org.HdrHistogram.SynchronizedHistogram;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.compress.Compression;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
  * Kafka's Java producer, which by default is idempotent and uses acks=all. It writes to the
@@ -38,9 +35,7 @@ public final class Writer implements AutoCloseable {
   public Writer(Cluster cluster, Topic topic, int valueBytes, Map<String, Object> settings) {
     this.topic = topic;
     this.value = new Payload(1, valueBytes, Compression.NONE).value(new Random(1));
-    Map<String, Object> all = new HashMap<>(settings);
-    all.put("bootstrap.servers", cluster.nodes().bootstrap());
-    this.producer = new KafkaProducer<>(all, new ByteArraySerializer(), new ByteArraySerializer());
+    this.producer = cluster.producer(settings);
   }
 
   /** The number of records so far. */
@@ -52,16 +47,6 @@ public final class Writer implements AutoCloseable {
   public void burst(long records) throws IOException {
     for (long i = 0; i < records; i++) {
       send(() -> {});
-    }
-    flush();
-  }
-
-  /** Keeps a number of records in flight, which makes many small requests. */
-  void inFlight(int records, Duration span) throws IOException, InterruptedException {
-    Semaphore free = new Semaphore(records);
-    for (long end = System.nanoTime() + span.toNanos(); System.nanoTime() < end; ) {
-      free.acquire();
-      send(free::release);
     }
     flush();
   }

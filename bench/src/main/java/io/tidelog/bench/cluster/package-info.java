@@ -1,11 +1,12 @@
 /**
- * Job: measures three nodes of Tidelog beside three of Kafka: replicated produce, failover, and
- * thousands of partitions.
+ * Job: measures three nodes of Tidelog beside three of Kafka, under the loads of a production
+ * cluster.
  *
- * <p>Start reading at: {@link io.tidelog.bench.cluster.ClusterBench}.
+ * <p>Start reading at: {@link io.tidelog.bench.cluster.ClusterBench}, then {@code ClusterRun} for
+ * the figures and {@code Shapes} for the loads.
  *
- * <p>Uses: run, wire, server, result, Kafka's clients.
+ * <p>Uses: run, wire, server, profile, result, Kafka's clients.
  *
- * <p>Threads: one, and those of the clients; the two clusters are loaded in turn.
+ * <p>Threads: one that measures, and one for each client; only one cluster runs at a time.
  */
 package io.tidelog.bench.cluster;

@@ -23,9 +23,18 @@ public final class CostTable {
 
   /** Stops a profiler, and adds a row for its samples. */
   public void collect(String name, Profiler profiler) throws Exception {
+    collect(name, List.of(profiler));
+  }
+
+  /** The same for the samples of several processes together. */
+  public void collect(String name, List<Profiler> profilers) throws Exception {
     Path file = Files.createDirectories(STACKS).resolve(name + ".collapsed");
-    profiler.stop(file);
-    List<String> stacks = Files.readAllLines(file);
+    List<String> stacks = new ArrayList<>();
+    for (Profiler profiler : profilers) {
+      profiler.stop(file);
+      stacks.addAll(Files.readAllLines(file));
+    }
+    Files.write(file, stacks);
     add(
         name,
         Stream.concat(Cost.shares(stacks).values().stream(), Stream.of(Cost.kernelShare(stacks)))

@@ -33,6 +33,11 @@ public final class Profiler {
     tell("start,event=cpu,interval=1ms");
   }
 
+  /** Begins anew, with the thread's name as the first frame of each stack. */
+  public void startByThread() throws Exception {
+    tell("start,event=cpu,interval=1ms,threads");
+  }
+
   /** Begins anew, and records every wait for a monitor or a {@code java.util.concurrent} lock. */
   public void startLocks() throws Exception {
     tell("start,lock=0");

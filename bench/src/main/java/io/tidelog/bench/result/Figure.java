@@ -17,7 +17,9 @@ public record Figure(String name, String unit, Against against, Goal goal) {
     /** Another checkout of Tidelog. */
     BASELINE,
     /** A bare loop that copies the bytes through a buffer. */
-    COPY
+    COPY,
+    /** The same cluster with fewer partitions. */
+    FEWER
   }
 
   /**
@@ -93,6 +95,11 @@ public record Figure(String name, String unit, Against against, Goal goal) {
   /** The same, beside a loop that copies. */
   public Figure besideCopy() {
     return new Figure(name, unit, Against.COPY, goal);
+  }
+
+  /** The same, beside the value with fewer partitions. */
+  public Figure besideFewer() {
+    return new Figure(name, unit, Against.FEWER, goal);
   }
 
   /** The same, compared with another checkout of Tidelog. */

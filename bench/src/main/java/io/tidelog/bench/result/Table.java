@@ -1,5 +1,6 @@
 package io.tidelog.bench.result;
 
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 
@@ -38,6 +39,26 @@ public final class Table {
         met(row));
   }
 
+  /** The head of a table of Tidelog's values alone. */
+  public static String headAlone() {
+    return "| load | figure | Tidelog | range | target | met |\n| --- | --- | ---: | --- | --- | --- |";
+  }
+
+  /** One row of that table. It shows a target only if that needs no ratio. */
+  public static String rowAlone(String load, Figure figure, List<Double> values) {
+    double median = Comparison.median(values);
+    double most = figure.goal().mostOwn();
+    String verdict = median <= most ? "yes" : "NO";
+    return "| %s | %s | %s | %s to %s | %s |"
+        .formatted(
+            load,
+            figure.key(),
+            number(median),
+            number(Collections.min(values)),
+            number(Collections.max(values)),
+            Double.isFinite(most) ? figure.target() + " | " + verdict : "|");
+  }
+
   private static String spread(Comparison row) {
     String all = ratio(row.leastRatio()) + " to " + ratio(row.mostRatio());
     List<Double> median = row.medianInterval();
@@ -53,7 +74,8 @@ public final class Table {
     return row.isMet() ? "yes" : "NO";
   }
 
-  private static String number(double value) {
+  /** A value as the tables show it. */
+  public static String number(double value) {
     return String.format(Locale.ROOT, Math.abs(value) >= 100 ? "%.0f" : "%.2f", value);
   }
 

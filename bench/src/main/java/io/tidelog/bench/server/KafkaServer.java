@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
 
 /**
  * Apache Kafka as its own scripts start it: one node that is broker and controller, with their heap
@@ -26,7 +27,7 @@ public final class KafkaServer implements Server {
   private final UnaryOperator<KafkaNode> configure;
 
   /** The files that Kafka's tool has written, by name: it takes seconds, so it is run once. */
-  private final Map<Path, byte[]> formatted = new HashMap<>();
+  private final Map<Path, byte[]> formatted;
 
   /**
    * @param java the Java to run it with
@@ -38,9 +39,23 @@ public final class KafkaServer implements Server {
 
   /** The same, with changed settings. */
   public KafkaServer(Path java, String classPath, UnaryOperator<KafkaNode> configure) {
+    this(java, classPath, configure, new HashMap<>());
+  }
+
+  private KafkaServer(
+      Path java,
+      String classPath,
+      UnaryOperator<KafkaNode> configure,
+      Map<Path, byte[]> formatted) {
+    this.formatted = formatted;
     this.java = java;
     this.classPath = classPath;
     this.configure = configure;
+  }
+
+  /** Another node of the same cluster. Kafka's tool formats only the first one's directory. */
+  public KafkaServer with(UnaryOperator<KafkaNode> other) {
+    return new KafkaServer(java, classPath, other, formatted);
   }
 
   @Override
@@ -58,7 +73,8 @@ public final class KafkaServer implements Server {
   @Override
   public void prepare(Path directory, int port) throws IOException, InterruptedException {
     KafkaNode node = KafkaNode.on(java, classPath, directory.resolve("data"), port, Ports.free());
-    Files.writeString(settings(directory), configure.apply(node).properties());
+    KafkaNode configured = configure.apply(node);
+    Files.writeString(settings(directory), configured.properties());
     if (formatted.isEmpty()) {
       format(node, directory);
     }
@@ -66,6 +82,13 @@ public final class KafkaServer implements Server {
       Path copy = directory.resolve(file.getKey());
       Files.createDirectories(copy.getParent());
       Files.write(copy, file.getValue());
+      if (copy.endsWith("meta.properties")) {
+        Files.writeString(
+            copy,
+            Files.readString(copy)
+                .replaceAll("node\\.id=.*", "node.id=" + configured.settings().get("node.id"))
+                .replaceAll("directory\\.id=.*", "directory.id=" + Uuid.randomUuid()));
+      }
     }
   }
 

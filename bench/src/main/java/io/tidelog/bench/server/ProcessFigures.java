@@ -14,10 +14,11 @@ import java.util.regex.Pattern;
  */
 public final class ProcessFigures {
   /** The kernel counts in hundredths of a second there, whatever it measures in. */
-  private static final double TICKS_PER_SECOND = 100;
+  static final double TICKS_PER_SECOND = 100;
 
-  private static final int UTIME = 11;
-  private static final int STIME = 12;
+  static final int UTIME = 11;
+  static final int STIME = 12;
+  private static final int CUTIME = 13;
 
   private static final Pattern HEAP_TOTAL = Pattern.compile("(?m)^Total +\\d+ +(\\d+)");
 
@@ -36,7 +37,7 @@ public final class ProcessFigures {
    * a short sample, so it serves only for the threads that have ended.
    */
   public double cpuSeconds() throws IOException {
-    double total = secondsByTicks();
+    double total = secondsByTicks(folder, UTIME);
     double live = 0;
     try (DirectoryStream<Path> threads = Files.newDirectoryStream(folder.resolve("task"))) {
       for (Path thread : threads) {
@@ -55,10 +56,19 @@ public final class ProcessFigures {
     }
   }
 
-  private double secondsByTicks() throws IOException {
-    String stat = Files.readString(folder.resolve("stat"));
-    String[] afterName = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
-    return (Long.parseLong(afterName[UTIME]) + Long.parseLong(afterName[STIME])) / TICKS_PER_SECOND;
+  /** The processor time of the processes that this one started and that have ended. */
+  public static double endedChildrenSeconds() throws IOException {
+    return secondsByTicks(Path.of("/proc/self"), CUTIME);
+  }
+
+  /** The sum of a field for user time and the next one, which is for system time. */
+  private static double secondsByTicks(Path process, int field) throws IOException {
+    String[] stat = statAfterName(Files.readString(process.resolve("stat")));
+    return (Long.parseLong(stat[field]) + Long.parseLong(stat[field + 1])) / TICKS_PER_SECOND;
+  }
+
+  static String[] statAfterName(String stat) {
+    return stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
   }
 
   /** Memory that is resident now, in MiB. */

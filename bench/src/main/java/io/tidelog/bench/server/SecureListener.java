@@ -17,7 +17,7 @@ public record SecureListener(Path keystore, int port) {
   /** The user that clients log in as. */
   public static final String USER = "bench";
 
-  private static final String PASSWORD = "benchmark";
+  private static final String PASSWORD = Keystore.PASSWORD;
   private static final String MODULE =
       "org.apache.kafka.common.security.plain.PlainLoginModule required ";
 
@@ -56,9 +56,7 @@ public record SecureListener(Path keystore, int port) {
     settings.put(
         "listener.security.protocol.map",
         "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_SSL:SASL_SSL");
-    settings.put("ssl.keystore.type", "PKCS12");
-    settings.put("ssl.keystore.location", keystore.toString());
-    settings.put("ssl.keystore.password", PASSWORD);
+    settings.putAll(new Keystore(keystore).keySettings());
     settings.put("sasl.enabled.mechanisms", "PLAIN");
     settings.put(
         "listener.name.sasl_ssl.plain.sasl.jaas.config",

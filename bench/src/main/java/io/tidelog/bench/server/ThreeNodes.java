@@ -97,6 +97,11 @@ public final class ThreeNodes implements AutoCloseable {
     nodes.set(id - 1, RunningServer.start(old.server(), directoryOf(id), old.port()));
   }
 
+  /** The ids of the nodes' latest processes. */
+  public List<Long> pids() {
+    return nodes.stream().map(RunningServer::pid).toList();
+  }
+
   /** The value of bootstrap.servers. */
   public String bootstrap() {
     return nodes.stream().map(node -> "127.0.0.1:" + node.port()).collect(Collectors.joining(","));

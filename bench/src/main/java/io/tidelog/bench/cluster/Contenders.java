@@ -1,0 +1,109 @@
+package io.tidelog.bench.cluster;
+
+import io.tidelog.bench.run.Checkout;
+import io.tidelog.bench.server.ChangedCommand;
+import io.tidelog.bench.server.ConfiguredTidelog;
+import io.tidelog.bench.server.KafkaServer;
+import io.tidelog.bench.server.Keystore;
+import io.tidelog.bench.server.SecureListener;
+import io.tidelog.bench.server.Server;
+import io.tidelog.bench.server.ThreeNodes;
+import io.tidelog.testkit.KafkaNode;
+import io.tidelog.testkit.Ports;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import javax.net.SocketFactory;
+
+/** Starts clusters of Tidelog and of Kafka with the same settings. */
+final class Contenders {
+  enum Broker {
+    TIDELOG,
+    KAFKA;
+
+    String label() {
+      return this == TIDELOG ? "Tidelog" : "Kafka";
+    }
+  }
+
+  private static final Map<String, String> SETTINGS =
+      Map.of(
+          "inter.broker.listener.name", "INTERNAL",
+          "min.insync.replicas", "2",
+          "offsets.topic.replication.factor", "3",
+          "transaction.state.log.replication.factor", "3",
+          "transaction.state.log.min.isr", "2",
+          "auto.create.topics.enable", "false",
+          // Long enough for the members of a new group to join in one rebalance.
+          "group.initial.rebalance.delay.ms", "300");
+
+  private final ClusterOptions options;
+  private final Optional<Keystore> keystore;
+  private final KafkaServer kafka =
+      new KafkaServer(Checkout.JAVA, System.getProperty("java.class.path"));
+
+  Contenders(ClusterOptions options, Path directory) throws IOException, InterruptedException {
+    this.options = options;
+    this.keystore =
+        options.usesTls
+            ? Optional.of(new Keystore(SecureListener.createKeystore(directory)))
+            : Optional.empty();
+    ClusterBench.createClassArchive(options.launcher());
+  }
+
+  /** Does not wait until the nodes serve. */
+  Cluster start(Broker broker, Path directory) throws Exception {
+    SocketFactory sockets =
+        keystore.isPresent() ? keystore.get().sockets() : SocketFactory.getDefault();
+    Map<String, String> clients = new HashMap<>(Map.of("security.protocol", protocol()));
+    keystore.ifPresent(store -> clients.putAll(store.trustSettings()));
+    List<Integer> internalPorts = List.of(Ports.free(), Ports.free(), Ports.free());
+    ThreeNodes nodes =
+        ThreeNodes.start(
+            member -> server(broker, node -> configure(member.apply(node), internalPorts)),
+            directory);
+    return new Cluster(nodes, clients, sockets);
+  }
+
+  private Server server(Broker broker, UnaryOperator<KafkaNode> configure) {
+    // The time of a compiler thread that has ended could not be told from the broker's own.
+    List<String> jvm = new ArrayList<>(List.of("-XX:-UseDynamicNumberOfCompilerThreads"));
+    options.processors.ifPresent(count -> jvm.add("-XX:ActiveProcessorCount=" + count));
+    jvm.addAll(options.jvmOptions);
+    return broker == Broker.TIDELOG
+        ? ChangedCommand.withVariable(
+            new ConfiguredTidelog(options.launcher(), configure),
+            "TIDELOG_JAVA_OPTS",
+            String.join(" ", jvm))
+        : new ChangedCommand(
+            kafka.with(configure),
+            (command, directory) ->
+                command.command().addAll(command.command().indexOf("-cp"), jvm));
+  }
+
+  /** Clients and replication have a listener each, as in production. */
+  private KafkaNode configure(KafkaNode node, List<Integer> internalPorts) {
+    int internalPort = internalPorts.get(Integer.parseInt(node.settings().get("node.id")) - 1);
+    String forClients = node.settings().get("advertised.listeners");
+    String served =
+        forClients.replace("PLAINTEXT", "CLIENT") + ",INTERNAL://127.0.0.1:" + internalPort;
+    Map<String, String> settings = new HashMap<>(SETTINGS);
+    settings.put("advertised.listeners", served);
+    settings.put("listeners", node.settings().get("listeners").replace(forClients, served));
+    settings.put(
+        "listener.security.protocol.map",
+        "CLIENT:%s,INTERNAL:%s,CONTROLLER:PLAINTEXT".formatted(protocol(), protocol()));
+    keystore.ifPresent(store -> settings.putAll(store.keySettings()));
+    keystore.ifPresent(store -> settings.putAll(store.trustSettings()));
+    return node.with(settings).with(options.settings);
+  }
+
+  private String protocol() {
+    return keystore.isPresent() ? "SSL" : "PLAINTEXT";
+  }
+}
