@@ -1,6 +1,7 @@
 package io.tidelog.cli.client;
 
 import io.tidelog.cluster.net.RequestSender;
+import io.tidelog.cluster.net.SharedSelector;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -37,7 +38,7 @@ public final class BrokerRequests implements AutoCloseable {
   private final Map<String, Node> connections = new HashMap<>();
 
   public BrokerRequests(BrokerOptions options, String clientId) {
-    NetworkClient client =
+    RequestSender.Client client =
         options.connect(
             Map.of(),
             settings ->
@@ -52,44 +53,44 @@ public final class BrokerRequests implements AutoCloseable {
         new RequestSender(clientId, () -> client, Time.SYSTEM, IllegalStateException::new);
   }
 
-  static NetworkClient client(
+  static RequestSender.Client client(
       AdminClientConfig config,
       String defaultId,
       int timeoutMs,
       int maxInFlight,
       int maxResponseBytes) {
     LogContext log = new LogContext();
-    Selector selector =
-        new Selector(
+    SharedSelector selector =
+        new SharedSelector(
             maxResponseBytes,
             Selector.NO_IDLE_TIMEOUT_MS,
             new Metrics(Time.SYSTEM),
             Time.SYSTEM,
             "tool",
-            Map.of(),
-            false,
             ClientUtils.createChannelBuilder(config, Time.SYSTEM, log),
             log);
     String id = config.getString(AdminClientConfig.CLIENT_ID_CONFIG);
-    return new NetworkClient(
-        selector,
-        new ManualMetadataUpdater(),
-        id.isEmpty() ? defaultId : id,
-        maxInFlight,
-        config.getLong(AdminClientConfig.RECONNECT_BACKOFF_MS_CONFIG),
-        config.getLong(AdminClientConfig.RECONNECT_BACKOFF_MAX_MS_CONFIG),
-        Selectable.USE_DEFAULT_BUFFER_SIZE,
-        Selectable.USE_DEFAULT_BUFFER_SIZE,
-        timeoutMs,
-        timeoutMs,
-        timeoutMs,
-        Time.SYSTEM,
-        true,
-        new ApiVersions(),
-        log,
-        MetadataRecoveryStrategy.NONE,
-        BootstrapConfiguration.DISABLED,
-        false);
+    NetworkClient network =
+        new NetworkClient(
+            selector,
+            new ManualMetadataUpdater(),
+            id.isEmpty() ? defaultId : id,
+            maxInFlight,
+            config.getLong(AdminClientConfig.RECONNECT_BACKOFF_MS_CONFIG),
+            config.getLong(AdminClientConfig.RECONNECT_BACKOFF_MAX_MS_CONFIG),
+            Selectable.USE_DEFAULT_BUFFER_SIZE,
+            Selectable.USE_DEFAULT_BUFFER_SIZE,
+            timeoutMs,
+            timeoutMs,
+            timeoutMs,
+            Time.SYSTEM,
+            true,
+            new ApiVersions(),
+            log,
+            MetadataRecoveryStrategy.NONE,
+            BootstrapConfiguration.DISABLED,
+            false);
+    return new RequestSender.Client(network, selector);
   }
 
   /** The given addresses, with negative ids. */

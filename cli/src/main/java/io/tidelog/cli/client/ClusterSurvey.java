@@ -15,7 +15,6 @@ import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
-import org.apache.kafka.clients.NetworkClient;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.config.ConfigResource;
@@ -64,7 +63,7 @@ public final class ClusterSurvey implements Survey.Nodes, AutoCloseable {
 
   private ClusterSurvey(BrokerOptions options, Properties settings) {
     this.options = options;
-    NetworkClient client =
+    RequestSender.Client client =
         BrokerRequests.client(
             new AdminClientConfig(settings),
             Survey.CLIENT_ID,

@@ -25,7 +25,6 @@ import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.network.NetworkReceive;
 import org.apache.kafka.common.network.PlaintextChannelBuilder;
 import org.apache.kafka.common.network.Selectable;
-import org.apache.kafka.common.network.Selector;
 import org.apache.kafka.common.security.JaasContext;
 import org.apache.kafka.common.security.auth.KafkaPrincipalBuilder;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
@@ -97,7 +96,7 @@ public final class NodeClients {
    * @param name its client id
    * @param receiveBufferBytes -1 leaves it to the operating system
    */
-  public NetworkClient toBrokers(String name, int requestTimeoutMs, int receiveBufferBytes) {
+  public RequestSender.Client toBrokers(String name, int requestTimeoutMs, int receiveBufferBytes) {
     return client(
         cluster.interBroker(), name, requestTimeoutMs, receiveBufferBytes, new Metrics(time));
   }
@@ -108,12 +107,12 @@ public final class NodeClients {
   }
 
   /** A client for controller listeners. */
-  public NetworkClient toControllers(String name, int requestTimeoutMs) {
+  public RequestSender.Client toControllers(String name, int requestTimeoutMs) {
     return toControllers(name, requestTimeoutMs, new Metrics(time));
   }
 
   /** A client for controller listeners that counts its traffic in the group node-metrics. */
-  public NetworkClient toControllers(String name, int requestTimeoutMs, Metrics metrics) {
+  public RequestSender.Client toControllers(String name, int requestTimeoutMs, Metrics metrics) {
     return client(
         cluster.toControllers(),
         name,
@@ -128,48 +127,48 @@ public final class NodeClients {
         .flatMap(broker -> broker.node(cluster.interBroker().listener()));
   }
 
-  private NetworkClient client(
+  private RequestSender.Client client(
       ClusterSettings.Route route,
       String name,
       int requestTimeoutMs,
       int receiveBufferBytes,
       Metrics metrics) {
     LogContext log = new LogContext("[" + name + "] ");
-    Selector selector =
-        new Selector(
+    SharedSelector selector =
+        new SharedSelector(
             NetworkReceive.UNLIMITED,
             MAX_IDLE_MS,
             metrics,
             time,
             "node",
-            Map.of(),
-            false,
             channels(route, log),
             log);
-    return new NetworkClient(
-        new ManualMetadataUpdater(),
-        null,
-        selector,
-        name,
-        1,
-        RECONNECT_BACKOFF_MS,
-        MAX_RECONNECT_BACKOFF_MS,
-        Selectable.USE_DEFAULT_BUFFER_SIZE,
-        receiveBufferBytes,
-        requestTimeoutMs,
-        SETUP_TIMEOUT_MS,
-        MAX_SETUP_TIMEOUT_MS,
-        time,
-        true,
-        new ApiVersions(),
-        null,
-        log,
-        HostNames.SYSTEM,
-        null,
-        Long.MAX_VALUE,
-        MetadataRecoveryStrategy.NONE,
-        BootstrapConfiguration.DISABLED,
-        false);
+    NetworkClient network =
+        new NetworkClient(
+            new ManualMetadataUpdater(),
+            null,
+            selector,
+            name,
+            1,
+            RECONNECT_BACKOFF_MS,
+            MAX_RECONNECT_BACKOFF_MS,
+            Selectable.USE_DEFAULT_BUFFER_SIZE,
+            receiveBufferBytes,
+            requestTimeoutMs,
+            SETUP_TIMEOUT_MS,
+            MAX_SETUP_TIMEOUT_MS,
+            time,
+            true,
+            new ApiVersions(),
+            null,
+            log,
+            HostNames.SYSTEM,
+            null,
+            Long.MAX_VALUE,
+            MetadataRecoveryStrategy.NONE,
+            BootstrapConfiguration.DISABLED,
+            false);
+    return new RequestSender.Client(network, selector);
   }
 
   private ChannelBuilder channels(ClusterSettings.Route route, LogContext log) {

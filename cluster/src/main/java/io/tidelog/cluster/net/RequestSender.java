@@ -30,27 +30,36 @@ import org.slf4j.LoggerFactory;
 /**
  * Sends requests to other nodes on one thread, in order for each node. It replaces Kafka's
  * InterBrokerSendThread, which ends the JVM after an unexpected exception. Thread-safe.
+ *
+ * <p>While that thread waits, a caller writes its request itself if the connection is ready.
  */
 public final class RequestSender implements Sender {
   private static final Logger LOG = LoggerFactory.getLogger(RequestSender.class);
   private static final long IDLE_POLL_MS = 60_000;
+  private static final long MIN_POLL_MS = 10;
 
   private final String name;
-  private final Supplier<NetworkClient> clients;
+  private final Supplier<Client> clients;
   private final Time time;
   private final FaultHandler faults;
 
   /** Work for the thread. Guarded by this, like the next three fields. */
   private List<Consumer<NetworkClient>> inbox = new ArrayList<>();
 
-  private NetworkClient client;
+  private Client client;
   private Thread thread;
   private boolean isClosed;
 
-  /** By node id. Only the thread uses it. */
+  /** By node id. Like the next field, it is for whoever has the selector. */
   private final Map<Integer, Deque<Call>> unsent = new HashMap<>();
 
+  /** Of the last request. A thread that wakes by then need not be told of the next one's. */
+  private long lastDeadlineMs;
+
   private final Set<Call> unanswered = ConcurrentHashMap.newKeySet();
+
+  /** A client, and the selector that it uses. */
+  public record Client(NetworkClient network, SharedSelector selector) {}
 
   private record Call(
       Node node,
@@ -63,8 +72,7 @@ public final class RequestSender implements Sender {
    * @param name of the thread, which the first request starts
    * @param faults gets an exception that ends the thread
    */
-  public RequestSender(
-      String name, Supplier<NetworkClient> clients, Time time, FaultHandler faults) {
+  public RequestSender(String name, Supplier<Client> clients, Time time, FaultHandler faults) {
     this.name = name;
     this.clients = clients;
     this.time = time;
@@ -103,15 +111,45 @@ public final class RequestSender implements Sender {
           return CompletableFuture.failedFuture(
               new NetworkException("Cannot create a client: " + e.getMessage(), e));
         }
-        NetworkClient created = client;
+        Client created = client;
         thread = new Thread(() -> run(created), name);
         thread.setDaemon(true);
         thread.start();
       }
       unanswered.add(call);
-      post(network -> unsent.computeIfAbsent(node.id(), id -> new ArrayDeque<>()).add(call));
+      if (inbox.isEmpty() && client.selector().tryBorrow()) {
+        try {
+          if (!sendDirectly(client, call) || call.deadlineMs() < client.selector().wakesAtMs()) {
+            client.network().wakeup();
+          }
+        } finally {
+          client.selector().giveBack();
+        }
+      } else {
+        post(network -> enqueue(call));
+      }
     }
     return call.response();
+  }
+
+  /** Returns whether a response will wake the thread. It completes no earlier caller's future. */
+  private boolean sendDirectly(Client borrowed, Call call) {
+    NetworkClient network = borrowed.network();
+    Node node = call.node();
+    long remainingMs = call.deadlineMs() - time.hiResClockMs();
+    if (unsent.containsKey(node.id())
+        || remainingMs <= 0
+        || !network.isReady(node, time.milliseconds())) {
+      enqueue(call);
+      return network.hasInFlightRequests(node.idString());
+    }
+    lastDeadlineMs = call.deadlineMs();
+    return transmit(borrowed, call, (int) remainingMs);
+  }
+
+  private void enqueue(Call call) {
+    lastDeadlineMs = call.deadlineMs();
+    unsent.computeIfAbsent(call.node().id(), id -> new ArrayDeque<>()).add(call);
   }
 
   @Override
@@ -122,7 +160,9 @@ public final class RequestSender implements Sender {
   private synchronized void post(Consumer<NetworkClient> work) {
     if (thread != null && !isClosed) {
       inbox.add(work);
-      client.wakeup();
+      if (!thread.equals(Thread.currentThread())) {
+        client.network().wakeup();
+      }
     }
   }
 
@@ -133,16 +173,24 @@ public final class RequestSender implements Sender {
     return isClosed ? null : work;
   }
 
-  private void run(NetworkClient network) {
+  private synchronized boolean hasMail() {
+    return !inbox.isEmpty();
+  }
+
+  private void run(Client own) {
+    NetworkClient network = own.network();
     try {
       for (List<Consumer<NetworkClient>> work = takeInbox(); work != null; work = takeInbox()) {
         work.forEach(each -> each.accept(network));
-        long waitMs = IDLE_POLL_MS;
-        for (Deque<Call> calls : unsent.values()) {
-          waitMs = Math.min(waitMs, sendReady(network, calls));
+        long waitMs = untilDeadlineMs();
+        for (Iterator<Deque<Call>> all = unsent.values().iterator(); all.hasNext(); ) {
+          Deque<Call> calls = all.next();
+          waitMs = Math.min(waitMs, sendReady(own, calls));
+          if (calls.isEmpty()) {
+            all.remove();
+          }
         }
-        unsent.values().removeIf(Deque::isEmpty);
-        poll(network, waitMs);
+        poll(network, hasMail() ? 0 : waitMs);
       }
     } catch (RuntimeException | Error e) {
       faults.handleFault("Thread " + name + " failed", e);
@@ -153,6 +201,16 @@ public final class RequestSender implements Sender {
       Utils.closeQuietly(network, name);
       List.copyOf(unanswered).forEach(call -> fail(call, closed()));
     }
+  }
+
+  /** Kafka's client finds a timeout only at the end of a poll, and only after it has passed. */
+  private long untilDeadlineMs() {
+    long nowMs = time.hiResClockMs();
+    long waitMs = lastDeadlineMs > nowMs ? lastDeadlineMs - nowMs : IDLE_POLL_MS;
+    for (Call call : unanswered) {
+      waitMs = Math.min(waitMs, Math.max(MIN_POLL_MS, call.deadlineMs() - nowMs));
+    }
+    return waitMs;
   }
 
   /** Kafka's client throws if a peer sends a malformed response. Only the requests fail then. */
@@ -169,7 +227,8 @@ public final class RequestSender implements Sender {
   }
 
   /** Returns how long the thread may sleep. */
-  private long sendReady(NetworkClient network, Deque<Call> calls) {
+  private long sendReady(Client own, Deque<Call> calls) {
+    NetworkClient network = own.network();
     long nowMs = time.milliseconds();
     long elapsedMs = time.hiResClockMs();
     long waitMs = IDLE_POLL_MS;
@@ -180,8 +239,10 @@ public final class RequestSender implements Sender {
       if (call.response().isDone() || remainingMs <= 0) {
         fail(call, new TimeoutException("No response from " + addressOf(node) + " in time."));
       } else if (network.isReady(node, nowMs)) {
-        transmit(network, call, (int) remainingMs);
-        waitMs = Math.min(waitMs, remainingMs);
+        transmit(own, call, (int) remainingMs);
+      } else if (network.hasInFlightRequests(node.idString())) {
+        waitMs = Math.min(waitMs, Math.max(MIN_POLL_MS, network.pollDelayMs(node, nowMs)));
+        continue;
       } else if (!call.mayReconnect() && network.connectionFailed(node)) {
         fail(call, closed(node));
       } else {
@@ -190,9 +251,7 @@ public final class RequestSender implements Sender {
           network.ready(node, nowMs); // Connects, unless an attempt has just failed.
         }
         if (isKnown && !network.connectionFailed(node)) {
-          waitMs =
-              Math.min(
-                  waitMs, Math.min(remainingMs, Math.max(10, network.pollDelayMs(node, nowMs))));
+          waitMs = Math.min(waitMs, Math.max(MIN_POLL_MS, network.pollDelayMs(node, nowMs)));
           continue;
         }
         AuthenticationException rejection = network.authenticationException(node);
@@ -208,7 +267,9 @@ public final class RequestSender implements Sender {
         "Cannot connect to " + addressOf(node) + (isKnown ? "." : ": the name does not resolve."));
   }
 
-  private void transmit(NetworkClient network, Call call, int timeoutMs) {
+  /** Returns whether the whole request is written. */
+  private boolean transmit(Client own, Call call, int timeoutMs) {
+    NetworkClient network = own.network();
     long nowMs = time.milliseconds();
     try {
       network.send(
@@ -225,7 +286,9 @@ public final class RequestSender implements Sender {
           call,
           new InvalidRequestException(
               "The request cannot be written: " + unwritable.getMessage(), unwritable));
+      return false;
     }
+    return own.selector().tryWrite(call.node().idString());
   }
 
   private void complete(Call call, ClientResponse response) {
@@ -268,7 +331,7 @@ public final class RequestSender implements Sender {
     synchronized (this) {
       running = thread;
       if (running != null && !isClosed) {
-        client.wakeup();
+        client.network().wakeup();
       }
       isClosed = true;
     }
