@@ -1251,7 +1251,7 @@ public final class BrokerConfigDef {
         "add.partitions.to.txn.retry.backoff.max.ms",
         INT,
         "100",
-        "How long those attempts continue.");
+        "How long those attempts continue, and how long a client's request waits for the markers.");
     topic(
         "producer.id.expiration.ms",
         "producer.id.expiration.ms",

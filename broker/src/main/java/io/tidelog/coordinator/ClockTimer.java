@@ -57,10 +57,6 @@ public final class ClockTimer implements Timer {
     if (closed) {
       return;
     }
-    // Those of finished writes are first, and each of them keeps its records alive.
-    while (!waiting.isEmpty() && waiting.peek().cancelled()) {
-      waiting.poll();
-    }
     waiting.add(new TimerTaskEntry(task, nowMs() + task.delayMs));
     if (waiting.size() > sweepAbove) {
       waiting.removeIf(TimerTaskEntry::cancelled);
@@ -76,6 +72,10 @@ public final class ClockTimer implements Timer {
   }
 
   private void wakeForNext() {
+    // Those of finished writes are first. Each keeps its records alive, and would cost a wake-up.
+    while (!waiting.isEmpty() && waiting.peek().cancelled()) {
+      waiting.poll();
+    }
     TimerTaskEntry next = waiting.peek();
     if (next != null && next.expirationMs < nextWakeMs) {
       long wakeMs = next.expirationMs;

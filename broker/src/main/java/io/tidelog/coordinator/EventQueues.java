@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs a coordinator's events, one at a time and in order for each partition. A pool of threads
- * runs them, except for those of {@link #runOnCaller}. A request for a partition that was handed
- * over gets NOT_COORDINATOR. Thread-safe.
+ * runs them, except for those of {@link #runOnCaller} and {@link #commitOnCaller}. A request for a
+ * partition that was handed over gets NOT_COORDINATOR. Thread-safe.
  */
 public final class EventQueues implements CoordinatorEventProcessor {
   private static final Logger LOG = LoggerFactory.getLogger(EventQueues.class);
@@ -79,9 +79,32 @@ public final class EventQueues implements CoordinatorEventProcessor {
       boolean mayRun = isQuick.getAsBoolean();
       T result = call.get();
       if (mayRun) {
-        queue.runEvents(true);
+        queue.runEvents(true, EVENTS_PER_TURN);
       }
       return result;
+    } finally {
+      queue.endTurn();
+    }
+  }
+
+  /**
+   * Reports a new high watermark. If the partition is idle, this thread then completes the requests
+   * that waited for it. The events that those cause go to the pool, because this may be a loop that
+   * serves followers, and must not write.
+   *
+   * @param isQuick as for {@link #runOnCaller}
+   */
+  public void commitOnCaller(int partition, BooleanSupplier isQuick, Runnable report) {
+    PartitionQueue queue = queueOf(partition);
+    if (!queue.tryClaim()) {
+      report.run();
+      return;
+    }
+    try {
+      report.run();
+      if (isQuick.getAsBoolean()) {
+        queue.runEvents(true, 1);
+      }
     } finally {
       queue.endTurn();
     }
@@ -176,14 +199,14 @@ public final class EventQueues implements CoordinatorEventProcessor {
 
     private void takeTurn() {
       try {
-        runEvents(false);
+        runEvents(false, EVENTS_PER_TURN);
       } finally {
         endTurn();
       }
     }
 
-    void runEvents(boolean isCaller) {
-      for (int i = 0; i < EVENTS_PER_TURN; i++) {
+    void runEvents(boolean isCaller, int maxEvents) {
+      for (int i = 0; i < maxEvents; i++) {
         CoordinatorEvent event = poll(isCaller);
         if (event == null) {
           return;

@@ -56,6 +56,7 @@ public final class StateWriter implements PartitionWriter {
   private final LedPartitions led;
   private final TransactionAdmission admission;
   private final ObjIntConsumer<MemoryRecords> written;
+  private final Commits commits;
   private final Set<TopicPartition> unwritable = ConcurrentHashMap.newKeySet();
 
   /** Keyed by max.message.bytes, the only config that the coordinator reads. */
@@ -67,19 +68,33 @@ public final class StateWriter implements PartitionWriter {
   private final Map<VerificationGuard, TransactionGuard> guards =
       Collections.synchronizedMap(new WeakHashMap<>());
 
+  /** Decides which thread applies a new high watermark. */
+  public interface Commits {
+    Commits ON_POOL = (partition, report) -> report.run();
+
+    /**
+     * @param report adds the coordinator's event; it must be run at once
+     */
+    void report(int partition, Runnable report);
+  }
+
   /**
    * @param admission consulted before the first batch of a transaction is written
    */
   public StateWriter(LedPartitions led, TransactionAdmission admission) {
-    this(led, admission, (records, partition) -> {});
+    this(led, admission, (records, partition) -> {}, Commits.ON_POOL);
   }
 
   /**
    * @param written receives each batch after it was appended, and its partition
    */
   public StateWriter(
-      LedPartitions led, TransactionAdmission admission, ObjIntConsumer<MemoryRecords> written) {
+      LedPartitions led,
+      TransactionAdmission admission,
+      ObjIntConsumer<MemoryRecords> written,
+      Commits commits) {
     this.written = written;
+    this.commits = commits;
     this.led = led;
     this.admission = admission;
   }
@@ -87,7 +102,7 @@ public final class StateWriter implements PartitionWriter {
   /** For a coordinator that writes no transactional batch. */
   public static StateWriter withoutTransactions(
       LedPartitions led, ObjIntConsumer<MemoryRecords> written) {
-    return new StateWriter(led, null, written);
+    return new StateWriter(led, null, written, Commits.ON_POOL);
   }
 
   /**
@@ -257,11 +272,11 @@ public final class StateWriter implements PartitionWriter {
   }
 
   /** Reports each increase of the high watermark once and in order, although the callers race. */
-  private static final class HighWatermarkWatch implements PartitionListener {
+  private final class HighWatermarkWatch implements PartitionListener {
     private final TopicPartition partition;
     private final Led source;
     private final Listener listener;
-    private long reported = 0;
+    private volatile long reported = 0;
 
     HighWatermarkWatch(TopicPartition partition, Led source, Listener listener) {
       this.partition = partition;
@@ -278,7 +293,13 @@ public final class StateWriter implements PartitionWriter {
     }
 
     @Override
-    public synchronized void changed() {
+    public void changed() {
+      if (source.partition().offsets().highWatermark() > reported) {
+        commits.report(partition.partition(), this::report);
+      }
+    }
+
+    private synchronized void report() {
       long highWatermark = source.partition().offsets().highWatermark();
       // After the epoch has ended, these offsets may hold the records of another leader.
       if (highWatermark > reported && source.partition().isCommitted(highWatermark)) {

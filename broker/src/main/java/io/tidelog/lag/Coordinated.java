@@ -94,7 +94,7 @@ record Coordinated(Groups groups, MetadataCache cache, LongSupplier waitNanos) {
     if (isShare(group)) {
       return Map.of();
     }
-    Offsets offsets = offsets(group).await();
+    Offsets offsets = groups.readOnCaller(group.groupId(), () -> offsets(group)).await();
     offsets.error().maybeThrow();
     return offsets.lag().committed();
   }

@@ -158,7 +158,7 @@ final class GroupSurvey {
     for (String id : trails.keySet()) {
       if (listed.containsKey(id)) {
         ListedGroup group = listed.get(id);
-        var members = coordinated.members(group);
+        var members = coordinated.groups().readOnCaller(id, () -> coordinated.members(group));
         Followed own =
             new Followed(
                 coordinated.committed(group),

@@ -91,6 +91,22 @@ class EventQueuesTest {
   }
 
   @Test
+  void the_thread_that_commits_applies_the_high_watermark_but_runs_no_further_write() {
+    List<Event> caused = new ArrayList<>();
+    Event commit = new Event(0, () -> caused.add(add(0, () -> {})));
+    queues.commitOnCaller(0, () -> true, () -> queues.enqueueFirst(commit));
+    assertThat(commit.thread).isCompletedWithValue(Thread.currentThread().getName());
+    assertThat(caused.get(0).thread.join()).startsWith(POOL);
+  }
+
+  @Test
+  void a_commit_that_may_wait_for_the_disk_goes_to_the_pool() {
+    Event commit = new Event(0, () -> {});
+    queues.commitOnCaller(0, () -> false, () -> queues.enqueueFirst(commit));
+    assertThat(commit.thread.join()).startsWith(POOL);
+  }
+
+  @Test
   void slow_work_goes_to_the_pool() {
     Event event = queues.runOnCaller(0, () -> false, () -> add(0, () -> {}));
     assertThat(event.thread.join()).startsWith(POOL);

@@ -4,6 +4,8 @@ import io.tidelog.protocol.EventLoop;
 import io.tidelog.store.Platform;
 import io.tidelog.store.Scheduler;
 import io.tidelog.testkit.PowerCut;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
@@ -18,6 +20,9 @@ final class BrokerProcess implements Scheduler, Platform, Time {
   long pausedUntilMs;
   long syncsHangUntilMs;
   long writesHangUntilMs;
+
+  /** The newest pool of each name. */
+  final Map<String, SimExecutor> pools = new HashMap<>();
 
   private final Events events;
   private final NodeDisks disks;
@@ -154,7 +159,9 @@ final class BrokerProcess implements Scheduler, Platform, Time {
 
   @Override
   public Pool newPool(String name, int threads) {
-    return new SimExecutor(events, this, Events.Needs.WRITES);
+    SimExecutor pool = new SimExecutor(events, this, Events.Needs.WRITES);
+    pools.put(name, pool);
+    return pool;
   }
 
   @Override

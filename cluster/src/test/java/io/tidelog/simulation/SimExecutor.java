@@ -22,6 +22,9 @@ final class SimExecutor extends AbstractExecutorService
   private final Queue<Runnable> queue = new ArrayDeque<>();
   private boolean isShutdown;
 
+  /** How many tasks were handed to it. */
+  int handOffs;
+
   SimExecutor(Events events, BrokerProcess process, Events.Needs needs) {
     this.needs = needs;
     this.events = events;
@@ -33,6 +36,7 @@ final class SimExecutor extends AbstractExecutorService
     if (isShutdown) {
       throw new RejectedExecutionException("The pool is shut down");
     }
+    handOffs++;
     queue.add(task);
     events.after(process, process.threadDelayMs(), this::runFirst).needs(needs);
   }

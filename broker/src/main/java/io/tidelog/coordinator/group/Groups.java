@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.AlterShareGroupOffsetsResponseData;
@@ -169,12 +170,13 @@ public final class Groups implements TopicsListener, Closeable {
         });
   }
 
+  /** Runs on the caller's thread: it writes nothing, and is as quick in a group of any size. */
   public CompletableFuture<HeartbeatResponseData> heartbeat(
       AuthorizableRequestContext from, HeartbeatRequestData request) {
     return limited(
         (groups, limits) -> {
           limits.classicMembers().seen(request.groupId(), request.memberId());
-          return groups.heartbeat(from, request);
+          return readOnCaller(request.groupId(), () -> groups.heartbeat(from, request));
         });
   }
 
@@ -381,6 +383,15 @@ public final class Groups implements TopicsListener, Closeable {
   public CompletableFuture<OffsetDeleteResponseData> deleteOffsets(
       AuthorizableRequestContext from, OffsetDeleteRequestData request) {
     return call(groups -> groups.deleteOffsets(from, request, BufferSupplier.NO_CACHING));
+  }
+
+  /**
+   * Makes a call about a group that writes nothing. If the group's partition is idle, the work is
+   * done on this thread, which saves two hand-offs. An event loop may use it only for quick calls.
+   */
+  public <T> T readOnCaller(String groupId, Supplier<T> call) {
+    RunningGroups running = host.current();
+    return running == null ? call.get() : running.readOnCaller(groupId, call);
   }
 
   /** When a group that is loaded here last committed, also before a restart. */

@@ -59,6 +59,8 @@ final class RunningGroups implements GroupGauges, LazyCoordinator.Hosted {
   private final ClockTimer timer;
   private final GroupLimits limits;
   private final GroupCoordinator coordinator;
+  private final int partitionCount;
+  private final EventQueues events;
   private final QuickCommits commits;
   private final MetadataFeed feed;
 
@@ -71,6 +73,7 @@ final class RunningGroups implements GroupGauges, LazyCoordinator.Hosted {
       ReusedOffsets reused,
       Surroundings around,
       Executor executor) {
+    this.partitionCount = partitionCount;
     this.node = node;
     this.reused = reused;
     this.executor = executor;
@@ -82,8 +85,7 @@ final class RunningGroups implements GroupGauges, LazyCoordinator.Hosted {
     // A member's heartbeats may be waiting on any loop.
     timer = new ClockTimer(time, around.scheduler(), node.stalls()::totalMs);
     limits = new GroupLimits(topics.limits(), led, partitionCount, timer::nowMs);
-    EventQueues events =
-        new EventQueues(led, around.platform(), "tidelog-group-events-", config.numThreads());
+    events = new EventQueues(led, around.platform(), "tidelog-group-events-", config.numThreads());
     commits = new QuickCommits(events, led, partitionCount, config);
     coordinator =
         new GroupServices(
@@ -99,13 +101,18 @@ final class RunningGroups implements GroupGauges, LazyCoordinator.Hosted {
                     : Optional.empty())
             .build(
                 events,
-                new StateWriter(led, admission, limits::written),
+                new StateWriter(led, admission, limits::written, this::reportCommit),
                 new GroupLoader(
                     new StateLoader<GroupLoader.Stored>(
                         led, executor, time, config.offsetsLoadBufferSize(), deserializer()),
                     limits,
                     partition -> led.find(partition).flatMap(this::pastTheEnd)));
     feed = new MetadataFeed("group coordinator", this::apply, executor);
+  }
+
+  /** A response may ask the authorizer, and a plugin may block. */
+  private void reportCommit(int partition, Runnable report) {
+    events.commitOnCaller(partition, () -> !node.access().isPlugin(), report);
   }
 
   /** Starts a coordinator that leads no partition yet and knows no topic. */
@@ -228,6 +235,12 @@ final class RunningGroups implements GroupGauges, LazyCoordinator.Hosted {
 
   QuickCommits commits() {
     return commits;
+  }
+
+  /** Runs a call that writes nothing on this thread, if the group's partition is idle. */
+  <T> T readOnCaller(String groupId, Supplier<T> call) {
+    return events.runOnCaller(
+        LazyCoordinator.partitionFor(groupId, partitionCount), () -> true, call);
   }
 
   GroupCoordinator coordinator() {

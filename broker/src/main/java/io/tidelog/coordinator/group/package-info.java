@@ -10,7 +10,8 @@
  * metrics, producer, protocol, replica, security.acl, store, Kafka's group classes, slf4j.
  *
  * <p>Threads: every call returns a future at once. {@code EventQueues} gives the state of a
- * partition to one thread at a time: one of its pool, or the event loop of a small offset commit.
+ * partition to one thread at a time: one of its pool, the caller of a small offset commit, a
+ * classic heartbeat or a reading of the lag, or the thread that raises the high watermark.
  */
 @Internal
 package io.tidelog.coordinator.group;

@@ -19,9 +19,12 @@ import io.tidelog.replica.Topic;
 import io.tidelog.store.Surroundings;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -56,6 +59,11 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
   private final ClockTime time;
   private final ClockTimer timer;
   private final LedPartitions led = new LedPartitions();
+  private final EventQueues events;
+
+  /** Of each partition's latest load. */
+  private final Map<Integer, TransactionCompleter> completers = new ConcurrentHashMap<>();
+
   private final CoordinatorRuntime<TransactionShard, TransactionRecord> runtime;
   private final TransactionCompleter.Markers markers;
   private final MarkerGate gate;
@@ -80,12 +88,31 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
     expiry = new TransactionExpiry(this::transactionVersion, ids::take, settings.idExpirationMs());
     time = new ClockTime(around.clock(), around.platform());
     timer = new ClockTimer(time, around.scheduler());
+    events = new EventQueues(led, time.platform(), THREAD, settings.threads());
     runtime = runtime(settings.loadBufferBytes(), node.stalls()::totalMs);
   }
 
-  private TransactionCompleter completerOf(TopicPartition partition) {
-    return new TransactionCompleter(
-        markers, gate, timer, led.require(partition).leaderEpoch(), this::complete);
+  private TransactionCompleter newCompleter(TopicPartition name) {
+    Partition partition = led.require(name);
+    // Without followers, a write costs less than its timer.
+    long lingerMs =
+        partition.state().replicas.length > 1 ? TransactionCompleter.REPLICATED_LINGER_MS : 0;
+    TransactionCompleter completer =
+        new TransactionCompleter(
+            markers, gate, timer, partition.leaderEpoch(), lingerMs, this::complete);
+    completers.put(name.partition(), completer);
+    return completer;
+  }
+
+  private Optional<TransactionCompleter> completerOf(int partition) {
+    return Optional.ofNullable(completers.get(partition));
+  }
+
+  private void reportCommit(int partition, Runnable report) {
+    events.commitOnCaller(
+        partition,
+        () -> completerOf(partition).filter(TransactionCompleter::awaitsDecision).isEmpty(),
+        report);
   }
 
   private CoordinatorRuntime<TransactionShard, TransactionRecord> runtime(
@@ -98,19 +125,21 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
         .withTime(time)
         .withTimer(timer)
         .withWriteTimeout(WRITE_TIMEOUT)
-        .withEventProcessor(new EventQueues(led, time.platform(), THREAD, 1))
+        .withEventProcessor(events)
         .withPartitionWriter(
             new StateWriter(
                 led,
                 (producer, partitions, rule) ->
                     CompletableFuture.failedFuture(
                         new UnsupportedVersionException(
-                            "__transaction_state does not accept transactional writes"))))
+                            "__transaction_state does not accept transactional writes")),
+                (records, partition) -> {},
+                this::reportCommit))
         .withLoader(new StateLoader<>(led, executor, time, loadBufferBytes, format))
         .withCoordinatorShardBuilderSupplier(
             () ->
                 new TransactionShard.Builder(
-                    topics.limits(), timer::nowMs, stalledMs, this::completerOf, this::resume))
+                    topics.limits(), timer::nowMs, stalledMs, this::newCompleter, this::resume))
         .withCoordinatorRuntimeMetrics(runtimeMetrics)
         .withCoordinatorMetrics(new NoShardMetrics())
         .withSerializer(format)
@@ -199,9 +228,32 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
    */
   <T> CompletableFuture<T> change(
       String what, String transactionalId, Function<TransactionShard, Decision<T>> decide) {
+    TopicPartition name = partitionOf(transactionalId);
+    // The pool gets these events together, so they share a batch.
+    return events.runOnCaller(
+        name.partition(),
+        () -> false,
+        () -> {
+          completerOf(name.partition()).ifPresent(TransactionCompleter::writeFinished);
+          return write(what, name, decide);
+        });
+  }
+
+  /**
+   * Completes when the markers of an id's previous transaction are committed. It does not wait for
+   * markers that must be retried, or longer than a produce would.
+   */
+  CompletableFuture<Void> previousMarkers(String transactionalId) {
+    return completerOf(partitionOf(transactionalId).partition())
+        .map(completer -> completer.markersAttempted(transactionalId, settings.joinPatienceMs()))
+        .orElseGet(() -> CompletableFuture.completedFuture(null));
+  }
+
+  private <T> CompletableFuture<T> write(
+      String what, TopicPartition name, Function<TransactionShard, Decision<T>> decide) {
     return runtime.scheduleWriteOperation(
         what,
-        partitionOf(transactionalId),
+        name,
         shard -> {
           Decision<T> decision = decide.apply(shard);
           return completing(
@@ -210,28 +262,28 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
   }
 
   /**
-   * A result whose markers start on the coordinator's thread as soon as it is committed. A stage
-   * added to the operation's future could run much later, and its markers would then end the
-   * producer's next transaction.
+   * A result whose markers start in the shard's turn, as soon as it is committed. A stage added to
+   * the operation's future could run much later, and its markers would then end the producer's next
+   * transaction.
    */
   private <T> CoordinatorResult<T, TransactionRecord> completing(
       TransactionShard shard,
       List<TransactionMetadata> states,
       List<TransactionRecord> records,
       T response) {
-    CompletableFuture<Void> committed = new CompletableFuture<>();
-    CompletableFuture<?> unused =
-        committed.thenRun(() -> states.forEach(shard.completer()::committed));
+    CompletableFuture<Void> committed = shard.completer().whenCommitted(states);
     return new CoordinatorResult<>(
         records, response, committed, /* replayRecords= */ true, /* isAtomic= */ true);
   }
 
-  /** Reads the committed state of one shard. */
+  /** Reads the committed state of one id, on this thread if its shard is idle. */
   <T> CompletableFuture<T> read(
       String what,
       String transactionalId,
       CoordinatorReadOperation<TransactionShard, T> operation) {
-    return runtime.scheduleReadOperation(what, partitionOf(transactionalId), operation);
+    TopicPartition name = partitionOf(transactionalId);
+    return events.runOnCaller(
+        name.partition(), () -> true, () -> runtime.scheduleReadOperation(what, name, operation));
   }
 
   /** Reads the committed state of every shard. */
@@ -307,10 +359,10 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
    * Moves a transaction whose markers are all written to its COMPLETE state. A retry after a
    * timeout may find the producer's next transaction, which must not be completed.
    */
-  private CompletableFuture<?> complete(TransactionMetadata ending) {
-    return change(
+  private CompletableFuture<Void> complete(TransactionMetadata ending) {
+    return write(
         "complete",
-        ending.transactionalId(),
+        partitionOf(ending.transactionalId()),
         shard ->
             shard
                 .find(ending.transactionalId())
@@ -371,6 +423,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
   /** Sends an empty write to every shard, which responds after all earlier writes. */
   @Override
   public CompletableFuture<?> finish() {
+    completers.values().forEach(TransactionCompleter::writeFinished);
     return CompletableFuture.allOf(
         runtime
             .scheduleWriteAllOperation(

@@ -5,13 +5,16 @@ import io.tidelog.pace.Backoff;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
 import io.tidelog.producer.TransactionProtocol;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
@@ -26,6 +29,10 @@ import org.slf4j.LoggerFactory;
  * Completes the prepared transactions of one shard: writes a marker to every partition, then the
  * COMPLETE state. A failed write is retried until it succeeds, the partition is deleted or the
  * shard is unloaded. The next coordinator then resumes the transaction. Thread-safe.
+ *
+ * <p>Only the producer's next request needs the COMPLETE state. So that state shares the batch and
+ * the replication round of the shard's next write, if one comes soon. The invariant: a write that
+ * begins after a transaction's markers have committed follows its COMPLETE state in the log.
  */
 final class TransactionCompleter {
   private static final Logger LOG = LoggerFactory.getLogger(TransactionCompleter.class);
@@ -33,6 +40,9 @@ final class TransactionCompleter {
 
   /** The producer and read_committed consumers can wait this much longer than a failover takes. */
   private static final long MAX_BACKOFF_MS = 100;
+
+  /** A little more than the 20 ms after which clients and brokers retry CONCURRENT_TRANSACTIONS. */
+  static final long REPLICATED_LINGER_MS = 25;
 
   /** Starts one attempt to write a marker to each of these partitions. */
   interface Markers {
@@ -44,12 +54,22 @@ final class TransactionCompleter {
   private final MarkerGate gate;
   private final Timer timer;
   private final int coordinatorEpoch;
-  private final Function<TransactionMetadata, CompletableFuture<?>> complete;
+  private final Function<TransactionMetadata, CompletableFuture<Void>> complete;
   private final Map<String, Completion> inProgress = new ConcurrentHashMap<>();
+  private final long lingerMs;
+
+  /** The writes whose commit will start markers. */
+  private final AtomicInteger undecided = new AtomicInteger();
+
+  /** Guarded by this, like the next field. Their COMPLETE states wait for a write. */
+  private final List<Completion> finished = new ArrayList<>();
+
+  private Optional<TimerTask> linger = Optional.empty();
   private volatile boolean isStopped;
 
   /**
    * @param coordinatorEpoch the leader epoch in which the shard was loaded
+   * @param lingerMs how long a COMPLETE state waits for another write
    * @param complete writes the COMPLETE state of a transaction
    */
   TransactionCompleter(
@@ -57,21 +77,88 @@ final class TransactionCompleter {
       MarkerGate gate,
       Timer timer,
       int coordinatorEpoch,
-      Function<TransactionMetadata, CompletableFuture<?>> complete) {
+      long lingerMs,
+      Function<TransactionMetadata, CompletableFuture<Void>> complete) {
     this.markers = markers;
     this.gate = gate;
     this.timer = timer;
     this.coordinatorEpoch = coordinatorEpoch;
+    this.lingerMs = lingerMs;
     this.complete = complete;
+  }
+
+  /** Returns a future for the runtime to complete when these states are committed, in log order. */
+  CompletableFuture<Void> whenCommitted(List<TransactionMetadata> states) {
+    int endings = (int) states.stream().filter(TransactionShard::isEnding).count();
+    undecided.addAndGet(endings);
+    CompletableFuture<Void> committed = new CompletableFuture<>();
+    CompletableFuture<?> unused =
+        committed.whenComplete(
+            (done, failure) -> {
+              undecided.addAndGet(-endings);
+              if (failure == null) {
+                states.forEach(this::committed);
+              }
+            });
+    return committed;
+  }
+
+  /** Whether the next commit may start markers, whose appends can wait for the disk. */
+  boolean awaitsDecision() {
+    return undecided.get() > 0;
+  }
+
+  /**
+   * Completes when the first attempt to write the markers of an id's transaction has ended, or
+   * after a timeout. It is complete if no such attempt is in progress.
+   */
+  CompletableFuture<Void> markersAttempted(String transactionalId, long timeoutMs) {
+    Completion completion = inProgress.get(transactionalId);
+    if (completion == null || completion.attempted.isDone()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    CompletableFuture<Void> attempted = completion.attempted.copy();
+    TimerTask timeout = after(timeoutMs, () -> attempted.complete(null));
+    return attempted.thenRun(timeout::cancel);
+  }
+
+  /** Writes the COMPLETE states that are waiting. Call it before each write of a request. */
+  synchronized void writeFinished() {
+    linger.ifPresent(TimerTask::cancel);
+    linger = Optional.empty();
+    finished.forEach(Completion::finish);
+    finished.clear();
+  }
+
+  private synchronized void addFinished(Completion completion) {
+    finished.add(completion);
+  }
+
+  private synchronized void writeFinishedSoon() {
+    if (lingerMs == 0) {
+      writeFinished();
+    } else if (linger.isEmpty() && !finished.isEmpty()) {
+      linger = Optional.of(after(lingerMs, this::writeFinished));
+    }
+  }
+
+  private TimerTask after(long delayMs, Runnable step) {
+    TimerTask task =
+        new TimerTask(delayMs) {
+          @Override
+          public void run() {
+            step.run();
+          }
+        };
+    timer.add(task);
+    return task;
   }
 
   /**
    * Starts the markers for a PREPARE state, unless they are in progress. Any other state means that
    * the previous transaction is complete.
-   *
-   * @param state passed in log order
    */
-  void committed(TransactionMetadata state) {
+  private void committed(TransactionMetadata state) {
     if (TransactionShard.isEnding(state)) {
       begin(state);
     } else {
@@ -128,6 +215,7 @@ final class TransactionCompleter {
     private boolean hasAllMarkers;
 
     private final Backoff backoff = new Backoff(FIRST_BACKOFF_MS);
+    private final CompletableFuture<Void> attempted = new CompletableFuture<>();
     private volatile boolean isRejected;
     private volatile Map<TopicPartition, CompletableFuture<Void>> attempt = Map.of();
 
@@ -172,6 +260,7 @@ final class TransactionCompleter {
     void cancel() {
       gate.leave(this);
       attempt.values().forEach(write -> write.cancel(false));
+      attempted.complete(null);
     }
 
     private Void note(TopicPartition partition, Throwable failure) {
@@ -206,15 +295,16 @@ final class TransactionCompleter {
     }
 
     private void proceed() {
-      if (isRejected || isStopped) {
-        return;
+      if (!isRejected && !isStopped) {
+        if (hasAllMarkers()) {
+          gate.leave(this);
+          addFinished(this);
+        } else {
+          again(this::write);
+        }
       }
-      if (hasAllMarkers()) {
-        gate.leave(this);
-        finish();
-      } else {
-        again(this::write);
-      }
+      attempted.complete(null); // A request that has waited takes the COMPLETE state along.
+      writeFinishedSoon();
     }
 
     private void finish() {
@@ -222,8 +312,8 @@ final class TransactionCompleter {
         return;
       }
       CompletableFuture<?> unused =
-          complete
-              .apply(ending)
+          CompletableFuture.completedFuture(ending)
+              .thenCompose(complete) // It throws at shutdown.
               .whenComplete(
                   (done, failure) -> {
                     if (failure == null || isOver(failure)) {
@@ -241,13 +331,7 @@ final class TransactionCompleter {
     }
 
     private void again(Runnable step) {
-      timer.add(
-          new TimerTask(backoff.nextMs(MAX_BACKOFF_MS)) {
-            @Override
-            public void run() {
-              step.run();
-            }
-          });
+      after(backoff.nextMs(MAX_BACKOFF_MS), step);
     }
 
     @Override

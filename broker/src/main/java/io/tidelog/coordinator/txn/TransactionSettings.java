@@ -13,6 +13,8 @@ import org.apache.kafka.coordinator.transaction.TransactionStateManagerConfig;
 
 /** The transaction section of {@link BrokerConfigDef}, validated by Kafka's config classes. */
 public final class TransactionSettings {
+  private static final int MAX_THREADS = 16;
+
   private final TransactionStateManagerConfig states;
   private final TransactionLogConfig log;
   private final AddPartitionsToTxnConfig joining;
@@ -63,6 +65,11 @@ public final class TransactionSettings {
   /** Whether a transaction is on the coordinator's disk before any partition has its records. */
   boolean recordsAllTransactions(ServerSettings current) {
     return syncsDecisions && verifiesPartitions(current);
+  }
+
+  /** The threads that run the shards. Kafka uses its request handlers, and so has no setting. */
+  int threads() {
+    return Math.max(1, Math.min(MAX_THREADS, Runtime.getRuntime().availableProcessors() / 2));
   }
 
   int loadBufferBytes() {

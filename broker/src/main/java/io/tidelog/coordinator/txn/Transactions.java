@@ -246,26 +246,42 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
         .orElse(-1);
   }
 
-  /** Adds partitions to a producer's transaction; the first ones begin it. */
+  /**
+   * Adds partitions to a producer's transaction; the first ones begin it. A client's request waits
+   * briefly for the markers of its previous transaction, which is quicker than its retry. A
+   * broker's does not, because it would delay the other transactions and markers of its connection.
+   */
   public CompletableFuture<Errors> addPartitions(
       ProducerClaim producer, Set<TopicPartition> partitions, TransactionVersion version) {
     if (!producer.isNamed()) {
       return CompletableFuture.completedFuture(Errors.INVALID_REQUEST);
     }
-    TransactionMembership members = new TransactionMembership(producer, partitions);
     return existing(
             running ->
-                running.change(
-                    "add partitions",
-                    producer.transactionalId(),
-                    shard -> {
-                      TransactionMetadata state = shard.require(producer.transactionalId());
-                      Decision<Errors> decision = members.add(state, version, running.nowMs());
-                      String client = shard.writing(producer.transactionalId(), producer.client());
-                      limits.checkPartitions(state, partitions, client);
-                      return decision;
-                    }))
+                producer.client() == null
+                    ? add(running, producer, partitions, version)
+                    : running
+                        .previousMarkers(producer.transactionalId())
+                        .thenCompose(done -> add(running, producer, partitions, version)))
         .exceptionally(TransactionErrors::of);
+  }
+
+  private CompletableFuture<Errors> add(
+      RunningTransactions running,
+      ProducerClaim producer,
+      Set<TopicPartition> partitions,
+      TransactionVersion version) {
+    TransactionMembership members = new TransactionMembership(producer, partitions);
+    return running.change(
+        "add partitions",
+        producer.transactionalId(),
+        shard -> {
+          TransactionMetadata state = shard.require(producer.transactionalId());
+          Decision<Errors> decision = members.add(state, version, running.nowMs());
+          String client = shard.writing(producer.transactionalId(), producer.client());
+          limits.checkPartitions(state, partitions, client);
+          return decision;
+        });
   }
 
   /** Returns for each partition whether it is in the producer's transaction. */

@@ -11,8 +11,10 @@
  * <p>Uses: checkpoint, limit, config, controller, coordinator, log, metadata, metrics, pace,
  * producer, replica, store, verify, Kafka's runtime and transaction classes, slf4j.
  *
- * <p>Threads: every call returns a future at once. One thread of the runtime owns the shards and
- * completes the futures.
+ * <p>Threads: every call returns a future at once. {@code EventQueues} gives a shard to one thread
+ * at a time: one of its pool, which makes all writes, or the caller of a read, or the thread that
+ * raises the high watermark. That thread completes the futures. What the shards share is
+ * thread-safe.
  */
 @Internal
 package io.tidelog.coordinator.txn;

@@ -26,7 +26,7 @@ import org.apache.kafka.common.utils.Utils;
 
 /**
  * JoinGroup, SyncGroup, Heartbeat and LeaveGroup of the classic protocol, and
- * ConsumerGroupHeartbeat of KIP-848. The coordinator builds the responses on its own threads.
+ * ConsumerGroupHeartbeat of KIP-848. The coordinator builds the responses.
  */
 final class GroupMembershipHandlers {
   /**

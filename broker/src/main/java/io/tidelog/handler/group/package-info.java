@@ -10,7 +10,7 @@
  * classes.
  *
  * <p>Threads: handlers are stateless and run on the event loops, or on a worker for a pattern. The
- * coordinator's threads complete the responses.
+ * thread that runs the coordinator's event completes the response.
  */
 @Internal
 package io.tidelog.handler.group;

@@ -68,7 +68,9 @@ final class FetcherThread implements FetcherDriver {
   @Override
   public void wakeUp() {
     wakeUps.release();
-    client.wakeUp();
+    if (fetcher.hasAdditions()) { // Nothing else makes a request obsolete.
+      client.wakeUp();
+    }
   }
 
   @Override
