@@ -8,6 +8,7 @@ import io.tidelog.producer.OffsetRange;
 import io.tidelog.replication.FollowerProgress;
 import io.tidelog.replication.Leader;
 import io.tidelog.replication.LostRangeTag;
+import io.tidelog.replication.SkippingFetches;
 import java.util.List;
 import java.util.function.IntPredicate;
 import org.apache.kafka.common.errors.NotEnoughReplicasException;
@@ -73,6 +74,11 @@ public record LeaderReplica(
   @Override
   public Errors onFollowerFetch(int replicaId, long brokerEpoch, long offset, long startOffset) {
     return leader.onFetch(replicaId, brokerEpoch, offset, startOffset);
+  }
+
+  @Override
+  public boolean trySkipFollower(int replicaId, SkippingFetches fetches) {
+    return leader.trySkip(replicaId, fetches);
   }
 
   @Override

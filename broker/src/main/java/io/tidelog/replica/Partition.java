@@ -23,6 +23,7 @@ import io.tidelog.producer.TransactionGuard;
 import io.tidelog.replication.FollowerProgress;
 import io.tidelog.replication.Leader;
 import io.tidelog.replication.LostRangeTag;
+import io.tidelog.replication.SkippingFetches;
 import io.tidelog.segment.LostOffsetsException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -119,6 +120,14 @@ public sealed interface Partition
   /** Records a follower's fetch, after {@link #divergence} has found none. */
   default Errors onFollowerFetch(int replicaId, long brokerEpoch, long offset, long startOffset) {
     return Errors.NOT_LEADER_OR_FOLLOWER;
+  }
+
+  /**
+   * Lets a session's fetches stand for a follower that has the whole log. Returns false if the
+   * leader must see each fetch. The listeners are called when that may have become necessary.
+   */
+  default boolean trySkipFollower(int replicaId, SkippingFetches fetches) {
+    return false;
   }
 
   // ---- The local replica

@@ -335,13 +335,7 @@ public final class ReplicaManager implements Closeable {
 
   /** It takes no lock of this class, so a slow metadata change does not delay an ISR change. */
   private void tick() {
-    for (Topic topic : cache.all()) {
-      for (Partition partition : topic.partitions()) {
-        if (partition instanceof LeaderReplica led) {
-          led.leader().tick();
-        }
-      }
-    }
+    roles.tick();
   }
 
   private synchronized void retry() {

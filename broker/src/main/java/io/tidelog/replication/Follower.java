@@ -123,7 +123,27 @@ public final class Follower {
 
   /** Sets what the metadata says. */
   public void setInIsr(boolean isMember) {
-    isInIsr = isMember;
+    if (isInIsr != isMember) {
+      isInIsr = isMember;
+      log.notifyListeners();
+    }
+  }
+
+  /**
+   * Whether its position can change only by a response, or with a call of the log's listeners. A
+   * corrupt range that is found later then holds committed offsets, for which it does not go back.
+   */
+  public boolean isAtRest() {
+    LogView view = log.view();
+    return isInIsr
+        && view.highWatermark() == view.end()
+        && position() == view.end()
+        && log.lostRanges().isEmpty()
+        && !log.hasPlannedStart();
+  }
+
+  public boolean isClosed() {
+    return isClosed;
   }
 
   // ---- The request

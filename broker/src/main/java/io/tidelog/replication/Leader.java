@@ -8,6 +8,7 @@ import io.tidelog.log.OffsetOutOfRangeException;
 import io.tidelog.log.PartitionLog;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntPredicate;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.AlterPartitionRequestData;
@@ -42,6 +43,7 @@ public final class Leader {
   /** The rules' high watermark. The log publishes it later if a blocked append holds its lock. */
   private volatile long replicatedEnd;
 
+  private final AtomicBoolean awaitsTick = new AtomicBoolean();
   private volatile boolean isUnderMinIsr;
   private volatile boolean isClosed;
   private volatile boolean isDeposed;
@@ -86,6 +88,7 @@ public final class Leader {
     Leader leader = new Leader(log, start, new LeaderRules(start), acks);
     log.addListener(leader.listener);
     leader.advance();
+    leader.tickSoon();
     return leader;
   }
 
@@ -129,6 +132,7 @@ public final class Leader {
       rules.update(state, minIsr);
     }
     advance();
+    tickSoon();
   }
 
   /**
@@ -156,14 +160,32 @@ public final class Leader {
       rules.onFetch(follower, brokerEpoch, fetchOffset, view.start(), view.end());
     }
     advance();
+    tickSoon();
     if (hasStartMoved) {
       log.notifyListeners();
     }
     return Errors.NONE;
   }
 
-  /** Removes lagging followers from the ISR, and repeats a proposal that failed. */
+  /**
+   * Lets a session's fetches stand for a follower that has the whole log. Returns false for one
+   * outside the ISR, because each of its fetches may admit it.
+   */
+  public synchronized boolean trySkip(int replicaId, SkippingFetches fetches) {
+    LeaderRules.Replica follower = rules.follower(replicaId);
+    if (follower == null || !follower.isInIsr) {
+      return false;
+    }
+    follower.skipping = fetches;
+    return true;
+  }
+
+  /**
+   * Removes lagging followers from the ISR, and repeats a proposal that failed. A leader asks its
+   * host for a tick after each event, and after each tick until it is at rest.
+   */
   public void tick() {
+    awaitsTick.set(false);
     synchronized (this) {
       rules.onTick(log.view().end());
     }
@@ -171,12 +193,31 @@ public final class Leader {
     if (acks.takeWaiters() || isDeposed) {
       log.notifyListeners(); // These waits can end without a change of the log.
     }
+    if (!isAtRest()) {
+      tickSoon();
+    }
+  }
+
+  /** Whether it needs a tick that it has not asked for. An event makes that true for a moment. */
+  public boolean missesTick() {
+    return !isAtRest() && !awaitsTick.get();
+  }
+
+  private synchronized boolean isAtRest() {
+    return isClosed || rules.isAtRest(log.view().end());
+  }
+
+  private void tickSoon() {
+    if (!awaitsTick.get() && !awaitsTick.getAndSet(true)) {
+      host.tickSoon(this);
+    }
   }
 
   private void onLogChange() {
     if (log.durableEnd() != seenDurableEnd) {
       advance();
     }
+    tickSoon();
   }
 
   /** Runs the rules and carries out what they decide. */
@@ -202,6 +243,7 @@ public final class Leader {
     log.replica().raiseHighWatermarkSoon(leaderEpoch, highWatermark);
     if (!Arrays.equals(before, after)) {
       host.isrChanged(log, before.clone(), after.clone());
+      log.notifyListeners(); // A session must no longer skip a follower that has left.
     }
     if (proposal != null) {
       send(proposal);
@@ -232,11 +274,16 @@ public final class Leader {
                   .setErrorCode(Errors.NETWORK_EXCEPTION.code()));
     }
     advance();
+    tickSoon();
   }
 
   /** See {@link EarlyAcks#tryAcknowledge}. */
   public boolean tryAcknowledge(long endOffset) {
-    return acks.tryAcknowledge(endOffset);
+    boolean isAllowed = acks.tryAcknowledge(endOffset);
+    if (!isAllowed) {
+      tickSoon();
+    }
+    return isAllowed;
   }
 
   /** Whether a member of the ISR may lack a record that this broker has acknowledged. */
@@ -247,6 +294,7 @@ public final class Leader {
   /** The controller has reported a successor. Unlike {@link #close}, this waits for no lock. */
   public void depose() {
     isDeposed = true;
+    tickSoon();
   }
 
   public boolean isDeposed() {

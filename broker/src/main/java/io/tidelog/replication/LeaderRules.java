@@ -54,6 +54,9 @@ class LeaderRules {
     long leaderEndAtLastFetch = Long.MAX_VALUE;
     long lastCaughtUpMs;
 
+    /** They came while it had the whole log, so they count for both times. */
+    SkippingFetches skipping = SkippingFetches.NONE;
+
     /** Since this epoch began, or since it last left the ISR. */
     boolean hasCaughtUp;
 
@@ -73,6 +76,14 @@ class LeaderRules {
       this.id = id;
       this.lastFetchMs = nowMs;
       this.lastCaughtUpMs = nowMs;
+    }
+
+    long fetchedMs() {
+      return Math.max(lastFetchMs, skipping.lastSkipMs());
+    }
+
+    long caughtUpMs() {
+      return Math.max(lastCaughtUpMs, skipping.lastSkipMs());
     }
   }
 
@@ -276,7 +287,7 @@ class LeaderRules {
   }
 
   private boolean isLagging(Replica follower, long nowMs) {
-    return nowMs - follower.lastCaughtUpMs > host.maxLagMs();
+    return nowMs - follower.caughtUpMs() > host.maxLagMs();
   }
 
   private boolean mayPropose(long nowMs) {
@@ -382,6 +393,19 @@ class LeaderRules {
     return isr.length < counted;
   }
 
+  /**
+   * Whether time alone can change nothing: no proposal is pending, no member of the ISR can lag,
+   * and the high watermark waits for no follower that is about to join.
+   */
+  final boolean isAtRest(long leaderEnd) {
+    for (Replica follower : followers) {
+      if (follower.endOffset != leaderEnd && follower.isInIsr) {
+        return false;
+      }
+    }
+    return pending == null && (highWatermark >= leaderEnd || !mayCommit());
+  }
+
   /** The ISR that the controller is known to have. The array must not be changed. */
   final int[] isr() {
     return isr;
@@ -406,8 +430,8 @@ class LeaderRules {
                     each.id,
                     each.endOffset,
                     each.startOffset,
-                    each.lastFetchMs,
-                    each.lastCaughtUpMs,
+                    each.fetchedMs(),
+                    each.caughtUpMs(),
                     each.isInIsr))
         .toList();
   }

@@ -1,6 +1,7 @@
 package io.tidelog.log;
 
 import java.io.IOException;
+import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -34,8 +35,9 @@ record LogCallbacks(PartitionLog log, LogHost host, ListenerSet<LogListener> lis
   }
 
   void notifyListeners() {
-    for (LogListener listener : listeners.snapshot()) {
-      listener.moved(log);
+    List<LogListener> all = listeners.snapshot();
+    for (int i = 0; i < all.size(); i++) {
+      all.get(i).moved(log);
     }
   }
 }

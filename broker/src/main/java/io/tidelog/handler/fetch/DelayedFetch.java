@@ -34,10 +34,11 @@ final class DelayedFetch implements FetchedPartitions.Waiter {
   }
 
   /**
-   * A follower's fetch with a new high watermark but no records waits this long for an append.
-   * Responding at once would double the fetches of a producer that waits for each response. After
-   * an empty response the follower is away for a round trip, so a longer wait would delay records
-   * that arrive later.
+   * A follower's fetch without records waits this long for an append, if a client may be waiting
+   * until the follower learns an offset: a new log start offset, or a high watermark when consumers
+   * read from followers. Responding at once would double the fetches of a producer that waits for
+   * each response. After an empty response the follower is away for a round trip, so a longer wait
+   * would delay records that arrive later. Any other high watermark waits for the next response.
    */
   private static final int OFFSETS_DELAY_MS = 1;
 
@@ -105,7 +106,9 @@ final class DelayedFetch implements FetchedPartitions.Waiter {
     purgatory.fetches.add(this);
     responder.whenAbandoned(this::abandon);
     context.partitions().setWaiter(this);
-    mayHaveMissedAppend = true; // The first pass watches no log.
+    // Only a session's first pass watches the logs.
+    mayHaveMissedAppend =
+        !context.isIncremental() || context.partitions().hasNews() || params.remote().isUsed();
     params.remote().whenRead(this::logChanged);
     continueWith(first);
   }
@@ -142,8 +145,7 @@ final class DelayedFetch implements FetchedPartitions.Waiter {
     mayHaveMissedAppend = reading != null;
     if (reading == null) {
       wasRemotePending = !params.remote().isUsed() || params.remote().isPending();
-      FetchPass pass = context.newPass(params, errors);
-      continueWith(isExpired ? pass.read() : pass.readAndWatch());
+      continueWith(context.newPass(params, errors).read(!isExpired));
     }
   }
 

@@ -1,5 +1,6 @@
 package io.tidelog.handler.fetch;
 
+import io.tidelog.protocol.Peer;
 import io.tidelog.protocol.Request;
 import io.tidelog.replica.Topic;
 import io.tidelog.security.acl.AccessControl;
@@ -26,6 +27,11 @@ final class FetchAccess {
   private final Map<String, Errors> decisions = new HashMap<>();
   private long aclVersion;
 
+  /** All that the decisions of the built-in authorizer depend on. */
+  record Grounds(Peer connection, long aclVersion) {
+    static final Grounds NONE = new Grounds(null, -1);
+  }
+
   FetchAccess(AccessControl access, Request request) {
     this.access = access;
     this.request = request;
@@ -34,6 +40,20 @@ final class FetchAccess {
         fetch.isFromFollower()
             || (fetch.replicaId() == FetchRequest.FUTURE_LOCAL_REPLICA_ID
                 && access.allowsQuietly(request, Permission.CLUSTER_ACTION));
+  }
+
+  Grounds grounds() {
+    return new Grounds(request.peer(), access.aclVersion());
+  }
+
+  /** Whether the client may read all that was allowed earlier. A plugin must be asked again. */
+  @SuppressWarnings("ReferenceEquality") // A connection keeps its principal and its address.
+  boolean stillAllows(Grounds earlier) {
+    return earlier.connection == request.peer()
+        && earlier.aclVersion == access.aclVersion()
+        && (isFromFollower
+            ? check(Permission.CLUSTER_ACTION, Resource.CLUSTER_NAME) == Errors.NONE
+            : !access.isPlugin());
   }
 
   /** NONE if the client may read the partition. */

@@ -143,7 +143,7 @@ final class FetchHandler implements LoopHandler {
             access.isEnforced() ? new FetchAccess(access, request) : null,
             replicas,
             new RemoteReads());
-    context.partitions().lookUp(cache, params.bound());
+    context.partitions().lookUp(cache, params.reader());
     FetchPass pass = context.newPass(params, errors).readFirst();
     boolean isFinal =
         pass.isSatisfied() || params.maxWaitMs() <= 0 || context.partitions().count() == 0;

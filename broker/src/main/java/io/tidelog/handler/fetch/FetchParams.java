@@ -50,6 +50,18 @@ record FetchParams(
         : Isolation.bound(request.data().isolationLevel());
   }
 
+  FetchReader reader() {
+    if (isFromFollower()) {
+      return new FetchReader(
+          bound(), request.replicaId(), request.replicaEpoch(), replicas.servesFromFollowers());
+    }
+    return switch (bound()) {
+      case HIGH_WATERMARK -> FetchReader.UNCOMMITTED;
+      case LAST_STABLE_OFFSET -> FetchReader.COMMITTED;
+      case LOG_END -> FetchReader.HEALING;
+    };
+  }
+
   /** NONE if the client may read the partition. */
   Errors authorize(FetchedPartition partition) {
     return access == null ? Errors.NONE : access.check(partition);

@@ -35,7 +35,7 @@ import org.apache.kafka.metadata.Replicas;
 /**
  * One read of a fetch's partitions, in order, and the response that it builds. The first partition
  * with data returns one whole batch of any size; after that, only whole batches that fit the limit
- * are added. An incremental fetch skips unchanged partitions without touching their logs.
+ * are added. An incremental fetch skips its idle partitions.
  *
  * <p>A pass runs on an event loop. From the first partition whose records may be cold, it defers
  * all reads. A worker then calls {@link #readDeferred}, and the loop {@link #collectDeferred}.
@@ -114,10 +114,8 @@ final class FetchPass {
   private boolean hasMore;
   private boolean hasNewOffsetsForFollower;
 
-  /** Whether the leaders learn the follower's offsets, and whether those of idle partitions do. */
+  /** Whether the leaders learn the follower's offsets. */
   private boolean reportsProgress;
-
-  private boolean reportsIdle;
 
   FetchPass(
       FetchParams params, FetchedPartitions partitions, boolean isIncremental, LogErrors errors) {
@@ -127,24 +125,24 @@ final class FetchPass {
     this.errors = errors;
   }
 
-  /** The first read of a request. */
+  /** The first read of a request. A session watches its logs, to skip them in later requests. */
   FetchPass readFirst() {
-    if (params.isFromFollower()) {
-      ReplicaReads replicas = params.replicas();
-      reportsProgress = true;
-      reportsIdle = partitions.isProgressDue(replicas.nowMs(), replicas.progressIntervalMs());
+    reportsProgress = params.isFromFollower();
+    read(isIncremental);
+    if (reportsProgress) {
+      partitions.fetchedAt(params.replicas().nowMs());
     }
-    return read();
-  }
-
-  FetchPass read() {
-    partitions.visit(this::visit);
     return this;
   }
 
-  /** Like {@link #read}, but watches each log first, so that no later append is missed. */
-  FetchPass readAndWatch() {
-    partitions.visitAndWatch(this::visit);
+  /**
+   * @param watches whether to watch each log first, so that no later append is missed
+   */
+  FetchPass read(boolean watches) {
+    if (params.access() != null) {
+      partitions.authorize(params.access());
+    }
+    partitions.readDue(watches, this::findsNothing);
     return this;
   }
 
@@ -220,7 +218,7 @@ final class FetchPass {
     return mustRespond || hasMore || bytes >= params.minBytes();
   }
 
-  /** Whether a follower's session has not seen a high watermark or log start offset. */
+  /** Whether a follower's session lacks an offset that a client may be waiting for. */
   boolean hasNewOffsetsForFollower() {
     return hasNewOffsetsForFollower;
   }
@@ -294,26 +292,26 @@ final class FetchPass {
     }
   }
 
-  private void visit(FetchedPartition partition) {
+  /** Reads a partition, and returns whether it can be skipped until its log changes. */
+  private boolean findsNothing(FetchedPartition partition) {
     Errors denial = params.authorize(partition);
     if (denial != Errors.NONE) {
       addDenial(partition, denial);
-      return;
+      return false;
     }
-    if (isIncremental && partition.isUnchanged() && !reportsIdle) {
-      return;
-    }
-    partition.markUnchanged();
     Errors error = check(partition);
     if (error == Errors.NONE) {
       try {
-        readPartition(partition, partition.found().partition());
-        return;
+        Partition source = partition.found().partition();
+        return !readPartition(partition, source)
+            && (!params.isFromFollower()
+                || source.trySkipFollower(params.request().replicaId(), partition));
       } catch (IOException | RuntimeException thrown) {
         error = errorOf(thrown, partition);
       }
     }
     addError(partition, error);
+    return false;
   }
 
   private Errors errorOf(Exception thrown, FetchedPartition partition) {
@@ -361,7 +359,8 @@ final class FetchPass {
     return !found.isUsable() || !found.partition().isStillLeader();
   }
 
-  private void readPartition(FetchedPartition partition, Partition source) throws IOException {
+  /** Returns false if the client has all that the partition could return. */
+  private boolean readPartition(FetchedPartition partition, Partition source) throws IOException {
     LogView view = source.offsets();
     FetchPartition requested = partition.requested();
     long offset = requested.fetchOffset();
@@ -374,12 +373,12 @@ final class FetchPass {
           hasLostLeadership(partition)
               ? Errors.NOT_LEADER_OR_FOLLOWER
               : Errors.OFFSET_OUT_OF_RANGE);
-      return;
+      return true;
     }
     boolean isRemote = diverging == null && offset < view.localStart();
     if (isRemote && params.isFromFollower()) {
       addError(partition, Errors.OFFSET_MOVED_TO_TIERED_STORAGE);
-      return;
+      return true;
     }
     int preferred = FetchResponse.INVALID_PREFERRED_REPLICA_ID;
     if (diverging == null) {
@@ -394,19 +393,22 @@ final class FetchPass {
     boolean isBehind = !isRedirect && offset < view.bound(params.bound());
     if (isBehind && Math.min(requested.partitionMaxBytes(), params.maxBytes()) < 0) {
       addError(partition, Errors.UNKNOWN_SERVER_ERROR); // Kafka's error for a negative limit.
-      return;
+      return true;
     }
-    boolean mustInclude = !isIncremental || isRedirect || !partition.wasSent(view);
-    hasNewOffsetsForFollower |= isIncremental && mustInclude && params.isFromFollower();
+    boolean hasNewStart = !partition.wasLogStartSent(view);
+    boolean mustInclude =
+        !isIncremental || isRedirect || hasNewStart || !partition.wasHighWatermarkSent(view);
+    if (isIncremental && mustInclude && params.isFromFollower()) {
+      hasNewOffsetsForFollower |= hasNewStart || params.replicas().servesFromFollowers();
+    }
     // A follower needs the log start offset to join the ISR, and may have ignored an earlier
     // response.
     mustInclude |=
         params.isFromFollower()
             && !FollowerProgress.hasLogStart(requested.logStartOffset(), view.start());
     if (!isBehind && !mustInclude) {
-      return;
+      return false;
     }
-    partition.markChanged();
     PartitionData data =
         PartitionRead.setOffsets(new PartitionData(), view)
             .setPartitionIndex(requested.partition())
@@ -428,7 +430,7 @@ final class FetchPass {
         deferred = deferred.isEmpty() ? new ArrayList<>() : deferred;
         deferred.add(new Deferred(partition, read, mustInclude, included.size()));
         included.add(new Included(partition, data));
-        return;
+        return true;
       }
       hasMore |= read.hasMore();
     }
@@ -447,6 +449,7 @@ final class FetchPass {
     } else if (mustInclude || data.records().sizeInBytes() > 0) {
       included.add(new Included(partition, data));
     }
+    return true;
   }
 
   private void reportProgress(Partition leader, FetchPartition requested) {
@@ -490,7 +493,6 @@ final class FetchPass {
   /** The same whether or not the partition exists. */
   private void addDenial(FetchedPartition partition, Errors error) {
     mustRespond = true;
-    partition.markChanged();
     PartitionData data = FetchResponse.partitionResponse(partition.requested().partition(), error);
     included.add(new Included(partition, data));
   }
@@ -501,7 +503,6 @@ final class FetchPass {
 
   private Included failed(FetchedPartition partition, Errors error) {
     mustRespond = true;
-    partition.markChanged();
     PartitionData data =
         FetchResponse.partitionResponse(
             partition.requested().partition(), forVersion(error, partition.found()));

@@ -30,6 +30,7 @@ final class FetchSessions {
 
   private static final long EVICTION_AGE_MS = 120_000;
   private static final long USE_PRECISION_MS = 1000;
+  private static final long AUDIT_MS = 300_000;
 
   /** Kafka divides session ids among this many cache shards, and rejects ids outside of them. */
   private static final int SHARDS = 8;
@@ -75,6 +76,7 @@ final class FetchSessions {
     private final boolean isFollower;
     private volatile long usedMs;
     private volatile int size;
+    private volatile long auditedMs;
 
     Slot(FetchSession session, int size, long nowMs, boolean isFollower) {
       this.isFollower = isFollower;
@@ -82,6 +84,7 @@ final class FetchSessions {
       this.size = size;
       this.openedMs = nowMs;
       this.usedMs = nowMs;
+      this.auditedMs = nowMs;
     }
 
     int id() {
@@ -200,6 +203,9 @@ final class FetchSessions {
     if (!resize(session, size)) {
       partitionLimit.reject("the growth of a fetch session to " + size + " partition(s)");
       close(session.id());
+    } else if (slot != null && slot.usedMs - slot.auditedMs >= AUDIT_MS) {
+      slot.auditedMs = slot.usedMs;
+      session.partitions().audit();
     }
   }
 

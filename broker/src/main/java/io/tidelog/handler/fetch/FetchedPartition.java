@@ -2,11 +2,8 @@ package io.tidelog.handler.fetch;
 
 import io.tidelog.handler.common.PartitionLookup;
 import io.tidelog.log.LogView;
-import io.tidelog.log.ReadUpTo;
 import io.tidelog.replica.MetadataCache;
-import io.tidelog.replica.Partition;
-import io.tidelog.replica.PartitionListener;
-import java.util.concurrent.atomic.AtomicReference;
+import io.tidelog.replication.SkippingFetches;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
@@ -14,14 +11,13 @@ import org.apache.kafka.common.protocol.Errors;
 
 /**
  * One partition of a fetch or session: what the client requests, the partition's log, and the
- * offsets that the client has seen. A partition without new data can be watched, and is then
- * skipped until its log changes. The change ends the watch, so an abandoned session costs an append
- * at most one callback.
+ * offsets that the client has seen. It is due, or it is idle: its last read found nothing, and a
+ * {@link LogWatch} makes it due again.
  *
- * <p>{@link FetchedPartitions} ensures that one thread at a time uses this. Only a watch is called
- * from other threads.
+ * <p>{@link FetchedPartitions} ensures that one thread at a time uses this. Other threads call only
+ * the methods of its two interfaces.
  */
-final class FetchedPartition {
+final class FetchedPartition implements LogWatch.Reader, SkippingFetches {
   private static final long NOT_SENT = -1;
 
   /**
@@ -61,24 +57,33 @@ final class FetchedPartition {
   }
 
   private final Key key;
-  private final Runnable onChange;
+  private final FetchedPartitions owner;
   private FetchPartition requested;
   private PartitionLookup found;
 
   /** Null if the log is not watched. */
-  private Watch watch;
+  private LogWatch watch;
+
+  /** A lower place comes earlier in a response. */
+  private long place;
+
+  private volatile boolean isIdle;
+
+  /** While it is due: the time of the last fetch that skipped it. */
+  private volatile long skippedMs = Long.MIN_VALUE;
+
+  /** Whether the last audit found a change that the watch had not reported. */
+  private boolean isSuspect;
 
   private String topicName;
   private long sentHighWatermark = NOT_SENT;
   private long sentLogStartOffset = NOT_SENT;
 
-  /**
-   * @param onChange runs on the thread that changes the log
-   */
-  FetchedPartition(Key key, FetchPartition requested, Runnable onChange) {
+  FetchedPartition(Key key, FetchPartition requested, FetchedPartitions owner, long place) {
     this.key = key;
     this.requested = requested;
-    this.onChange = onChange;
+    this.owner = owner;
+    this.place = place;
   }
 
   Key key() {
@@ -92,7 +97,14 @@ final class FetchedPartition {
   /** Replaces the fetch offset and limits. */
   void update(FetchPartition next) {
     requested = next;
-    markChanged();
+  }
+
+  long place() {
+    return place;
+  }
+
+  void moveTo(long later) {
+    place = later;
   }
 
   /** The result of the last {@link #lookUp}. */
@@ -100,18 +112,19 @@ final class FetchedPartition {
     return found;
   }
 
-  /**
-   * Looks the partition up for a new request, unless the last result is still valid. Any local
-   * replica is usable; the pass checks its role.
-   *
-   * @param mayBeReplaced whether a cluster's metadata has changed partitions since the last call
-   */
+  /** Whether a cluster's metadata has replaced the partition that the last lookup found. */
   @SuppressWarnings("ReferenceEquality") // The cache keeps the value of an unchanged partition.
-  void lookUp(MetadataCache cache, boolean mayBeReplaced) {
-    if ((isUnchanged() || (found != null && found.isUsable() && !found.partition().isClosed()))
-        && (!mayBeReplaced || key.lookUpIn(cache).partition() == found.partition())) {
-      return;
-    }
+  boolean isOutdated(MetadataCache cache) {
+    return found != null && key.lookUpIn(cache).partition() != found.partition();
+  }
+
+  /** Whether the last lookup has found an open log. */
+  boolean isFound() {
+    return found != null && found.isUsable() && !found.partition().isClosed();
+  }
+
+  /** Any local replica is usable; the pass checks its role. */
+  void lookUp(MetadataCache cache) {
     unwatch();
     found = key.lookUpIn(cache).orFollower();
     if (found.isUsable()) {
@@ -127,9 +140,12 @@ final class FetchedPartition {
         && cache.find(topicName).filter(other -> !other.id().equals(key.topicId())).isPresent();
   }
 
-  /** Whether the client has seen this high watermark and log start offset. */
-  boolean wasSent(LogView view) {
-    return sentHighWatermark == view.highWatermark() && sentLogStartOffset == view.start();
+  boolean wasHighWatermarkSent(LogView view) {
+    return sentHighWatermark == view.highWatermark();
+  }
+
+  boolean wasLogStartSent(LogView view) {
+    return sentLogStartOffset == view.start();
   }
 
   void markSent(PartitionData data) {
@@ -138,30 +154,45 @@ final class FetchedPartition {
     sentLogStartOffset = data.logStartOffset();
   }
 
-  /** Whether the last read found nothing new and the log has not changed since. */
-  boolean isUnchanged() {
-    return watch != null && watch.state.get() == Watch.State.UNCHANGED;
+  boolean isIdle() {
+    return isIdle;
   }
 
-  /** Call this before reading the log. It has an effect only if the log is watched. */
-  void markUnchanged() {
-    if (watch != null) {
-      watch.state.compareAndSet(Watch.State.CHANGED, Watch.State.UNCHANGED);
-    }
+  /** Call this after a read that found nothing. Returns false if the log is not watched. */
+  boolean tryMakeIdle() {
+    isIdle = watch != null && !watch.hasEnded();
+    return isIdle;
   }
 
-  /** The next pass must read this partition. */
-  void markChanged() {
-    if (watch != null) {
-      watch.state.compareAndSet(Watch.State.UNCHANGED, Watch.State.CHANGED);
+  /** Returns whether it was idle. */
+  boolean makeDue() {
+    if (!isIdle) {
+      return false;
     }
+    skippedMs = owner.lastFetchMs();
+    isIdle = false;
+    return true;
+  }
+
+  @Override
+  public long lastSkipMs() {
+    long lastFetchMs = owner.lastFetchMs(); // Read first: it does not count once this is due.
+    return isIdle ? lastFetchMs : skippedMs;
   }
 
   /** Watches the log. The caller must read it afterwards, or it may miss an append. */
-  void watch(ReadUpTo bound) {
+  void watch(FetchReader client) {
     if ((watch == null || watch.hasEnded()) && found.isUsable()) {
-      watch = new Watch(found.partition(), onChange, bound);
-      watch.begin();
+      watch = new LogWatch(found.partition(), this, client);
+      found.partition().addListener(watch);
+    }
+  }
+
+  /** Call this before each read of the log. */
+  void willRead() {
+    isSuspect = false;
+    if (watch != null) {
+      watch.willRead();
     }
   }
 
@@ -172,66 +203,23 @@ final class FetchedPartition {
     }
   }
 
-  /** Listens to one log until its first change. */
-  private static final class Watch implements PartitionListener {
+  /**
+   * Whether an idle partition's log has changed without a report. It takes two audits, because a
+   * log calls its listeners a moment after a change.
+   */
+  boolean auditFindsMissedChange() {
+    boolean wasSuspect = isSuspect;
+    isSuspect = isIdle && watch != null && watch.hasUnreportedChange();
+    return wasSuspect && isSuspect;
+  }
 
-    enum State {
-      /** There may be something to return. */
-      CHANGED,
-      /** The last read found nothing, and the log has not changed since. */
-      UNCHANGED,
-      /** The log has changed, or the watch was cancelled. */
-      ENDED
-    }
+  @Override
+  public void mustRead() {
+    owner.changed(this);
+  }
 
-    private final Partition partition;
-    private final Runnable onChange;
-    private final AtomicReference<State> state = new AtomicReference<>(State.CHANGED);
-
-    /** Null for a follower. For a consumer, appends alone are no change. */
-    private final LogView seen;
-
-    private final boolean wasLeader;
-    private final boolean hadStayedLeader;
-
-    Watch(Partition partition, Runnable onChange, ReadUpTo bound) {
-      this.partition = partition;
-      this.onChange = onChange;
-      this.seen = bound == ReadUpTo.LOG_END ? null : partition.offsets();
-      this.wasLeader = partition.isStillLeader();
-      this.hadStayedLeader = partition.hasStayedLeader();
-    }
-
-    private boolean looksTheSame() {
-      LogView now = partition.offsets();
-      return now.highWatermark() == seen.highWatermark()
-          && now.stable() == seen.stable()
-          && now.start() == seen.start()
-          && partition.isStillLeader() == wasLeader
-          && partition.hasStayedLeader() == hadStayedLeader
-          && !partition.isClosed();
-    }
-
-    void begin() {
-      partition.addListener(this);
-    }
-
-    boolean hasEnded() {
-      return state.get() == State.ENDED;
-    }
-
-    void end() {
-      if (state.getAndSet(State.ENDED) != State.ENDED) {
-        partition.removeListener(this);
-      }
-    }
-
-    @Override
-    public void changed() {
-      if (seen == null || !looksTheSame()) {
-        end();
-        onChange.run();
-      }
-    }
+  @Override
+  public void mayRespond() {
+    owner.wakeWaiter();
   }
 }

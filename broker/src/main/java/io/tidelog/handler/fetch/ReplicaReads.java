@@ -30,16 +30,13 @@ import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.metadata.Replicas;
 
 /**
- * The policies of Fetch that concern other replicas: the leader's throttle, how often followers
- * report progress, and which replica a consumer should read (KIP-392). Thread-safe.
+ * The policies of Fetch that concern other replicas: the leader's throttle, and which replica a
+ * consumer should read (KIP-392). Thread-safe.
  */
 final class ReplicaReads implements Closeable {
-  private static final long MAX_PROGRESS_INTERVAL_MS = 100;
-
   private final MetadataCache cache;
   private final ReplicationThrottle throttle;
   private final LongSupplier nowMs;
-  private final long progressIntervalMs;
 
   /** Null if consumers read from the leader. */
   private final ReplicaSelector selector;
@@ -48,19 +45,17 @@ final class ReplicaReads implements Closeable {
       MetadataCache cache,
       ReplicationThrottle throttle,
       LongSupplier nowMs,
-      long maxLagMs,
       ReplicaSelector selector) {
     this.cache = cache;
     this.throttle = throttle;
     this.nowMs = nowMs;
-    this.progressIntervalMs = Math.min(MAX_PROGRESS_INTERVAL_MS, maxLagMs / 4);
     this.selector = selector;
   }
 
   /** A single node ignores the settings of replication, and has not validated them. */
   static ReplicaReads of(CombinedNode node, LongSupplier nowMs) {
     if (node.replicas().isEmpty()) {
-      return new ReplicaReads(node.cache(), ReplicationThrottle.NONE, nowMs, Long.MAX_VALUE, null);
+      return new ReplicaReads(node.cache(), ReplicationThrottle.NONE, nowMs, null);
     }
     ServerSettings settings = node.cache().settings();
     ReplicaSelector selector =
@@ -68,21 +63,16 @@ final class ReplicaReads implements Closeable {
     if (selector != null) {
       selector.configure(settings.explicit());
     }
-    return new ReplicaReads(
-        node.cache(),
-        node.replicas().get().leaderThrottle(),
-        nowMs,
-        settings.number("replica.lag.time.max.ms"),
-        selector);
+    return new ReplicaReads(node.cache(), node.replicas().get().leaderThrottle(), nowMs, selector);
   }
 
   long nowMs() {
     return nowMs.getAsLong();
   }
 
-  /** How often the leaders of a session's idle partitions learn that their follower is alive. */
-  long progressIntervalMs() {
-    return progressIntervalMs;
+  /** Whether consumers may wait at a follower, which then needs each high watermark at once. */
+  boolean servesFromFollowers() {
+    return selector != null;
   }
 
   /** Whether a follower gets no records for now. One that is in sync always gets them. */
