@@ -48,6 +48,10 @@ final class FetchSession {
     return members.get(new Key(topicId, index));
   }
 
+  boolean contains(FollowedPartition partition) {
+    return partition.equals(members.get(partition.key));
+  }
+
   /** Adds a partition, or notes that its position has changed. */
   void put(FollowedPartition partition) {
     members.put(partition.key, partition);

@@ -10,7 +10,6 @@ import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
@@ -69,7 +68,7 @@ public final class Fetcher {
   private volatile boolean isStopped;
 
   /** Each of them is in the session, is paused or has a disk step, unless its epoch has ended. */
-  private final Set<FollowedPartition> assigned = new HashSet<>();
+  private final MovedPartitions assigned = new MovedPartitions();
 
   private final FetchSession session = new FetchSession();
   private final Queue<FollowedPartition> paused =
@@ -232,8 +231,14 @@ public final class Fetcher {
   private void checkPositions() {
     checkPositionsAtMs = nowMs + POSITION_CHECK_MS;
     awaitsStart = false;
-    for (FollowedPartition partition : List.copyOf(session.members())) {
+    for (FollowedPartition partition : assigned.takeMoved()) {
+      if (!session.contains(partition)) {
+        continue; // It is marked again when it returns.
+      }
       try {
+        if (!partition.follower.isAtRest()) {
+          assigned.mark(partition);
+        }
         watchStart(partition);
         if (partition.follower.log().isClosed()) {
           drop(partition); // Its fetches would keep an idle partition in the ISR.
@@ -249,6 +254,7 @@ public final class Fetcher {
   private void watchStart(FollowedPartition partition) {
     if (partition.follower.log().hasPlannedStart()) {
       awaitsStart = true;
+      assigned.mark(partition);
       checkPositionsAtMs = Math.min(checkPositionsAtMs, nowMs + START_CHECK_MS);
     }
   }
@@ -275,6 +281,7 @@ public final class Fetcher {
       return;
     }
     try {
+      assigned.mark(partition);
       partition.updatePosition();
       session.put(partition);
     } catch (RuntimeException e) {
@@ -503,8 +510,7 @@ public final class Fetcher {
     try {
       partition.follower.log().applyPlannedStartSoon(); // DeleteRecords waits, producers must not.
       watchStart(partition);
-      if (session.member(partition.key.topicId(), partition.key.index()) != partition
-          || isOverThrottle(partition)) {
+      if (!session.contains(partition) || isOverThrottle(partition)) {
         fetchAgain(partition);
       } else if (partition.updatePosition()) {
         session.put(partition);

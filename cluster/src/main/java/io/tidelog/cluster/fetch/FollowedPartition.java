@@ -7,7 +7,18 @@ import org.apache.kafka.common.Uuid;
 /** A partition in one leader epoch. Only the thread of its fetcher uses the mutable fields. */
 final class FollowedPartition {
   /** How requests and responses name a partition. */
-  record Key(Uuid topicId, int index) {}
+  record Key(Uuid topicId, int index) {
+    // The generated methods are slow until the optimizing compiler has inlined their handles.
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Key key && index == key.index && topicId.equals(key.topicId);
+    }
+
+    @Override
+    public int hashCode() {
+      return 31 * topicId.hashCode() + index;
+    }
+  }
 
   final Key key;
   final String topic;
