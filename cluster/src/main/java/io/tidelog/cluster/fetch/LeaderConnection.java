@@ -3,6 +3,7 @@ package io.tidelog.cluster.fetch;
 import io.tidelog.cluster.net.HostNames;
 import java.io.Closeable;
 import java.io.IOException;
+import java.lang.reflect.Field;
 import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
 import java.net.StandardSocketOptions;
@@ -13,18 +14,16 @@ import java.nio.channels.SocketChannel;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.memory.MemoryPool;
 import org.apache.kafka.common.network.ChannelBuilder;
 import org.apache.kafka.common.network.ChannelMetadataRegistry;
 import org.apache.kafka.common.network.CipherInformation;
 import org.apache.kafka.common.network.ClientInformation;
 import org.apache.kafka.common.network.KafkaChannel;
-import org.apache.kafka.common.network.NetworkReceive;
-import org.apache.kafka.common.network.NetworkSend;
+import org.apache.kafka.common.network.TransportLayer;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
-import org.apache.kafka.common.protocol.SendBuilder;
-import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.ResponseHeader;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.common.utils.Utils;
@@ -41,13 +40,15 @@ final class LeaderConnection implements LeaderClient {
   private final Supplier<ChannelBuilder> builders;
   private final FetchSettings settings;
   private final Time time;
-  private final ReceiveBuffer buffer;
+  private final FrameBuffer buffer;
+  private final RequestWriter writer;
   private final Selector selector;
 
   private ChannelBuilder builder;
   private Node connectedTo;
   private SocketChannel socket;
   private KafkaChannel channel;
+  private TransportLayer transport;
   private int correlationId;
   private long deadlineMs;
   private volatile boolean isCancelled;
@@ -59,7 +60,8 @@ final class LeaderConnection implements LeaderClient {
     this.builders = builders;
     this.settings = settings;
     this.time = time;
-    this.buffer = new ReceiveBuffer(time);
+    this.buffer = new FrameBuffer(settings.maxFrameBytes());
+    this.writer = new RequestWriter(clientId, buffer);
     this.selector = Selector.open();
   }
 
@@ -68,7 +70,8 @@ final class LeaderConnection implements LeaderClient {
       throws IOException {
     boolean isUsable = false;
     try {
-      deadlineMs = time.hiResClockMs() + settings.timeoutMs() + settings.maxWaitMs();
+      long nowMs = time.hiResClockMs();
+      deadlineMs = nowMs + settings.timeoutMs() + settings.maxWaitMs();
       if (!leader.equals(connectedTo)) {
         connect(leader);
       } else if (channel.maybeBeginClientReauthentication(time::nanoseconds)) {
@@ -76,13 +79,11 @@ final class LeaderConnection implements LeaderClient {
       }
       ApiKeys api = ApiKeys.forId(request.apiKey());
       correlationId = (correlationId + 1) & CORRELATION_MASK;
-      send(new RequestHeader(api, version, clientId, correlationId), request);
-      ByteBuffer frame = receive(isObsolete);
-      if (frame == null) {
-
+      send(writer.write(request, version, correlationId, nowMs));
+      if (!receive(isObsolete)) {
         return null;
       }
-      ApiMessage response = parse(frame, api, version);
+      ApiMessage response = parse(buffer.response(), api, version);
       isUsable = true;
       return response;
     } catch (RuntimeException e) { // A failed login, or a response that cannot be parsed.
@@ -112,7 +113,8 @@ final class LeaderConnection implements LeaderClient {
     socket.connect(address);
     channel =
         builder.buildChannel(
-            leader.idString(), key, settings.maxFrameBytes(), buffer, new NoMetadata());
+            leader.idString(), key, settings.maxFrameBytes(), MemoryPool.NONE, new NoMetadata());
+    transport = transportOf(channel);
     while (!channel.finishConnect()) {
       await();
     }
@@ -128,26 +130,39 @@ final class LeaderConnection implements LeaderClient {
     }
   }
 
-  private void send(RequestHeader header, ApiMessage request) throws IOException {
-    channel.setSend(new NetworkSend(channel.id(), SendBuilder.buildRequestSend(header, request)));
-    channel.write();
-    while (channel.maybeCompleteSend() == null) {
-      await();
-      channel.write();
+  /** The channel's own reads take a system call for the length, and its writes copy the frame. */
+  private static TransportLayer transportOf(KafkaChannel channel) {
+    try {
+      Field field = KafkaChannel.class.getDeclaredField("transportLayer");
+      field.setAccessible(true);
+      return (TransportLayer) field.get(channel);
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError("This version of Kafka's KafkaChannel is not supported", e);
     }
   }
 
-  /** Null if the request became obsolete before its response began. */
-  private ByteBuffer receive(BooleanSupplier isObsolete) throws IOException {
+  private void send(ByteBuffer frame) throws IOException {
+    transport.write(frame);
+    if (frame.hasRemaining() || transport.hasPendingWrites()) {
+      transport.addInterestOps(SelectionKey.OP_WRITE);
+      while (frame.hasRemaining() || transport.hasPendingWrites()) {
+        await();
+        transport.write(frame);
+      }
+      transport.removeInterestOps(SelectionKey.OP_WRITE);
+    }
+  }
+
+  /** Returns false if the request became obsolete before its response began. */
+  private boolean receive(BooleanSupplier isObsolete) throws IOException {
+    buffer.expectResponse();
     while (true) {
       await();
-      channel.read();
-      NetworkReceive complete = channel.maybeCompleteReceive();
-      if (complete != null) {
-        return complete.payload();
+      if (buffer.readFrom(transport)) {
+        return true;
       }
-      if (channel.currentReceive().bytesRead() == 0 && isObsolete.getAsBoolean()) {
-        return null;
+      if (!buffer.hasResponseBegun() && isObsolete.getAsBoolean()) {
+        return false;
       }
     }
   }
@@ -197,6 +212,7 @@ final class LeaderConnection implements LeaderClient {
     // A registered socket is closed only by its selector's next operation.
     Utils.closeQuietly((Closeable) selector::selectNow, clientId);
     channel = null;
+    transport = null;
     socket = null;
     connectedTo = null;
   }
