@@ -33,6 +33,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The clients and the groups that this node has lately served. Thread-safe. */
 public final class Activity implements RequestObserver {
+  /** Times are reported in milliseconds. */
+  static final long PRECISION_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
   private static final long CLIENT_MEMORY_MS = TimeUnit.MINUTES.toMillis(15);
   private static final long GROUP_MEMORY_MS = TimeUnit.HOURS.toMillis(1);
   private static final int MAX_SEEKERS = 100;
@@ -88,7 +91,7 @@ public final class Activity implements RequestObserver {
     if (client == null) {
       return;
     }
-    client.seenNanos = nowNanos;
+    client.seen(nowNanos);
     ApiMessage body = request.body().data();
     String groupId = null;
     if (api == ApiKeys.PRODUCE) {

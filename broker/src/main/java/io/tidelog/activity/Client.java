@@ -7,10 +7,11 @@ import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.apache.kafka.common.IsolationLevel;
@@ -27,16 +28,19 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The connections of one caller and user to this node, and what they have done. Its loops use
- * indexes, because an iterator would count against the budget of each request. Thread-safe.
+ * indexes, because an iterator would count against the budget of each request.
+ *
+ * <p>Thread-safe. Many programs may be one caller, so a produce or fetch takes the client's lock
+ * only for a new topic or partition.
  */
 final class Client extends Recent.Entry {
   /** Further topics and partitions are not followed, so that one client cannot evict all others. */
   private static final int MAX_BYTES = 1 << 20;
 
   /** With its key, its library's name and its last error. */
-  private static final int CLIENT_BYTES = 640;
+  private static final int CLIENT_BYTES = 672;
 
-  private static final int TOPIC_BYTES = 240;
+  private static final int TOPIC_BYTES = 336;
   private static final int POSITION_BYTES = 168;
   private static final String JAVA_LIBRARY = "apache-kafka-java";
 
@@ -44,18 +48,21 @@ final class Client extends Recent.Entry {
   private final String user;
   private final Recent<Client> table;
   private final MetadataCache cache;
-  private final Map<Uuid, Use> topics = new HashMap<>(2);
+  private final Map<Uuid, Use> topics = new ConcurrentHashMap<>(2);
   private ClientInformation software = ClientInformation.EMPTY;
   private int connections;
   private int positions;
   private int errorChars;
-  private boolean readsCommitted;
+  private volatile boolean readsCommitted;
+
+  /** Whether {@link #MAX_BYTES} is reached. */
+  private volatile boolean isFull;
 
   /** Of the last fetch. */
-  private int sessionId;
+  private volatile int sessionId;
 
-  private long fetchedNanos;
-  private @Nullable Long throttledUntilNanos;
+  private volatile long fetchedNanos;
+  private volatile @Nullable Long throttledUntilNanos;
   private @Nullable Trouble error;
   private long errorNanos;
 
@@ -68,33 +75,31 @@ final class Client extends Recent.Entry {
   private @Nullable String soughtGroup;
 
   private static final class Counter {
-    long bytes;
-    long lastNanos;
+    private final LongAdder bytes = new LongAdder();
+    private volatile long lastNanos;
+    private volatile boolean isUsed;
 
     void add(long more, long nowNanos) {
-      bytes += more;
-      lastNanos = nowNanos;
+      bytes.add(more);
+      if (!isUsed || nowNanos - lastNanos >= Activity.PRECISION_NANOS) {
+        lastNanos = nowNanos;
+        isUsed = true;
+      }
+    }
+
+    ClientRow.@Nullable Flow flow(long nowNanos) {
+      return isUsed ? new ClientRow.Flow(bytes.sum(), msBetween(lastNanos, nowNanos)) : null;
     }
   }
 
   private static final class Use {
     final String topic;
-    final Map<Integer, Position> positions = new HashMap<>(2);
-    @Nullable Counter written;
-    @Nullable Counter read;
+    final Map<Integer, Position> positions = new ConcurrentHashMap<>(2);
+    final Counter written = new Counter();
+    final Counter read = new Counter();
 
     Use(String topic) {
       this.topic = topic;
-    }
-
-    Counter written() {
-      written = written == null ? new Counter() : written;
-      return written;
-    }
-
-    Counter read() {
-      read = read == null ? new Counter() : read;
-      return read;
     }
   }
 
@@ -107,11 +112,10 @@ final class Client extends Recent.Entry {
 
   synchronized void connected(ClientInformation library) {
     if (connections++ == 0) {
-      // A restarted program may begin at another offset.
-      topics.values().forEach(use -> use.positions.values().forEach(at -> at.firstOffset = null));
+      topics.values().forEach(use -> use.positions.values().forEach(Position::reconnected));
     }
     software = library;
-    table.resize(this, size());
+    resized();
   }
 
   synchronized void disconnected() {
@@ -120,6 +124,12 @@ final class Client extends Recent.Entry {
 
   synchronized boolean isConnected() {
     return connections > 0;
+  }
+
+  private void resized() {
+    long bytes = size();
+    isFull = bytes >= MAX_BYTES;
+    table.resize(this, bytes);
   }
 
   private long size() {
@@ -131,19 +141,20 @@ final class Client extends Recent.Entry {
         + (long) POSITION_BYTES * positions;
   }
 
-  synchronized void produced(ProduceRequestData request, long nowNanos) {
+  void produced(ProduceRequestData request, long nowNanos) {
     for (var sent : request.topicData()) {
       Use use = useOf(cache.findOrNull(sent.topicId(), sent.name()));
       if (use != null) {
         for (int i = 0; i < sent.partitionData().size(); i++) {
-          use.written().add(sizeOf(sent.partitionData().get(i).records()), nowNanos);
+          use.written.add(sizeOf(sent.partitionData().get(i).records()), nowNanos);
         }
       }
     }
   }
 
-  synchronized void fetched(FetchRequestData request, FetchResponseData response, long nowNanos) {
-    readsCommitted = request.isolationLevel() == IsolationLevel.READ_COMMITTED.id();
+  void fetched(FetchRequestData request, FetchResponseData response, long nowNanos) {
+    boolean isCommitted = request.isolationLevel() == IsolationLevel.READ_COMMITTED.id();
+    readsCommitted = isCommitted;
     sessionId = response.sessionId();
     fetchedNanos = nowNanos;
     if (!request.forgottenTopicsData().isEmpty()) {
@@ -158,7 +169,7 @@ final class Client extends Recent.Entry {
           var partition = asked.partitions().get(i);
           Position position = positionOf(use, topic, partition.partition());
           if (position != null) {
-            position.asked(partition.fetchOffset(), sessionId, nowNanos);
+            position.asked(partition.fetchOffset(), response.sessionId(), nowNanos);
           }
         }
       }
@@ -169,7 +180,7 @@ final class Client extends Recent.Entry {
       Use use = useOf(topic);
       if (use != null) {
         for (int i = 0; i < sent.partitions().size(); i++) {
-          served(use, topic, sent.partitions().get(i), nowNanos);
+          served(use, topic, sent.partitions().get(i), isCommitted, nowNanos);
         }
       }
     }
@@ -183,18 +194,23 @@ final class Client extends Recent.Entry {
     for (int index : forgotten.partitions()) {
       Position position = use == null ? null : use.positions.get(index);
       if (position != null) {
-        position.sessionId = FetchMetadata.INVALID_SESSION_ID;
+        position.leftSession();
       }
     }
   }
 
-  private void served(Use use, Topic topic, FetchResponseData.PartitionData sent, long nowNanos) {
+  private void served(
+      Use use,
+      Topic topic,
+      FetchResponseData.PartitionData sent,
+      boolean isCommitted,
+      long nowNanos) {
     Position position = use.positions.get(sent.partitionIndex());
     if (sent.errorCode() == Errors.NONE.code()) {
       int sizeBytes = sizeOf(sent.records());
-      use.read().add(sizeBytes, nowNanos);
+      use.read.add(sizeBytes, nowNanos);
       if (position != null) {
-        long end = readsCommitted ? sent.lastStableOffset() : sent.highWatermark();
+        long end = isCommitted ? sent.lastStableOffset() : sent.highWatermark();
         position.served(sizeBytes > 0, end, nowNanos);
       }
     } else if (position != null && sent.errorCode() == Errors.OFFSET_OUT_OF_RANGE.code()) {
@@ -205,11 +221,11 @@ final class Client extends Recent.Entry {
     }
   }
 
-  synchronized void shareFetched(ShareFetchResponseData response, long nowNanos) {
+  void shareFetched(ShareFetchResponseData response, long nowNanos) {
     for (var sent : response.responses()) {
       Use use = useOf(cache.findOrNull(sent.topicId(), ""));
       if (use != null) {
-        sent.partitions().forEach(one -> use.read().add(sizeOf(one.records()), nowNanos));
+        sent.partitions().forEach(one -> use.read.add(sizeOf(one.records()), nowNanos));
       }
     }
   }
@@ -223,21 +239,32 @@ final class Client extends Recent.Entry {
       return null;
     }
     Use use = topics.get(topic.id());
-    if (use == null && size() < MAX_BYTES) {
+    return use != null || isFull ? use : addUse(topic);
+  }
+
+  private synchronized @Nullable Use addUse(Topic topic) {
+    Use use = topics.get(topic.id());
+    if (use == null && !isFull) {
       use = new Use(topic.name());
       topics.put(topic.id(), use);
-      table.resize(this, size());
+      resized();
     }
     return use;
   }
 
   private @Nullable Position positionOf(Use use, Topic topic, int index) {
     Position position = use.positions.get(index);
-    if (position == null && index >= 0 && index < topic.partitionCount() && size() < MAX_BYTES) {
+    boolean isMissing = position == null && index >= 0 && index < topic.partitionCount();
+    return isMissing && !isFull ? addPosition(use, index) : position;
+  }
+
+  private synchronized @Nullable Position addPosition(Use use, int index) {
+    Position position = use.positions.get(index);
+    if (position == null && !isFull) {
       position = new Position();
       use.positions.put(index, position);
       positions++;
-      table.resize(this, size());
+      resized();
     }
     return position;
   }
@@ -245,7 +272,7 @@ final class Client extends Recent.Entry {
   synchronized void sought(String group) {
     if (!hasSought(group)) {
       soughtGroup = group;
-      table.resize(this, size());
+      resized();
     }
   }
 
@@ -263,14 +290,14 @@ final class Client extends Recent.Entry {
     int chars = trouble.describe().length();
     if (chars > errorChars) {
       errorChars = chars;
-      table.resize(this, size());
+      resized();
     }
   }
 
   synchronized void forgetDeletedTopics() {
     if (topics.keySet().removeIf(id -> cache.find(id).isEmpty())) {
       positions = topics.values().stream().mapToInt(use -> use.positions.size()).sum();
-      table.resize(this, size());
+      resized();
     }
   }
 
@@ -278,10 +305,9 @@ final class Client extends Recent.Entry {
     forgetDeletedTopics();
     List<ClientRow.TopicUse> uses = new ArrayList<>();
     for (Use use : topics.values()) {
-      if (use.written != null || use.read != null) {
+      if (use.written.isUsed || use.read.isUsed) {
         uses.add(
-            new ClientRow.TopicUse(
-                use.topic, flow(use.written, nowNanos), flow(use.read, nowNanos)));
+            new ClientRow.TopicUse(use.topic, use.written.flow(nowNanos), use.read.flow(nowNanos)));
       }
     }
     uses.sort(Comparator.comparing(ClientRow.TopicUse::topic));
@@ -294,12 +320,6 @@ final class Client extends Recent.Entry {
         msBetween(seenNanos, nowNanos),
         uses,
         lastError(nowNanos));
-  }
-
-  private static ClientRow.@Nullable Flow flow(@Nullable Counter counter, long nowNanos) {
-    return counter == null
-        ? null
-        : new ClientRow.Flow(counter.bytes, msBetween(counter.lastNanos, nowNanos));
   }
 
   /** The last error, and the last denial if that is another one. */
@@ -321,14 +341,20 @@ final class Client extends Recent.Entry {
     forgetDeletedTopics();
     for (Use use : topics.values()) {
       if (topic.test(use.topic)) {
-        use.positions.forEach((index, at) -> target.accept(reader(use, index, at, nowNanos)));
+        use.positions.forEach(
+            (index, at) -> {
+              synchronized (at) {
+                target.accept(reader(use, index, at, nowNanos));
+              }
+            });
       }
     }
   }
 
   private Reader reader(Use use, int index, Position at, long nowNanos) {
     boolean isInSession =
-        sessionId != FetchMetadata.INVALID_SESSION_ID && at.sessionId == sessionId;
+        at.sessionId != FetchMetadata.INVALID_SESSION_ID && at.sessionId == sessionId;
+    Long throttledUntil = throttledUntilNanos;
     return new Reader(
         caller,
         use.topic,
@@ -340,7 +366,7 @@ final class Client extends Recent.Entry {
         at.hasReachedEnd,
         readsCommitted,
         !software.softwareName().equals(JAVA_LIBRARY),
-        throttledUntilNanos == null ? null : Long.valueOf(msBetween(throttledUntilNanos, nowNanos)),
+        throttledUntil == null ? null : Long.valueOf(msBetween(throttledUntil, nowNanos)),
         at.repeats(nowNanos),
         at.skip(nowNanos));
   }

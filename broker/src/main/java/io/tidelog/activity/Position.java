@@ -5,11 +5,12 @@ import static io.tidelog.activity.Activity.msBetween;
 import org.apache.kafka.common.requests.FetchMetadata;
 import org.jspecify.annotations.Nullable;
 
-/** Follows the fetches of one client in one partition. Guarded by its {@link Client}. */
+/** Follows the fetches of one client in one partition. Thread-safe. */
 final class Position {
   /** An end that the client learned longer ago says nothing about where it is now. */
   private static final long END_MEMORY_MS = 5_000;
 
+  // Read the fields, the repeats and the skip under the lock of this position.
   long offset;
   long seenNanos;
   boolean hasReachedEnd;
@@ -34,14 +35,14 @@ final class Position {
   private record Gap(long offset, long startOffset, long atNanos) {}
 
   /** A fetch in a session names the partition only if its offset has changed. */
-  void asked(long fetchOffset, int session, long nowNanos) {
+  synchronized void asked(long fetchOffset, int session, long nowNanos) {
     sessionId = session;
     offset = fetchOffset;
     hasReachedEnd = fetchOffset >= knownEnd && msBetween(seenNanos, nowNanos) < END_MEMORY_MS;
     seenNanos = nowNanos;
   }
 
-  void served(boolean hasRecords, long end, long nowNanos) {
+  synchronized void served(boolean hasRecords, long end, long nowNanos) {
     knownEnd = end;
     seenNanos = nowNanos;
     if (firstOffset == null || offset < firstOffset) {
@@ -59,10 +60,19 @@ final class Position {
     servedOffset = offset;
   }
 
-  void outOfRange(long startOffset, long nowNanos) {
+  synchronized void outOfRange(long startOffset, long nowNanos) {
     if (offset >= 0 && offset < startOffset) {
       gap = new Gap(offset, startOffset, nowNanos);
     }
+  }
+
+  synchronized void leftSession() {
+    sessionId = FetchMetadata.INVALID_SESSION_ID;
+  }
+
+  /** A restarted program may begin at another offset. */
+  synchronized void reconnected() {
+    firstOffset = null;
   }
 
   Reader.@Nullable Repeats repeats(long nowNanos) {

@@ -21,6 +21,13 @@ final class Recent<V extends Recent.Entry> {
 
     /** Guarded by the table. */
     long bytes;
+
+    /** Many loops may call this, so it writes at most once a millisecond. */
+    void seen(long nowNanos) {
+      if (nowNanos - seenNanos >= Activity.PRECISION_NANOS) {
+        seenNanos = nowNanos;
+      }
+    }
   }
 
   private record Aged(Entry entry, long seenNanos) {}

@@ -1,17 +1,22 @@
 package io.tidelog.log;
 
 import io.tidelog.record.Codecs;
-import java.util.Deque;
-import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Supplier;
 
 /**
  * A pool of batch validators. Each holds buffers and native codec state, so the pool grows only to
- * the peak number of concurrent appends, regardless of the number of logs.
+ * the peak number of concurrent appends, regardless of the number of logs. A thread looks in its
+ * own slot first, so busy threads share no memory here.
  */
 public final class Validations implements AutoCloseable {
+  /** Each slot has its own cache lines. */
+  private static final int SLOT_DISTANCE = 32;
+
+  private final int slots = Math.max(16, 2 * Runtime.getRuntime().availableProcessors());
+  private final AtomicReferenceArray<Validation> idle =
+      new AtomicReferenceArray<>(slots * SLOT_DISTANCE);
   private final Supplier<Codecs> codecs;
-  private final Deque<Validation> idle = new ConcurrentLinkedDeque<>();
 
   /**
    * @param codecs makes the codecs of one validator
@@ -22,23 +27,47 @@ public final class Validations implements AutoCloseable {
 
   /** Borrows a validator for one append. Closing it returns it to the pool. */
   Validation borrow() {
-    Validation validation = idle.pollLast();
+    Validation validation = poll();
     return validation != null ? validation : new Validation(this::giveBack, codecs.get());
+  }
+
+  private Validation poll() {
+    for (int step = 0; step < slots; step++) {
+      int index = indexOf(step);
+      Validation validation = idle.get(index);
+      if (validation != null && idle.compareAndSet(index, validation, null)) {
+        return validation;
+      }
+    }
+    return null;
   }
 
   private void giveBack(Validation validation) {
     // It may stay idle for ever, and its direct memory is also the memory for receiving requests.
-    if (validation.isOversized()) {
+    if (validation.isOversized() || !offer(validation)) {
       validation.free();
-      return;
     }
-    idle.addLast(validation);
+  }
+
+  private boolean offer(Validation validation) {
+    for (int step = 0; step < slots; step++) {
+      int index = indexOf(step);
+      if (idle.get(index) == null && idle.compareAndSet(index, null, validation)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** The loops of a listener have consecutive ids, and so different slots. */
+  private int indexOf(int step) {
+    return (int) ((Thread.currentThread().getId() + step) % slots) * SLOT_DISTANCE;
   }
 
   /** Frees the native memory of the idle ones. */
   @Override
   public void close() {
-    for (Validation each = idle.pollLast(); each != null; each = idle.pollLast()) {
+    for (Validation each = poll(); each != null; each = poll()) {
       each.free();
     }
   }

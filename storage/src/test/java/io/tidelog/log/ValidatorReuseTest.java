@@ -13,6 +13,8 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -48,6 +50,24 @@ class ValidatorReuseTest {
       try (Validation next = pool.borrow()) {
         assertThat(next.equals(first)).isEqualTo(isReused);
       }
+    }
+  }
+
+  @Test
+  void a_thread_gets_its_own_validator_back_and_another_only_if_it_has_none() throws Exception {
+    ExecutorService other = Executors.newSingleThreadExecutor();
+    try (Validations pool = new Validations(KafkaCodecs::create)) {
+      Validation ours = pool.borrow();
+      Validation theirs = other.submit(pool::borrow).get();
+      ours.close();
+      other.submit(theirs::close).get();
+
+      try (Validation first = pool.borrow();
+          Validation second = pool.borrow()) {
+        assertThat(List.of(first, second)).containsExactly(ours, theirs);
+      }
+    } finally {
+      other.shutdown();
     }
   }
 
