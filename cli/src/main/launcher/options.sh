@@ -5,7 +5,7 @@
 # archive_options are those training options that an archive does not work without.
 set_options() {
   local earlier=" ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-}" later=" ${TIDELOG_JAVA_OPTS:-} ${_JAVA_OPTIONS:-}"
-  local users=$earlier$later option collector sizes young heap_mib direct_mib
+  local users=$earlier$later option collector sizes young heap_mib direct_mib processors
   case $app in *:*) give_up "$app contains a colon, which Java does not accept in a class path; move Tidelog elsewhere" ;; esac
   size_memory ''
   # The last -Xmx counts, and TIDELOG_HEAP stands between the two groups of variables.

@@ -16,7 +16,7 @@ public final class LargeMachine {
       """
       for part in memory native options; do . "$PWD/../cli/src/main/launcher/$part.sh"; done
       app=$PWD java_version=$1 is_cluster=$2
-      size_memory() { heap_mib=4096 direct_mib=1024; }
+      size_memory() { heap_mib=4096 direct_mib=1024 processors=8; }
       runs_cluster_node() { $is_cluster; }
       set_options
       tune_compiler

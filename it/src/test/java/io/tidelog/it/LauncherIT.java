@@ -320,6 +320,44 @@ class LauncherIT {
 
   @ParameterizedTest
   @CsvSource({
+    "65536, 0-1, max, '', 48",
+    "65536, '0-3,8,10-12', max, '', 96",
+    "65536, 0-63, max, '', 192",
+    "65536, 0-63, 550000, '', 72",
+    "65536, 0-1, max, -XX:ActiveProcessorCount=16, 192",
+    "65536, 0-63, max, -Xmx1g, 64",
+    "2048, 0-63, max, '', 48"
+  })
+  void the_young_generation_follows_the_processors_within_the_heap(
+      long machine, String processors, String quota, String options, int expectedMib)
+      throws Exception {
+    Files.createDirectories(directory.resolve("proc/self"));
+    Files.writeString(directory.resolve("proc/meminfo"), "MemTotal:  " + (machine << 10) + " kB\n");
+    Files.writeString(directory.resolve("proc/self/cgroup"), "0::/pod\n");
+    Files.writeString(
+        directory.resolve("proc/self/status"),
+        "Name:\tbash\nCpus_allowed_list:\t" + processors + "\nMems_allowed_list:\t0\n");
+    Files.writeString(
+        Files.createDirectories(directory.resolve("sys/fs/cgroup/pod")).resolve("cpu.max"),
+        quota + " 100000\n");
+
+    Process process =
+        start(
+            Map.of("java_version", "25"),
+            "bash",
+            "-euc",
+            ". \"$0\"; size_memory \"$1\"; choose_collector \"$2\"; echo $young $sizes",
+            script("cli/src/main/launcher/memory.sh").toString(),
+            directory.toString(),
+            options);
+
+    assertThat(output(process))
+        .as(err())
+        .startsWith("-XX:MaxNewSize=%dm -Xms%dm ".formatted(expectedMib, expectedMib + 64));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
     "256m, '', UseSerialGC +:?= true",
     "268435456, '', UseSerialGC +:?= true",
     "0257M, '', UseG1GC +:?= true",
