@@ -59,7 +59,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class Broker implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Broker.class);
-  private static final int BACKGROUND_THREADS = 3;
 
   /** The part of the heap for recent clients, and again for recent groups. */
   private static final int ACTIVITY_SHARE = 50;
@@ -110,7 +109,7 @@ public final class Broker implements AutoCloseable {
             new NioDisk(),
             InstantSource.system(),
             new SplittableRandom(),
-            ThreadScheduler.start(BACKGROUND_THREADS, LOG::error),
+            ThreadScheduler.startResizable(LOG::error),
             new LoggedEvents()),
         hooks);
   }
@@ -155,6 +154,7 @@ public final class Broker implements AutoCloseable {
     BrokerMetrics metrics = new BrokerMetrics(given, given.platform()::nanoTime);
     Surroundings around = metrics.surroundings();
     ServerSettings server = settings.server();
+    PoolSizes.start(settings, around.scheduler());
     Limits limits = Limits.of(server, around.platform());
     ConnectionQuotas connections = new ConnectionQuotas(server, limits, around.clock());
     List<Listener> toOpen = hooks.opensSockets() ? settings.listeners() : List.of();
@@ -262,6 +262,7 @@ public final class Broker implements AutoCloseable {
             metrics,
             hooks,
             parts);
+    PoolSizes.follow(node.cache(), metrics.servers(), apis.workers(), around.scheduler());
     // The clients of a blocked loop would find the new leaders only after their own timeouts.
     node.cluster()
         .ifPresent(

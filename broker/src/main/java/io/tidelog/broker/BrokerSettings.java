@@ -12,6 +12,7 @@ import io.tidelog.config.ServerSettings;
 import io.tidelog.config.Setting;
 import io.tidelog.config.SettingsFile;
 import io.tidelog.config.SystemLimits;
+import io.tidelog.config.ThreadCounts;
 import io.tidelog.config.TierSettings;
 import io.tidelog.coordinator.group.GroupSettings;
 import io.tidelog.coordinator.txn.TransactionSettings;
@@ -153,8 +154,10 @@ public final class BrokerSettings {
   /** Validates each value against the table, and returns the names that have no effect. */
   private static List<String> validate(Map<String, String> values, boolean isCluster) {
     List<String> ignored = new ArrayList<>();
+    List<String> loopOverrides = ThreadCounts.overridesIn(new ServerSettings(values));
     for (Map.Entry<String, String> entry : values.entrySet()) {
-      Setting setting = BrokerConfigDef.find(entry.getKey()).orElse(null);
+      String row = loopOverrides.contains(entry.getKey()) ? ThreadCounts.NETWORK : entry.getKey();
+      Setting setting = BrokerConfigDef.find(row).orElse(null);
       boolean needsCluster = setting != null && setting.effect() == Setting.Effect.CLUSTER;
       try {
         if (setting != null && (isCluster || !needsCluster)) {
@@ -164,7 +167,7 @@ public final class BrokerSettings {
         throw InvalidSettingException.of(entry.getKey(), entry.getValue(), invalid.getMessage());
       }
       if (!(isCluster && needsCluster)
-          && !BrokerConfigDef.isHonored(entry.getKey(), entry.getValue())
+          && !BrokerConfigDef.isHonored(row, entry.getValue())
           && !ConnectionLimits.isListenerOverride(entry.getKey())
           && !TierSettings.isForPlugin(entry.getKey(), values)
           && !entry.getKey().startsWith(ConfigProviders.SETTING + ".")) {
@@ -363,7 +366,7 @@ public final class BrokerSettings {
     return new NetSettings(
         address,
         listener.name(),
-        server.isControllerListener(listener.name()) ? 1 : server.integer("num.network.threads"),
+        ThreadCounts.loopsOf(listener.name(), server),
         new NetLimits(
             server.integer("socket.request.max.bytes"),
             receiveMemoryBytes < 0 ? defaultReceiveMemoryBytes(standard) : receiveMemoryBytes,
@@ -398,12 +401,19 @@ public final class BrokerSettings {
    * @param logSettings the settings to open each partition's log with
    */
   StoreSettings store(Function<TopicPartition, LogSettings> logSettings) {
+    return store(logSettings, server);
+  }
+
+  /**
+   * @param current these settings with the stored dynamic configs
+   */
+  StoreSettings store(Function<TopicPartition, LogSettings> logSettings, ServerSettings current) {
     return new StoreSettings(
             logSettings,
             server.number("log.flush.scheduler.interval.ms"),
             server.number("log.retention.check.interval.ms"),
             server.number("log.flush.offset.checkpoint.interval.ms"),
-            server.integer("num.recovery.threads.per.data.dir"))
+            current.integer(ThreadCounts.RECOVERY))
         .withReservedBytes(server.number("tidelog.reserved.disk.bytes"))
         .withCleaner(cleaner);
   }

@@ -137,7 +137,9 @@ abstract class NodeStartup {
           new StartupValidator(around.disk(), settings.dataDirectories(), server);
       LogStore store =
           openStore(
-              settings.store(validator.admit(settings.nodeId())).withTopicIds(validator.topicIds()),
+              settings
+                  .store(validator.admit(settings.nodeId()), validator.currentSettings())
+                  .withTopicIds(validator.topicIds()),
               features);
       NodeIdentity identity =
           new IdentityFiles(around.disk(), store.directories(), around.random())
@@ -228,7 +230,9 @@ abstract class NodeStartup {
       StartupValidator validator = new StartupValidator(around.disk(), usable, settings.server());
       StoreSettings storeSettings =
           settings
-              .store(validator.admitReplicas(identity, member.awaitMetadata()))
+              .store(
+                  validator.admitReplicas(identity, member.awaitMetadata()),
+                  validator.currentSettings())
               .withTopicIds(validator.topicIds())
               .inCluster(
                   new ReplicaSettings(

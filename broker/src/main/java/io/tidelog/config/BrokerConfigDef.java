@@ -205,13 +205,21 @@ public final class BrokerConfigDef {
         LIST,
         "",
         "Names of [config providers](../start/settings.md#values-from-other-places), which replace references such as `${env:NAME}` at startup.");
+    threads(
+        ThreadCounts.RECOVERY,
+        2,
+        "Threads that open and recover the logs of each data directory. With 1, one thread opens all directories. A change applies at the next startup.");
+    threads(
+        ThreadCounts.BACKGROUND,
+        10,
+        "The most threads for checkpoints, retention and scrubbing. They start on demand. A value below 3 counts as 3.");
     number(
-        "num.recovery.threads.per.data.dir",
+        ThreadCounts.MOVES,
         INT,
-        "2",
-        1,
+        null,
+        Integer.MIN_VALUE,
         MAX_INT,
-        "Threads that open and recover the logs of each data directory at startup.");
+        "Threads that move logs between data directories; one for each directory if it is not set. A value below 3 counts as 3.");
     number(
         "log.retention.check.interval.ms",
         LONG,
@@ -275,13 +283,14 @@ public final class BrokerConfigDef {
         STRING,
         "auto",
         "Whether a single node [opens its controller listeners](../operate/controllers.md#the-controller-listener-of-a-single-node): `always`, `never`, or with `auto` if that gives nobody new access.");
-    number(
-        "num.network.threads",
-        INT,
-        Integer.toString(loops),
-        1,
-        MAX_INT,
-        "Event loop threads per listener. They also process the requests; there are no separate I/O threads.");
+    threads(
+        ThreadCounts.NETWORK,
+        loops,
+        "Event loops of each listener, which also process the ordinary requests. `listener.name.NAME.num.network.threads` sets it for one listener. A controller listener has one loop. After a decrease, open connections stay on their loops.");
+    threads(
+        ThreadCounts.IO,
+        8,
+        "The most threads for [requests that wait for the disk](../internals/fairness.md#what-leaves-the-loop). As many, but at most half of the processors, run those that need much CPU. A value below 8 counts as 8.");
     number(
         "tidelog.network.coalesce.max.us",
         INT,
@@ -824,9 +833,9 @@ public final class BrokerConfigDef {
         "log.cleaner.threads",
         INT,
         engine.threads(),
-        1,
+        0,
         MAX_INT,
-        "Logs that are compacted at the same time, each on its own thread.");
+        "Logs that are compacted at the same time, each on its own thread. 0 is valid only at startup, and turns the cleaner off.");
     cleaner(
         "log.cleaner.dedupe.buffer.size",
         LONG,
@@ -1538,7 +1547,15 @@ public final class BrokerConfigDef {
         BOOLEAN,
         "false",
         "Two-phase commit is not supported.");
-    unused("num.io.threads", null, INT, "8", "The network threads process requests.");
+    for (String pool : List.of("thread.pool.size", "follower.thread.pool.size")) {
+      add(
+          "remote.log.manager." + pool,
+          INT,
+          "2",
+          new Range(1, MAX_INT, false),
+          Effect.NONE,
+          "Followers of tiered partitions need no threads of their own.");
+    }
     unused("metric.reporters", null, LIST, "", "No metrics reporter is loaded.");
   }
 
@@ -1574,6 +1591,11 @@ public final class BrokerConfigDef {
 
   private void dynamicLimit(String name, long min, String doc) {
     add(name, LONG, "-1", new Range(min, MAX_LONG, true), Effect.DYNAMIC, doc);
+  }
+
+  private void threads(String name, int defaultValue, String doc) {
+    Range range = new Range(1, MAX_INT, false);
+    add(name, INT, Integer.toString(defaultValue), range, Effect.DYNAMIC, doc);
   }
 
   private void connectionLimit(String name, String doc) {

@@ -17,11 +17,12 @@ public final class CleanerConfigs {
    */
   public static CleanerSettings settings(Map<String, String> values) {
     ServerSettings settings = new ServerSettings(values);
+    int threads = settings.integer(THREADS);
     return new CleanerSettings(
-        settings.flag("log.cleaner.enable")
+        settings.flag("log.cleaner.enable") && threads != 0
             ? CleanerSettings.Schedule.WHEN_DUE
             : CleanerSettings.Schedule.ON_REQUEST,
-        settings.integer(THREADS),
+        threads == 0 ? 1 : threads,
         settings.number(DEDUPE_BUFFER_SIZE),
         Double.parseDouble(settings.text("log.cleaner.io.buffer.load.factor")),
         settings.integer("log.cleaner.io.buffer.size"),

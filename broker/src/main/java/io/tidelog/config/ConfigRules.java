@@ -1,7 +1,6 @@
 package io.tidelog.config;
 
 import io.tidelog.store.CleanerSettings;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -14,16 +13,6 @@ import org.apache.kafka.image.MetadataImage;
 
 /** Validates a change to the configs of a resource. */
 public final class ConfigRules {
-  /** As in Kafka, one change may at most double or halve these. */
-  private static final List<String> THREAD_COUNTS =
-      List.of(
-          "num.io.threads",
-          "num.network.threads",
-          "num.replica.fetchers",
-          "num.recovery.threads.per.data.dir",
-          "background.threads",
-          CleanerConfigs.THREADS);
-
   private static final long MIN_DEDUPE_BYTES_PER_THREAD = 1 << 20;
 
   private final ConfigLookup lookup;
@@ -99,11 +88,7 @@ public final class ConfigRules {
       ConfigLookup.Altered altered = lookup.altered(image.configs(), broker, wanted);
       Map<String, String> before = lookup.serverValues(lookup.altered(image.configs()));
       Map<String, String> after = lookup.serverValues(altered);
-      for (String name : THREAD_COUNTS) {
-        if (differs(name, before, after)) {
-          checkThreadCount(name, before, after);
-        }
-      }
+      ThreadCounts.checkChange(before, after);
       if (BrokerConfigDef.namesIn(Setting.Section.CLEANER).stream()
           .anyMatch(name -> differs(name, before, after))) {
         checkCleaner(CleanerConfigs.settings(after));
@@ -121,19 +106,6 @@ public final class ConfigRules {
   private static boolean differs(
       String name, Map<String, String> before, Map<String, String> after) {
     return !Objects.equals(before.get(name), after.get(name));
-  }
-
-  private static void checkThreadCount(
-      String name, Map<String, String> before, Map<String, String> after) {
-    String kafkaDefault = TopicConfigs.defaultOf(ServerConfigs.keys().get(name));
-    int current = Integer.parseInt(before.getOrDefault(name, kafkaDefault).trim());
-    int wanted = Integer.parseInt(after.getOrDefault(name, kafkaDefault).trim());
-    int min = Math.max(1, current / 2);
-    if (wanted < min || wanted > current * 2L) {
-      throw new ConfigException(
-          "Cannot change %s from %d to %d in one step; expected %d to %d."
-              .formatted(name, current, wanted, min, current * 2L));
-    }
   }
 
   private static void checkCleaner(CleanerSettings cleaner) {

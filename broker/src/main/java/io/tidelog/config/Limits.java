@@ -294,7 +294,11 @@ public final class Limits {
   }
 
   private long availableDescriptors() {
-    long loops = settings.number("num.network.threads") * entries("listeners");
+    long usual = settings.number(ThreadCounts.NETWORK);
+    long loops = usual * entries("listeners");
+    for (String listener : ThreadCounts.brokerListeners(settings)) {
+      loops += ThreadCounts.loopsOf(listener, settings) - usual;
+    }
     long directories = entries("log.dirs") + entries("log.dir");
     return Math.min(system.fileDescriptors(), Integer.MAX_VALUE)
         - Math.max(USUAL_OPEN_DESCRIPTORS, system.openDescriptors())

@@ -36,7 +36,8 @@ public record ServerSettings(Map<String, String> explicit) {
 
   private static boolean takesEffect(String name, String value) {
     Optional<Setting> dynamic =
-        BrokerConfigDef.find(name).filter(setting -> setting.effect() == Setting.Effect.DYNAMIC);
+        BrokerConfigDef.find(ThreadCounts.withoutListener(name))
+            .filter(setting -> setting.effect() == Setting.Effect.DYNAMIC);
     try {
       dynamic.ifPresent(setting -> setting.validate(value.trim()));
       return dynamic.isPresent();

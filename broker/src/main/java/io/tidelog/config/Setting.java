@@ -69,7 +69,7 @@ public record Setting(
    * @throws IllegalArgumentException with a message that says what was expected
    */
   public void validate(String value) {
-    if (effect == Effect.NONE) {
+    if (effect == Effect.NONE && range == null) {
       return;
     }
     if (type == ConfigDef.Type.BOOLEAN

@@ -18,6 +18,9 @@ import java.util.Optional;
  */
 public final class TierSettings {
   public static final String METADATA_TOPIC = "__remote_log_metadata";
+  public static final String READER_THREADS = "remote.log.reader.threads";
+  public static final String COPIER_THREADS = "remote.log.manager.copier.thread.pool.size";
+  public static final String EXPIRATION_THREADS = "remote.log.manager.expiration.thread.pool.size";
   public static final String LOCATION = "tidelog.remote.location";
   public static final String METADATA_PARTITIONS =
       "rlmm.config.remote.log.metadata.topic.num.partitions";
@@ -198,8 +201,8 @@ public final class TierSettings {
         "How often segments are uploaded and expired.");
     quota("remote.log.manager.copy.max.bytes.per.second", "The broker's limit for uploads.");
     quota("remote.log.manager.fetch.max.bytes.per.second", "The broker's limit for remote reads.");
-    rows.number("remote.log.manager.copier.thread.pool.size", INT, "10", 1, "Threads for uploads.");
-    rows.number("remote.log.reader.threads", INT, "10", 1, "Threads for remote reads.");
+    threads(COPIER_THREADS, "Threads for uploads.");
+    threads(READER_THREADS, "Threads for remote reads.");
     rows.add(
         "remote.fetch.max.wait.ms",
         INT,
@@ -219,8 +222,7 @@ public final class TierSettings {
         BOOLEAN,
         "false",
         "Whether an empty follower starts at the first offset that is not uploaded, instead of the leader's local start offset.");
-    rows.number(
-        "remote.log.manager.expiration.thread.pool.size", INT, "10", 1, "Threads for deletions.");
+    threads(EXPIRATION_THREADS, "Threads for deletions.");
   }
 
   private void metadata() {
@@ -292,6 +294,10 @@ public final class TierSettings {
             config,
             1,
             "The default of `" + config + "`. " + doc));
+  }
+
+  private void threads(String name, String doc) {
+    rows.add(name, INT, "10", new Range(1, Integer.MAX_VALUE, false), Effect.DYNAMIC, doc);
   }
 
   private void quota(String name, String doc) {

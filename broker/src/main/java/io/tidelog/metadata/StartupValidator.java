@@ -56,6 +56,7 @@ public final class StartupValidator {
   private final Map<TopicPartition, TopicId> pending = new TreeMap<>();
 
   private MetadataImage validated = MetadataImage.EMPTY;
+  private ConfigLookup.Altered altered = new ConfigLookup.Altered(Map.of(), Map.of());
 
   /** -1 on a single node, which has a replica of every partition. */
   private int clusterNodeId = -1;
@@ -186,6 +187,11 @@ public final class StartupValidator {
     };
   }
 
+  /** After {@link #admit}: the settings with the dynamic configs that the metadata has. */
+  public ServerSettings currentSettings() {
+    return server.with(altered);
+  }
+
   /** A running broker changes its files, so they cannot be validated. */
   private void requireNotInUse() throws IOException {
     for (Path directory : directories) {
@@ -204,6 +210,7 @@ public final class StartupValidator {
     RetentionHold hold = RetentionHold.read(disk, directories, server.explicit());
     ConfigLookup lookup = new ConfigLookup(hold.settings(), nodeId);
     ConfigurationsImage configs = image.configs();
+    altered = lookup.altered(configs);
     Set<String> unknown = new HashSet<>();
     for (TopicPartition partition : found) {
       if (image.topics().getTopic(partition.topic()) == null) {

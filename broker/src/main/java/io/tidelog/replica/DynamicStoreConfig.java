@@ -3,6 +3,7 @@ package io.tidelog.replica;
 import io.tidelog.config.CleanerConfigs;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.store.CleanerSettings;
+import io.tidelog.store.CleanerSettings.Schedule;
 import io.tidelog.store.LogStore;
 import java.util.Map;
 import org.apache.kafka.image.ConfigurationsImage;
@@ -41,6 +42,9 @@ final class DynamicStoreConfig {
     CleanerSettings wanted;
     try {
       wanted = CleanerConfigs.settings(values);
+      if (wanted.schedule() != current.schedule() && wanted.schedule() != Schedule.WHEN_DUE) {
+        throw new IllegalArgumentException("the cleaner can be turned off only at startup");
+      }
     } catch (IllegalArgumentException invalid) {
       LOG.warn(
           "The log cleaner keeps its previous settings, because a new one is invalid: {}",

@@ -51,12 +51,12 @@ class BrokerSettingsTest {
   void names_without_effect_are_listed() {
     Properties properties = new Properties();
     properties.put("log.retention.hours", "24");
-    properties.put("num.io.threads", "9");
+    properties.put("log.preallocate", "true");
     properties.put("zookeeper.connect", "localhost:2181");
     properties.put("group.initial.rebalance.delay.ms", "0");
     properties.put("lgo.dirs", "/tmp/typo");
     assertThat(BrokerSettings.of(properties).withoutEffect())
-        .containsExactly("lgo.dirs", "num.io.threads", "zookeeper.connect");
+        .containsExactly("lgo.dirs", "log.preallocate", "zookeeper.connect");
   }
 
   @Test

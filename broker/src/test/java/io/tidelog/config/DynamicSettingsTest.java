@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class DynamicSettingsTest {
   private static final String WAIT = "remote.fetch.max.wait.ms";
-  private static final String THREADS = "remote.log.reader.threads";
+  private static final String STATIC = "remote.log.manager.task.interval.ms";
 
   private final ServerSettings given = new ServerSettings(Map.of(WAIT, "600"));
 
@@ -21,7 +21,7 @@ class DynamicSettingsTest {
 
   @Test
   void a_setting_that_is_not_dynamic_keeps_its_value() {
-    Altered altered = new Altered(Map.of(THREADS, "20", "unknown", "1"), Map.of());
+    Altered altered = new Altered(Map.of(STATIC, "20", "unknown", "1"), Map.of());
 
     assertThat(given.with(altered).explicit()).isEqualTo(given.explicit());
   }

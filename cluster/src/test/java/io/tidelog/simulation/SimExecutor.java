@@ -116,6 +116,9 @@ final class SimExecutor extends AbstractExecutorService
   public void keepThreads() {}
 
   @Override
+  public void resize(int threads) {}
+
+  @Override
   public boolean remove(Runnable task) {
     return queue.remove(task);
   }

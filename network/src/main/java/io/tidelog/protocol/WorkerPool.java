@@ -26,9 +26,9 @@ public final class WorkerPool {
   private static final ThreadLocal<Task> RUNNING = new ThreadLocal<>();
 
   private final Platform platform;
-  private final int threads;
   private final long sliceNanos;
   private final Platform.Pool executor;
+  private volatile int threads;
 
   /** Work that was submitted. */
   public final class Task implements Runnable {
@@ -221,6 +221,11 @@ public final class WorkerPool {
   /** The largest number of threads. */
   public int threads() {
     return threads;
+  }
+
+  void resize(int threads) {
+    this.threads = threads;
+    executor.resize(threads);
   }
 
   /** Drops the queued tasks, and waits for the running ones. An interrupt could fail an fsync. */

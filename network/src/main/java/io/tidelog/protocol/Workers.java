@@ -9,24 +9,30 @@ import java.io.Closeable;
  * the logs.
  */
 public final class Workers implements Closeable {
-  /** Kafka's default for num.io.threads. */
-  private static final int DISK_THREADS = 8;
+  /** Kafka's default for num.io.threads. With fewer, a few blocked reads would stop all others. */
+  private static final int LEAST_IO_THREADS = 8;
 
   /** Yielding costs two hand-offs, which is more than a step that finds its data cached. */
   private static final long DISK_SLICE_NANOS = 2_000_000;
-
-  /** Each may hold the buffers for the largest batch, and the loops need processors too. */
-  private static final int MAX_COMPUTE_THREADS = 8;
 
   private final WorkerPool disk;
   private final WorkerPool compute;
 
   public Workers(Platform platform) {
-    int half = Runtime.getRuntime().availableProcessors() / 2;
-    disk = new WorkerPool(platform, "tidelog-disk-", DISK_THREADS, DISK_SLICE_NANOS);
-    compute =
-        new WorkerPool(
-            platform, "tidelog-compute-", Math.max(2, Math.min(MAX_COMPUTE_THREADS, half)), 0);
+    disk = new WorkerPool(platform, "tidelog-disk-", LEAST_IO_THREADS, DISK_SLICE_NANOS);
+    compute = new WorkerPool(platform, "tidelog-compute-", computeThreads(LEAST_IO_THREADS), 0);
+  }
+
+  /** Applies num.io.threads. */
+  public void resize(int ioThreads) {
+    int threads = Math.max(LEAST_IO_THREADS, ioThreads);
+    disk.resize(threads);
+    compute.resize(computeThreads(threads));
+  }
+
+  /** Each may hold the buffers for the largest batch, and the loops need processors too. */
+  private static int computeThreads(int ioThreads) {
+    return Math.max(2, Math.min(ioThreads, Runtime.getRuntime().availableProcessors() / 2));
   }
 
   /** For work that waits: for the disk, or for a partition's lock. */

@@ -46,20 +46,28 @@ final class FoundLogs {
   /** Opens all logs. If this throws, some logs may already be open. */
   void open(List<DataDirectory> directories) throws IOException {
     InterruptedMoves.settle(around, directories);
-    for (DataDirectory directory : directories) {
-      try (ParallelWork work = ParallelWork.start(around.platform(), settings.recoveryThreads())) {
-        for (String name : around.disk().list(directory.path())) {
-          Optional<PartitionFolder> folder = PartitionFolder.parse(name);
-          if (folder.isPresent()) {
-            work.add(() -> openFolder(directory, name, folder.get(), directories));
-          }
-        }
+    // A single recovery thread gives tests a deterministic order of disk calls.
+    int atOnce = settings.recoveryThreads() == 1 ? 1 : directories.size();
+    try (ParallelWork work = ParallelWork.start(around.platform(), atOnce)) {
+      for (DataDirectory directory : directories) {
+        work.add(() -> openFolders(directory, directories));
       }
     }
     for (DataDirectory directory : directories) {
       openMissing(directory);
     }
     reportLostTails();
+  }
+
+  private void openFolders(DataDirectory directory, List<DataDirectory> all) throws IOException {
+    try (ParallelWork work = ParallelWork.start(around.platform(), settings.recoveryThreads())) {
+      for (String name : around.disk().list(directory.path())) {
+        Optional<PartitionFolder> folder = PartitionFolder.parse(name);
+        if (folder.isPresent()) {
+          work.add(() -> openFolder(directory, name, folder.get(), all));
+        }
+      }
+    }
   }
 
   private void reportLostTails() {

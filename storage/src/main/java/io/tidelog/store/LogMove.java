@@ -80,7 +80,7 @@ final class LogMove {
 
   /** Starts the move in the background. */
   void start() {
-    around.scheduler().execute(this::step);
+    around.scheduler().lane(Scheduler.Lane.MOVES).execute(this::step);
   }
 
   /** Whether this move is for the partition and is not cancelled. */
@@ -119,7 +119,10 @@ final class LogMove {
   private void step() {
     long delayMs = throttle.delayMs();
     if (delayMs > 0 && !isCancelled && !log.isClosed()) {
-      around.scheduler().after(Math.min(delayMs, MAX_PAUSE_MS), this::step);
+      around
+          .scheduler()
+          .lane(Scheduler.Lane.MOVES)
+          .after(Math.min(delayMs, MAX_PAUSE_MS), this::step);
       return;
     }
     boolean isOnItsWay = false;

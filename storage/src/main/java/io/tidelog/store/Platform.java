@@ -22,6 +22,9 @@ public interface Platform {
     /** Starts all threads now, and keeps them until shutdown. */
     void keepThreads();
 
+    /** Changes the largest number of threads. Surplus threads end after their tasks. */
+    void resize(int threads);
+
     /** Removes a task that has not started, and returns whether it did. */
     boolean remove(Runnable task);
 

@@ -15,6 +15,8 @@ public interface Scheduler extends Closeable {
   enum Lane {
     /** Compaction, of log.cleaner.threads logs at once. It uses other lanes, so it closes first. */
     CLEANER("tidelog-cleaner-", Integer.MAX_VALUE),
+    /** Copies of logs between data directories. It uses other lanes too. */
+    MOVES("tidelog-move-", 3),
     /** The syncs of logs. {@code SyncService} limits how many run at once. */
     SYNCS("tidelog-sync-", Integer.MAX_VALUE),
     /** Timeouts and retries, such as those of the coordinators. */
@@ -41,6 +43,13 @@ public interface Scheduler extends Closeable {
   default Scheduler lane(Lane lane) {
     return this;
   }
+
+  /**
+   * Lets this many tasks run at once, but never fewer than at the start. It has no effect on a
+   * scheduler whose size its creator has chosen.
+   */
+  @Internal
+  default void allowThreads(int threads) {}
 
   /** Runs soon, on a background thread. */
   void execute(Runnable work);

@@ -70,6 +70,17 @@ final class SystemPlatform implements Platform {
     }
 
     @Override
+    public synchronized void resize(int threads) {
+      if (threads > getMaximumPoolSize()) {
+        setMaximumPoolSize(threads);
+        setCorePoolSize(threads);
+      } else if (threads < getMaximumPoolSize()) {
+        setCorePoolSize(threads);
+        setMaximumPoolSize(threads);
+      }
+    }
+
+    @Override
     public void keepThreads() {
       allowCoreThreadTimeOut(false);
       prestartAllCoreThreads();

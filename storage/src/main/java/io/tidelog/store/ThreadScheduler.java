@@ -1,5 +1,6 @@
 package io.tidelog.store;
 
+import io.tidelog.disk.GuardedBy;
 import io.tidelog.disk.Internal;
 import java.time.InstantSource;
 import java.util.EnumMap;
@@ -18,6 +19,9 @@ public final class ThreadScheduler implements Scheduler {
   private static final long IDLE_SECONDS = 30;
   private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  /** With fewer, one task that waits for a disk would hold up the checkpoints and retention. */
+  private static final int LEAST_NODE_THREADS = 3;
+
   private final ScheduledThreadPoolExecutor pool;
   private final BiConsumer<String, Throwable> failures;
 
@@ -25,13 +29,25 @@ public final class ThreadScheduler implements Scheduler {
   private final ThreadPoolExecutor atOnce;
 
   private final Map<Lane, ThreadScheduler> lanes = new EnumMap<>(Lane.class);
+  private final boolean isResizable;
+  private final int leastThreads;
+
+  @GuardedBy("this")
+  private int allowedThreads;
+
+  @GuardedBy("this")
+  private int running;
 
   private ThreadScheduler(
       ScheduledThreadPoolExecutor pool,
       ThreadPoolExecutor atOnce,
+      boolean isResizable,
       BiConsumer<String, Throwable> failures) {
     this.pool = pool;
     this.atOnce = atOnce;
+    this.isResizable = isResizable;
+    this.leastThreads = pool.getCorePoolSize();
+    this.allowedThreads = leastThreads;
     this.failures = failures;
   }
 
@@ -42,8 +58,19 @@ public final class ThreadScheduler implements Scheduler {
    * @param failures called when a task throws
    */
   public static ThreadScheduler start(int threads, BiConsumer<String, Throwable> failures) {
+    return start(threads, false, failures);
+  }
+
+  /** Starts a pool whose size follows {@link #allowThreads}. */
+  @Internal
+  public static ThreadScheduler startResizable(BiConsumer<String, Throwable> failures) {
+    return start(LEAST_NODE_THREADS, true, failures);
+  }
+
+  private static ThreadScheduler start(
+      int threads, boolean isResizable, BiConsumer<String, Throwable> failures) {
     ScheduledThreadPoolExecutor pool = timedPool(daemons("tidelog-background-"), threads);
-    ThreadScheduler scheduler = new ThreadScheduler(pool, pool, failures);
+    ThreadScheduler scheduler = new ThreadScheduler(pool, pool, isResizable, failures);
     for (Lane lane : Lane.values()) {
       scheduler.lanes.put(lane, start(lane, failures));
     }
@@ -54,7 +81,7 @@ public final class ThreadScheduler implements Scheduler {
     ThreadFactory daemons = daemons(lane.threadPrefix);
     if (lane != Lane.SYNCS && lane != Lane.CLEANER) {
       ScheduledThreadPoolExecutor pool = timedPool(daemons, lane.threads);
-      return new ThreadScheduler(pool, pool, failures);
+      return new ThreadScheduler(pool, pool, lane == Lane.MOVES, failures);
     }
     // A timed pool starts a thread for each task until it has all of them, and keeps them.
     ThreadPoolExecutor onDemand =
@@ -66,7 +93,7 @@ public final class ThreadScheduler implements Scheduler {
             new SynchronousQueue<>(),
             daemons,
             new ThreadPoolExecutor.DiscardPolicy());
-    return new ThreadScheduler(timedPool(daemons, 1), onDemand, failures);
+    return new ThreadScheduler(timedPool(daemons, 1), onDemand, false, failures);
   }
 
   private static ThreadFactory daemons(String prefix) {
@@ -90,6 +117,24 @@ public final class ThreadScheduler implements Scheduler {
   @Override
   public Scheduler lane(Lane lane) {
     return lanes.getOrDefault(lane, this);
+  }
+
+  @Internal
+  @Override
+  public synchronized void allowThreads(int threads) {
+    if (isResizable) {
+      allowedThreads = Math.max(leastThreads, threads);
+      count(0);
+    }
+  }
+
+  /** A timed pool starts and keeps all its threads, so it gets another only when none is free. */
+  private synchronized void count(int startedTasks) {
+    running += startedTasks;
+    int threads = Math.min(allowedThreads, Math.max(pool.getCorePoolSize(), running + 1));
+    if (threads != pool.getCorePoolSize()) {
+      pool.setCorePoolSize(threads);
+    }
   }
 
   @Override
@@ -138,9 +183,16 @@ public final class ThreadScheduler implements Scheduler {
   private Runnable guarded(Runnable work) {
     return () -> {
       try {
+        if (isResizable) {
+          count(1);
+        }
         work.run();
       } catch (RuntimeException | Error e) {
         failures.accept("Background task failed: " + e, e);
+      } finally {
+        if (isResizable) {
+          count(-1);
+        }
       }
     };
   }

@@ -130,18 +130,22 @@ final class Services implements Closeable {
             around.disk(),
             node.store().directories().get(0).resolve("remote-log-index-cache"),
             settings.number("tidelog.remote.cache.bytes"),
-            (int) settings.number("remote.log.reader.threads"),
+            settings.integer(TierSettings.READER_THREADS),
             platform,
             watch);
     this.copiers =
-        platform.newPool(
-            "tidelog-remote-copy-",
-            (int) settings.number("remote.log.manager.copier.thread.pool.size"));
+        platform.newPool("tidelog-remote-copy-", settings.integer(TierSettings.COPIER_THREADS));
     this.deleters =
         platform.newPool(
-            "tidelog-remote-delete-",
-            (int) settings.number("remote.log.manager.expiration.thread.pool.size"));
+            "tidelog-remote-delete-", settings.integer(TierSettings.EXPIRATION_THREADS));
     this.timer = platform.newTimer("tidelog-remote-timer");
+  }
+
+  void resizePools() {
+    ServerSettings settings = cache.currentSettings();
+    reader.resize(settings.integer(TierSettings.READER_THREADS));
+    copiers.resize(settings.integer(TierSettings.COPIER_THREADS));
+    deleters.resize(settings.integer(TierSettings.EXPIRATION_THREADS));
   }
 
   long setting(String name) {

@@ -93,7 +93,7 @@ public final class Tier implements RemoteTier, RemoteProbe, StoredCopy, NodeFeat
   /** Does not wait for the store. Closing the result closes the manager. */
   public static Tier start(CombinedNode node, Surroundings around, RemoteStorageManager manager) {
     Tier tier = new Tier(new Services(node, around, manager));
-    tier.followQuotas();
+    tier.followSettings();
     node.cache().remote().start(tier);
     node.cache().addListener(tier.new Changes());
     long intervalMs = tier.services.setting(INTERVAL);
@@ -107,7 +107,7 @@ public final class Tier implements RemoteTier, RemoteProbe, StoredCopy, NodeFeat
     @Override
     public void changed(MetadataDelta delta, MetadataImage image) {
       if (delta.configsDelta() != null) {
-        followQuotas();
+        followSettings();
         deletedTopics.configsChanged();
       }
       services.metadata.createTopicIfPossible();
@@ -131,7 +131,8 @@ public final class Tier implements RemoteTier, RemoteProbe, StoredCopy, NodeFeat
     }
   }
 
-  private void followQuotas() {
+  private void followSettings() {
+    services.resizePools();
     services.copyRate.limitTo(
         (double) services.setting("remote.log.manager.copy.max.bytes.per.second"));
     services.fetchRate.limitTo(

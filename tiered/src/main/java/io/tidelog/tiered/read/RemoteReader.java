@@ -81,6 +81,12 @@ public final class RemoteReader implements Closeable {
     this.indexes = new IndexCache(downloads);
   }
 
+  /** Changes how many reads, and how many downloads ahead of them, run at once. */
+  public void resize(int threads) {
+    readers.resize(threads);
+    downloaders.resize(threads);
+  }
+
   /**
    * Runs work on a reader thread, unless its future is cancelled first. Work that would wait for
    * another download starts again after it. The future fails with a {@link
