@@ -1,15 +1,19 @@
 package io.tidelog.lag;
 
+import io.tidelog.log.LogChanges;
+import io.tidelog.log.LogChanges.Scope;
+import io.tidelog.log.LogSelection;
+import io.tidelog.log.PartitionLog;
+import io.tidelog.metadata.Ids;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
-import io.tidelog.replica.Topic;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import org.apache.kafka.common.Uuid;
+import org.apache.kafka.image.MetadataImage;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,28 +28,15 @@ final class Arrivals {
 
   private final MetadataCache cache;
   private final LongSupplier nanoClock;
-  private Map<Key, Timeline> timelines = new HashMap<>();
+  private final LogSelection outdated;
+  private final Map<PartitionLog, Led> timelines = new HashMap<>();
 
-  /** Each topic's number of partitions at the last sample of all partitions, and its time. */
-  private Map<Uuid, Integer> known;
+  /** The metadata at the last periodic sample, and its time. */
+  private MetadataImage known;
 
   private long knownMs;
 
-  private record Key(Uuid topic, int partition, int leaderEpoch) {
-    // The JVM would generate classes for these methods at each restart.
-    @Override
-    public boolean equals(Object other) {
-      return other instanceof Key key
-          && topic.equals(key.topic)
-          && partition == key.partition
-          && leaderEpoch == key.leaderEpoch;
-    }
-
-    @Override
-    public int hashCode() {
-      return 31 * (31 * topic.hashCode() + partition) + leaderEpoch;
-    }
-  }
+  private record Led(int leaderEpoch, Timeline timeline) {}
 
   /** Times and high watermarks, the oldest first. */
   static final class Timeline {
@@ -68,6 +59,17 @@ final class Arrivals {
       }
       timesMs[ends.length - 1] = nowMs;
       ends[ends.length - 1] = end;
+    }
+
+    boolean endsAt(long end) {
+      return ends.length > 0 && ends[ends.length - 1] == end;
+    }
+
+    /** The last high watermark still held at this time. */
+    void extendTo(long timeMs) {
+      if (ends.length > 0 && timesMs[ends.length - 1] < timeMs) {
+        add(timeMs, ends[ends.length - 1]);
+      }
     }
 
     /** The sample that leaves the smallest gap for its age. */
@@ -97,58 +99,66 @@ final class Arrivals {
     }
   }
 
-  Arrivals(MetadataCache cache, LongSupplier nanoClock) {
+  Arrivals(MetadataCache cache, LogChanges changes, LongSupplier nanoClock) {
     this.cache = cache;
     this.nanoClock = nanoClock;
-    this.known = partitionCounts(cache.all());
+    this.known = cache.image();
     this.knownMs = nowMs();
+    this.outdated = changes.select("arrivals", Scope.CONDITION_AND_OFFSETS, this::isOutdated);
   }
 
   private long nowMs() {
     return TimeUnit.NANOSECONDS.toMillis(nanoClock.getAsLong());
   }
 
+  private Optional<Partition> leaderOf(PartitionLog log) {
+    return cache.replicaOf(log).filter(Partition::isLeader);
+  }
+
+  private synchronized boolean isOutdated(PartitionLog log) {
+    Led led = timelines.get(log);
+    return leaderOf(log)
+        .map(
+            leader ->
+                led == null
+                    || led.leaderEpoch < leader.leaderEpoch()
+                    || !led.timeline.endsAt(leader.offsets().highWatermark()))
+        .orElse(led != null);
+  }
+
+  /** Samples the partitions whose high watermarks have moved. This time stands for the others. */
   synchronized void sampleAll() {
     long nowMs = nowMs();
-    Collection<Topic> topics = cache.all();
-    Map<Key, Timeline> led = new HashMap<>();
-    for (Topic topic : topics) {
-      for (Partition leader : topic.ledPartitions()) {
-        led.put(
-            new Key(topic.id(), leader.index(), leader.leaderEpoch()),
-            sampled(topic, leader, nowMs));
-      }
+    MetadataImage image = cache.image();
+    for (PartitionLog log : outdated.current()) {
+      leaderOf(log).ifPresentOrElse(leader -> sampled(leader, nowMs), () -> timelines.remove(log));
     }
-    timelines = led;
-    known = partitionCounts(topics);
+    known = image;
     knownMs = nowMs;
   }
 
-  private static Map<Uuid, Integer> partitionCounts(Collection<Topic> topics) {
-    Map<Uuid, Integer> counts = new HashMap<>();
-    for (Topic topic : topics) {
-      counts.put(topic.id(), topic.partitionCount());
-    }
-    return counts;
-  }
-
   /** How long the record at an offset has been in the log. */
-  synchronized long ageMs(
-      Topic topic, Partition leader, long offset, @Nullable Long byTimestampMs) {
+  synchronized long ageMs(Partition leader, long offset, @Nullable Long byTimestampMs) {
     long nowMs = nowMs();
-    return sampled(topic, leader, nowMs).ageMs(offset, byTimestampMs, nowMs);
+    return sampled(leader, nowMs).ageMs(offset, byTimestampMs, nowMs);
   }
 
-  private Timeline sampled(Topic topic, Partition leader, long nowMs) {
-    Key key = new Key(topic.id(), leader.index(), leader.leaderEpoch());
-    Timeline timeline = timelines.computeIfAbsent(key, first -> new Timeline());
-    if (timeline.ends.length == 0 && leader.index() >= known.getOrDefault(topic.id(), 0)) {
-      timeline.add(knownMs, 0);
+  private Timeline sampled(Partition leader, long nowMs) {
+    PartitionLog log = leader.log();
+    Led led = timelines.get(log);
+    if (led == null || led.leaderEpoch < leader.leaderEpoch()) {
+      led = new Led(leader.leaderEpoch(), new Timeline());
+      timelines.put(log, led);
+      log.markChanged(); // The role may have ended already, and the timeline must not stay then.
+      if (known.topics().getPartition(Ids.uuid(log.topicId()), leader.index()) == null) {
+        led.timeline.add(knownMs, 0);
+      }
     }
+    led.timeline.extendTo(knownMs);
     // A new leader's high watermark may still be below records that arrived long ago.
     if (leader.isHighWatermarkCurrent()) {
-      timeline.add(nowMs, leader.offsets().highWatermark());
+      led.timeline.add(nowMs, leader.offsets().highWatermark());
     }
-    return timeline;
+    return led.timeline;
   }
 }

@@ -55,7 +55,9 @@ public final class GroupWatch implements NodeFeature {
   public GroupWatch(Host host, Activity activity) {
     this.host = host;
     this.activity = activity;
-    this.arrivals = new Arrivals(host.node().cache(), host.around().platform()::nanoTime);
+    this.arrivals =
+        new Arrivals(
+            host.node().cache(), host.node().store().changes(), host.around().platform()::nanoTime);
     this.pool = host.around().platform().newPool("tidelog-lag-", THREADS);
   }
 

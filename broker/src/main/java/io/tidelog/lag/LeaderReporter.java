@@ -41,7 +41,7 @@ record LeaderReporter(
           && leader.isLeader()
           && (leader.isClosed() || leader.isHighWatermarkCurrent())) {
         boolean hasTime = around.platform().nanoTime() - startNanos < READING_NANOS;
-        LogFacts facts = factsOf(topic, leader, hasTime ? wanted.offset() : null, inquiry);
+        LogFacts facts = factsOf(leader, hasTime ? wanted.offset() : null, inquiry);
         logs.add(new LeaderReport.Log(wanted, facts));
       }
     }
@@ -71,10 +71,7 @@ record LeaderReporter(
   }
 
   private LogFacts factsOf(
-      Topic topic,
-      Partition leader,
-      @Nullable Long offset,
-      LeaderReport.@Nullable Inquiry inquiry) {
+      Partition leader, @Nullable Long offset, LeaderReport.@Nullable Inquiry inquiry) {
     LogView view = leader.offsets();
     if (leader.isClosed()) {
       return unread(view, view.start(), "is offline, because its log is closed");
@@ -87,11 +84,11 @@ record LeaderReporter(
       FirstRecord first = FirstRecord.from(leader, from, inquiry != null && !inquiry.skipsCrc());
       Long openMs =
           inquiry != null && view.stable() < view.highWatermark()
-              ? Long.valueOf(ageOf(topic, leader, FirstRecord.from(leader, view.stable(), false)))
+              ? Long.valueOf(ageOf(leader, FirstRecord.from(leader, view.stable(), false)))
               : null;
       long end = view.highWatermark();
       long next = Math.min(first.offset(), end);
-      long ageMs = next == end ? 0 : Math.max(1, ageOf(topic, leader, first));
+      long ageMs = next == end ? 0 : Math.max(1, ageOf(leader, first));
       LogSettings settings = leader.settings();
       return new LogFacts(
           view.start(),
@@ -115,8 +112,8 @@ record LeaderReporter(
         view.start(), view.stable(), view.highWatermark(), next, null, null, damage, null, null);
   }
 
-  private long ageOf(Topic topic, Partition leader, FirstRecord record) {
-    return arrivals.ageMs(topic, leader, record.offset(), ageByTimestamp(record));
+  private long ageOf(Partition leader, FirstRecord record) {
+    return arrivals.ageMs(leader, record.offset(), ageByTimestamp(record));
   }
 
   private @Nullable Long ageByTimestamp(FirstRecord record) {

@@ -208,7 +208,7 @@ public final class CombinedNode implements Closeable {
   /** What restores lost offsets, or gives them up. */
   public synchronized Healer healer() {
     if (healer == null) {
-      healer = replicas == null ? Healer.alone(cache, around) : replicas.healer();
+      healer = replicas == null ? Healer.alone(cache, store.changes(), around) : replicas.healer();
     }
     return healer;
   }

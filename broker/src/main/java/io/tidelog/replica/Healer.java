@@ -4,7 +4,10 @@ import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.controller.ClusterControl;
 import io.tidelog.log.LogChangedException;
+import io.tidelog.log.LogChanges;
+import io.tidelog.log.LogChanges.Scope;
 import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogSelection;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.SourceId;
 import io.tidelog.pace.Backoff;
@@ -134,6 +137,7 @@ public final class Healer {
   }
 
   private final MetadataCache cache;
+  private final LogChanges changes;
   private final Scheduler scheduler;
   private final LongSupplier nowMs;
   private final ReplicaReaders readers;
@@ -156,11 +160,13 @@ public final class Healer {
    */
   Healer(
       MetadataCache cache,
+      LogChanges changes,
       ClusterControl control,
       Scheduler scheduler,
       LongSupplier nowMs,
       Consumer<Uuid> giveRoles) {
     this.cache = cache;
+    this.changes = changes;
     this.scheduler = scheduler;
     this.nowMs = nowMs;
     this.readers = new ReplicaReaders(control, scheduler::execute, this::isUp);
@@ -172,8 +178,8 @@ public final class Healer {
   /**
    * For a single node. It only serves {@link #giveUp} until {@link #ask} gives it stored copies.
    */
-  static Healer alone(MetadataCache cache, Surroundings around) {
-    return new Healer(cache, null, around.scheduler(), around::elapsedMs, topic -> {});
+  static Healer alone(MetadataCache cache, LogChanges changes, Surroundings around) {
+    return new Healer(cache, changes, null, around.scheduler(), around::elapsedMs, topic -> {});
   }
 
   /** Sets the sources besides the replicas. The logs that have such a copy wait for this call. */
@@ -185,7 +191,8 @@ public final class Healer {
   }
 
   void watch() {
-    scheduler.every(SCAN_MS, this::scan);
+    LogSelection damaged = changes.select("healing", Scope.CONDITION, this::needsTask);
+    scheduler.every(SCAN_MS, () -> scan(damaged.current()));
     scheduler.every(TRUST_MS, this::distrust);
   }
 
@@ -281,7 +288,7 @@ public final class Healer {
     synchronized (this) {
       tasks.computeIfAbsent(partition.log(), log -> new Task()).orders.add(order);
     }
-    scheduler.execute(this::scan);
+    scheduler.execute(() -> scan(Set.of()));
     return order.givenUp;
   }
 
@@ -304,8 +311,9 @@ public final class Healer {
   /** Lets reads find corruption that is newer than their last check. */
   void distrust() {
     for (Topic topic : cache.all()) {
-      for (Partition partition : topic.localPartitions()) {
-        if (!partition.isClosed()
+      for (Partition partition : topic.partitions()) {
+        if (partition.isLocal()
+            && !partition.isClosed()
             && (partition.state().replicas.length > 1 || partition.log().healing().hasCopy())) {
           partition.log().healing().distrust();
         }
@@ -313,23 +321,25 @@ public final class Healer {
     }
   }
 
-  /** Starts the rounds that are due. */
-  void scan() {
+  private boolean needsTask(PartitionLog log) {
+    return cache.replicaOf(log).filter(one -> needsHealing(one) || holdsProducers(one)).isPresent();
+  }
+
+  /** Adds a task for each of these logs that has none, and starts the rounds that are due. */
+  private void scan(Set<PartitionLog> damaged) {
     readers.dropFenced();
     synchronized (this) {
+      damaged.forEach(log -> tasks.computeIfAbsent(log, added -> new Task()));
       tasks.entrySet().removeIf(entry -> isObsolete(entry.getKey(), entry.getValue()));
       List<Idle> idle = new ArrayList<>();
-      for (Topic topic : cache.all()) {
-        for (Partition partition : topic.partitions()) {
-          if (needsHealing(partition) || holdsProducers(partition)) {
-            tasks.computeIfAbsent(partition.log(), log -> new Task());
-          }
-          Task task = tasks.isEmpty() || !partition.isLocal() ? null : tasks.get(partition.log());
-          if (task != null && !task.isRunning) {
-            idle.add(new Idle(topic, partition, task));
-          }
-        }
-      }
+      tasks.forEach(
+          (log, task) -> {
+            Topic topic = cache.find(log.topicPartition().topic()).orElse(null);
+            Partition partition = cache.replicaOf(log).orElse(null);
+            if (topic != null && partition != null && !task.isRunning) {
+              idle.add(new Idle(topic, partition, task));
+            }
+          });
       idle.sort(Comparator.comparingLong(each -> each.task.dueMs)); // So that none starves.
       idle.forEach(each -> startIfDue(each.topic, each.partition, each.task));
     }
@@ -401,7 +411,7 @@ public final class Healer {
               }
               ended(partition, task, before, startMs, cause);
               if (!(partition instanceof ElectedReplica)) {
-                scan();
+                scan(Set.of());
               }
             });
   }

@@ -4,6 +4,7 @@ import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.config.TierSettings;
+import io.tidelog.log.PartitionLog;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.metadata.RetentionHold;
 import io.tidelog.metrics.TopicTraffic;
@@ -21,6 +22,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.metadata.Replicas;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +38,7 @@ public final class MetadataCache {
   private final RemoteLogs remote;
   private final Map<String, Topic> byName = new ConcurrentHashMap<>();
   private final Map<Uuid, Topic> byId = new ConcurrentHashMap<>();
+  private final Set<Uuid> lackingLogs = ConcurrentHashMap.newKeySet();
   private final List<TopicsListener> listeners = new CopyOnWriteArrayList<>();
   private final TopicTraffic totalTraffic = new TopicTraffic();
 
@@ -78,6 +81,18 @@ public final class MetadataCache {
     return name.isEmpty() && !id.equals(Uuid.ZERO_UUID)
         ? find(id).map(Topic::name)
         : Optional.of(name);
+  }
+
+  /** The local replica that has this log. */
+  public Optional<Partition> replicaOf(PartitionLog log) {
+    return find(log.topicPartition().topic())
+        .flatMap(topic -> topic.partition(log.topicPartition().partition()))
+        .filter(partition -> partition.isLocal() && partition.log() == log);
+  }
+
+  /** The topics with a replica that is assigned to this broker, and has no log here. */
+  public List<Topic> topicsLackingLogs() {
+    return lackingLogs.stream().map(byId::get).filter(Objects::nonNull).toList();
   }
 
   /** All topics, including the internal ones, in no particular order. */
@@ -167,11 +182,25 @@ public final class MetadataCache {
     byId.put(topic.id(), topic);
     byName.put(topic.name(), topic);
     deletedNames.remove(topic.name());
+    boolean lacksLog = false;
+    for (Partition partition : topic.partitions()) {
+      if (partition.isLocal()) {
+        partition.log().markChanged(); // The work of some tasks depends on its role.
+      } else {
+        lacksLog |= Replicas.contains(partition.state().replicas, node.nodeId());
+      }
+    }
+    if (lacksLog) {
+      lackingLogs.add(topic.id());
+    } else {
+      lackingLogs.remove(topic.id());
+    }
   }
 
   /** Returns the topics that were in the cache. */
   synchronized List<Topic> remove(Set<Uuid> ids) {
     List<Topic> removed = ids.stream().map(byId::remove).filter(Objects::nonNull).toList();
+    lackingLogs.removeAll(ids);
     for (Topic topic : removed) {
       if (byName.remove(topic.name(), topic)) {
         deletedNames.add(topic.name());

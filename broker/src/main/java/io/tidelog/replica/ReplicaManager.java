@@ -89,7 +89,8 @@ public final class ReplicaManager implements Closeable {
     this.logs = new LocalLogs(store, around.disk(), cache.limits());
     this.storeConfig = new DynamicStoreConfig(store, cache.configs());
     this.roles = new Roles(cache, around, control);
-    this.healer = new Healer(cache, control, scheduler, roles::nowMs, this::giveRolesSoon);
+    this.healer =
+        new Healer(cache, store.changes(), control, scheduler, roles::nowMs, this::giveRolesSoon);
     this.leaderThrottle = new ReplicationThrottle("leader", nodeId, roles::nowMs);
     this.followerThrottle = new ReplicationThrottle("follower", nodeId, roles::nowMs);
   }

@@ -665,6 +665,7 @@ public final class Follower {
       return Next.STOP;
     } catch (InvalidBatchException | NoRoomException | DiskFullException | LogChangedException e) {
       isOutOfSpace |= e instanceof NoRoomException || e instanceof DiskFullException;
+      log.markChanged();
       return log.isClosed() ? Next.STOP : backOff(e.getMessage());
     }
   }

@@ -2,8 +2,13 @@ package io.tidelog.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.activity.Activity;
+import io.tidelog.broker.BrokerHooks;
+import io.tidelog.feature.NodeFeature;
+import io.tidelog.lag.GroupWatch;
 import io.tidelog.simulation.Scenario.Extra;
 import io.tidelog.simulation.Scenario.TopicPlan;
+import io.tidelog.store.Surroundings;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -71,10 +76,22 @@ public final class IdleCluster implements IntFunction<Map<String, Map.Entry<Long
   public Map<String, Map.Entry<Long, String>> apply(int partitions) {
     sim.run(
         () -> {
+          sim.machines.forEach(IdleCluster::watchGroups);
           createIdle(partitions);
           measureAll(sim.partitions.get(0), sim.partitions.get(1), sim.partitions.get(2));
         });
     return costs;
+  }
+
+  /** A broker starts this only if it opens sockets. */
+  private static void watchGroups(Machine machine) {
+    BrokerHooks.Components parts = machine.components;
+    Surroundings around = parts.store().surroundings();
+    Activity activity =
+        new Activity(parts.node().cache(), around.platform()::nanoTime, 1 << 20, request -> false);
+    NodeFeature.Host host =
+        new NodeFeature.Host(parts.node(), parts.transactions(), parts.groups(), around);
+    new GroupWatch(host, activity).start();
   }
 
   private void createIdle(int partitions) {
@@ -108,7 +125,7 @@ public final class IdleCluster implements IntFunction<Map<String, Map.Entry<Long
     sim.await("the coordinator", () -> isSuccess(await(commit(offsets, replicated))));
     measure("an offset commit", REPEATS, () -> require(commit(offsets, replicated)));
     measure(
-        "an idle minute with a consumer group",
+        "a minute with an offset commit every 5 s",
         1,
         () -> {
           for (long ms = 0; ms < MINUTE_MS; ms += TIMEOUT_MS) {

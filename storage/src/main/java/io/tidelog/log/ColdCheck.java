@@ -1,5 +1,6 @@
 package io.tidelog.log;
 
+import io.tidelog.disk.Internal;
 import io.tidelog.segment.LogPart;
 import io.tidelog.segment.Segment;
 import io.tidelog.segment.SoundWalk;
@@ -15,6 +16,13 @@ public final class ColdCheck {
 
   public ColdCheck(PartitionLog log) {
     this.log = log;
+  }
+
+  /** Whether a sealed segment has bytes that are not checked yet. */
+  @Internal
+  public boolean hasNext() {
+    LogView view = log.view();
+    return view.floor(Math.max(next, view.localStart())) < view.segmentCount() - 1;
   }
 
   /**

@@ -20,6 +20,7 @@ final class Flusher {
   private final LogSurroundings around;
   private final LeaderEpochs epochs;
   private final LogProducers producers;
+  private final ChangeMarker marker;
 
   private final AtomicBoolean isSyncingRecords = new AtomicBoolean();
   private volatile long recoveryPoint;
@@ -49,7 +50,8 @@ final class Flusher {
 
   private Ahead ahead = Ahead.NOTHING;
 
-  Flusher(LogSurroundings around, LogContents contents) {
+  Flusher(LogSurroundings around, LogContents contents, ChangeMarker marker) {
+    this.marker = marker;
     this.disk = around.disk();
     this.around = around;
     this.epochs = contents.epochs();
@@ -74,6 +76,11 @@ final class Flusher {
   /** The offset below which everything is durable. */
   long recoveryPoint() {
     return recoveryPoint;
+  }
+
+  private void setRecoveryPoint(long offset) {
+    recoveryPoint = offset;
+    marker.offsetsMoved();
   }
 
   long syncedEnd() {
@@ -127,7 +134,7 @@ final class Flusher {
     syncedEnd = view.end();
     if (missing == null) {
       indexesSyncedTo = view.active().baseOffset();
-      recoveryPoint = Math.max(recoveryPoint, view.end());
+      setRecoveryPoint(Math.max(recoveryPoint, view.end()));
     }
   }
 
@@ -299,13 +306,13 @@ final class Flusher {
   /** The log is empty now, and its only segment is durable. */
   void restarted(LogView view) {
     moved(view);
-    recoveryPoint = view.end();
+    setRecoveryPoint(view.end());
     syncedEnd = view.end();
   }
 
   /** The log is about to be truncated. */
   void truncateTo(long end, long activeBase) {
-    recoveryPoint = Math.min(recoveryPoint, end);
+    setRecoveryPoint(Math.min(recoveryPoint, end));
     syncedEnd = Math.min(syncedEnd, end);
     decidedEnd = Math.min(decidedEnd, end);
     indexesSyncedTo = Math.min(indexesSyncedTo, activeBase);

@@ -150,6 +150,7 @@ public final class LogHealing {
   void awaitEnd() {
     awaitsEnd =
         hasCopy() && lost.state().restartedAt().equals(OptionalLong.of(0)) && log.sizeBytes() == 0;
+    log.markChanged();
   }
 
   /**
@@ -316,6 +317,7 @@ public final class LogHealing {
         log.settings().compacts() ? log.view().end() - log.view().localStart() : offsets;
     holdsProducers =
         offsets > 0 && ((!isSole() && mostToCopy <= MAX_AWAITED_OFFSETS) || lacksLastBatches());
+    log.markChanged();
   }
 
   /**

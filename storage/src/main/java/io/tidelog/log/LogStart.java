@@ -137,11 +137,13 @@ final class LogStart {
   /** Writes an offset to the checkpoint, and keeps it there until {@link #endPending}. */
   void checkpoint(long start) throws IOException {
     pending = OptionalLong.of(start);
+    state.marker.offsetsMoved();
     state.callbacks.saveStart();
   }
 
   void endPending() {
     pending = OptionalLong.empty();
+    state.marker.offsetsMoved();
   }
 
   private void publishStart(long start) {
@@ -175,10 +177,15 @@ final class LogStart {
       state.betweenAppends(
           () -> {
             if (offset <= state.view().highWatermark()) {
-              planned = Math.max(planned, offset);
+              setPlanned(Math.max(planned, offset));
             }
           });
     }
+  }
+
+  private void setPlanned(long offset) {
+    planned = offset;
+    state.marker.offsetsMoved();
   }
 
   boolean hasPlan() {
@@ -249,13 +256,13 @@ final class LogStart {
 
   void withdrawPlan() throws IOException {
     long withdrawn = planned;
-    planned = 0;
+    setPlanned(0);
     try {
       if (withdrawn > state.view().start()) {
         state.callbacks.saveStart();
       }
     } catch (IOException e) {
-      planned = withdrawn;
+      setPlanned(withdrawn);
       throw e;
     }
   }

@@ -49,6 +49,7 @@ final class LogState {
   /** One for all segments, because each retains it. */
   private final Consumer<String> segmentReports;
 
+  final ChangeMarker marker = new ChangeMarker();
   final Flusher flusher;
   final SegmentDisposal disposal;
   final SegmentBudget segmentBudget = new SegmentBudget();
@@ -84,7 +85,8 @@ final class LogState {
     this.producers = contents.producers();
     this.lost = contents.lost();
     this.segmentReports = lost.watching(environment.host()::repaired);
-    this.flusher = new Flusher(environment, contents);
+    lost.onChange(marker::conditionChanged);
+    this.flusher = new Flusher(environment, contents, marker);
     this.disposal = new SegmentDisposal(disk(), host()::later, host()::noticed);
     Segment[] segments = contents.segments().toArray(Segment[]::new);
     this.view = viewOf(segments, contents.start(), contents.highWatermark(), contents.end());
@@ -132,7 +134,13 @@ final class LogState {
     if (!next.hasSegmentsOf(view)) {
       replication.checkEpochsIn(next);
     }
+    boolean hasSameStartAndSegments = next.hasSegmentsOf(view) && next.start() == view.start();
     view = next;
+    if (hasSameStartAndSegments) {
+      marker.offsetsMoved();
+    } else {
+      marker.conditionChanged();
+    }
   }
 
   LogView viewOf(Segment[] segments, long start, long highWatermark, long end) {
@@ -438,6 +446,7 @@ final class LogState {
         return false;
       }
       closed = Optional.of(reason);
+      marker.conditionChanged();
       return true;
     } finally {
       lock.unlock();
@@ -461,6 +470,7 @@ final class LogState {
   void apply(LogSettings next) {
     producers.setTiered(next.isTiered());
     settings = replication.effective(next);
+    marker.conditionChanged();
   }
 
   /** Whether compaction may have run on this log, or on one that it has copied. */

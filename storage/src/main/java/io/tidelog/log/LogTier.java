@@ -73,6 +73,7 @@ public final class LogTier {
   /** Rejects clients until {@link #release}, because the remote log may end after this one. */
   public void hold() {
     isHeld = true;
+    log.markChanged();
   }
 
   public boolean isHeld() {

@@ -51,6 +51,7 @@ public final class LostRanges {
   private volatile long unsyncedCrashEnd;
 
   private volatile Runnable onReport;
+  private volatile Runnable onChange = () -> {};
   private volatile Cached cached;
 
   /** The view whose segments {@link SideFile#SEGMENTS} lists, or null. */
@@ -97,12 +98,12 @@ public final class LostRanges {
           file.in(disk.orElseThrow(), directory).read().stream()
               .map(range -> new OffsetRange(range.start(), range.end()))
               .toList();
-      state = state.decode(file, OffsetRanges.of(ranges));
+      publish(state.decode(file, OffsetRanges.of(ranges)));
       stored.put(file, state.encode(file));
     } catch (MalformedFileException corrupt) {
       warnings.accept(corrupt.getMessage());
       if (file == SideFile.MISSING && isReplica) {
-        state = state.withEnd(End.UNKNOWN);
+        publish(state.withEnd(End.UNKNOWN));
       }
       try {
         write(file, state, directory);
@@ -116,6 +117,16 @@ public final class LostRanges {
     return state;
   }
 
+  private void publish(LossState next) {
+    state = next;
+    onChange.run();
+  }
+
+  /** Sets what runs after each change of the state, and each report of a segment. */
+  void onChange(Runnable listener) {
+    onChange = listener;
+  }
+
   /** Durably changes the ranges of one file. */
   synchronized void change(SideFile file, UnaryOperator<OffsetRanges> change) throws IOException {
     listed = null;
@@ -127,13 +138,13 @@ public final class LostRanges {
     if (!next.encode(file).equals(stored.getOrDefault(file, OffsetRanges.NONE))) {
       write(file, next, directory);
     }
-    state = next;
+    publish(next);
   }
 
   /** Publishes what has happened to the log, whether or not the files can be written. */
   private synchronized void note(OffsetRanges missing, OffsetRanges accepted, End end)
       throws IOException {
-    state = state.with(SideFile.MISSING, missing).with(SideFile.LOST, accepted).withEnd(end);
+    publish(state.with(SideFile.MISSING, missing).with(SideFile.LOST, accepted).withEnd(end));
     try {
       commit(SideFile.LOST, state);
       commit(SideFile.MISSING, state);
@@ -247,13 +258,14 @@ public final class LostRanges {
 
   /** Records that a backup or a remote store may have the log's records. */
   public synchronized void expectCopy() {
-    state = state.withSources(state.replicas(), disk.isPresent());
+    publish(state.withSources(state.replicas(), disk.isPresent()));
   }
 
   /** Takes the reports of a log's segments, and passes them on after it has noted the damage. */
   public Consumer<String> watching(Consumer<String> repairs) {
     return sentence -> {
       reports.incrementAndGet();
+      onChange.run();
       Runnable listener = onReport;
       if (listener != null) {
         listener.run();
@@ -291,7 +303,7 @@ public final class LostRanges {
   /** Sets whether the log lacks records that were never flushed. An unknown end stays unknown. */
   public synchronized void setTailLost(boolean isLost) {
     if (state.end() != End.UNKNOWN) {
-      state = state.withEnd(isLost ? End.TAIL_LOST : End.KNOWN);
+      publish(state.withEnd(isLost ? End.TAIL_LOST : End.KNOWN));
     }
   }
 
@@ -327,7 +339,7 @@ public final class LostRanges {
       // The copy may restore all that is known to be missing, and hide that there was more.
       recordRestartAt(logEnd);
     }
-    state = state.withSources(sole ? Replicas.ONE : Replicas.SEVERAL, state.hasCopy());
+    publish(state.withSources(sole ? Replicas.ONE : Replicas.SEVERAL, state.hasCopy()));
     if (losesEnd) {
       endsAt(logEnd);
     } else if (wasSole && !sole && !state.hasCopy()) {

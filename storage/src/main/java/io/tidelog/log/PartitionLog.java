@@ -226,6 +226,12 @@ public final class PartitionLog implements Appender {
     state.notifyListeners();
   }
 
+  /** Makes each {@link LogSelection} test this log, after a change that the log does not see. */
+  @Internal
+  public void markChanged() {
+    state.marker.conditionChanged();
+  }
+
   // ---- Append
 
   /**

@@ -1,5 +1,8 @@
 package io.tidelog.store;
 
+import io.tidelog.log.LogChanges;
+import io.tidelog.log.LogChanges.Scope;
+import io.tidelog.log.LogSelection;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.store.TaskFailures.Task;
 import java.io.IOException;
@@ -22,6 +25,8 @@ final class BackgroundTasks {
   private final TaskFailures failures;
   private final RetentionPass retention;
   private final Checkpoints checkpoints;
+  private final LogSelection awaitingFlush;
+  private final LogSelection largeUnflushed;
 
   /** Writes the checkpoint files. */
   @FunctionalInterface
@@ -32,6 +37,7 @@ final class BackgroundTasks {
   BackgroundTasks(
       Surroundings around,
       Supplier<Collection<PartitionLog>> logs,
+      LogChanges changes,
       TaskFailures failures,
       RetentionPass retention,
       Checkpoints checkpoints) {
@@ -40,11 +46,27 @@ final class BackgroundTasks {
     this.failures = failures;
     this.retention = retention;
     this.checkpoints = checkpoints;
+    this.awaitingFlush = changes.select("flush.ms", Scope.CONDITION_AND_OFFSETS, this::awaitsFlush);
+    this.largeUnflushed =
+        changes.select(
+            "the flush of evicted files",
+            Scope.CONDITION_AND_OFFSETS,
+            log -> isUnflushed(log) && log.sizeBytes() >= MAX_UNCONFIRMED_BYTES);
+  }
+
+  private static boolean isUnflushed(PartitionLog log) {
+    return !log.isClosed() && log.view().end() > log.recoveryPoint();
+  }
+
+  private boolean awaitsFlush(PartitionLog log) {
+    return (isUnflushed(log) && (log.settings().flushMs() != Long.MAX_VALUE || log.isFlushDue()))
+        || failures.has(Task.FLUSH, log);
   }
 
   void start(StoreSettings settings) {
     Scheduler scheduler = around.scheduler();
-    scheduler.every(settings.retentionCheckIntervalMs(), () -> retention.run(due(Task.RETENTION)));
+    scheduler.every(
+        settings.retentionCheckIntervalMs(), () -> retention.run(due(Task.RETENTION, logs.get())));
     scheduler.every(settings.flushCheckIntervalMs(), this::flushDue);
     scheduler.every(settings.checkpointIntervalMs(), this::checkpoint);
     expireProducersEvery(PRODUCER_EXPIRY_INTERVAL_MS);
@@ -68,7 +90,7 @@ final class BackgroundTasks {
   }
 
   private void flushDue() {
-    for (PartitionLog log : due(Task.FLUSH)) {
+    for (PartitionLog log : due(Task.FLUSH, awaitingFlush.current())) {
       if (!log.isFlushDue()) {
         failures.clear(Task.FLUSH, log.topicPartition());
       } else if (log.syncs().isIdle()) { // Jobs must not pile up behind a sync that hangs.
@@ -80,7 +102,7 @@ final class BackgroundTasks {
   private void checkpoint() {
     // An fsync reads back what was written through evicted descriptors. Doing that now, while the
     // bytes are in the page cache, keeps it from piling up for the shutdown.
-    for (PartitionLog log : due(Task.FLUSH)) {
+    for (PartitionLog log : due(Task.FLUSH, largeUnflushed.current())) {
       if (log.view().unconfirmedBytes() >= MAX_UNCONFIRMED_BYTES) {
         failures.attempt(Task.FLUSH, log, PartitionLog::flush);
       }
@@ -97,12 +119,12 @@ final class BackgroundTasks {
   }
 
   private void onEachLog(Task task, TaskFailures.Work work) {
-    for (PartitionLog log : due(task)) {
+    for (PartitionLog log : due(task, logs.get())) {
       failures.attempt(task, log, work);
     }
   }
 
-  private List<PartitionLog> due(Task task) {
-    return logs.get().stream().filter(log -> failures.isDue(task, log)).toList();
+  private List<PartitionLog> due(Task task, Collection<PartitionLog> among) {
+    return among.stream().filter(log -> failures.isDue(task, log)).toList();
   }
 }

@@ -2,11 +2,14 @@ package io.tidelog.store;
 
 import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.log.PartitionLog;
 import java.io.IOException;
 import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.Supplier;
+import java.util.function.Function;
 
 /**
  * An offset checkpoint that remembers what it has written. Each write lists all logs, so it also
@@ -14,27 +17,63 @@ import java.util.function.Supplier;
  */
 final class CachedCheckpoint {
   private final OffsetCheckpoint file;
-  private final Supplier<Map<TopicPartition, Long>> current;
+  private final Set<TopicPartition> partitions;
+  private final Function<TopicPartition, OptionalLong> entries;
 
   /** Null before the first write and after a failed one. */
   private SortedMap<TopicPartition, Long> written;
 
-  CachedCheckpoint(OffsetCheckpoint file, Supplier<Map<TopicPartition, Long>> current) {
+  /**
+   * @param partitions a live view of the store's partitions
+   * @param entries what the file should have for a partition now
+   */
+  CachedCheckpoint(
+      OffsetCheckpoint file,
+      Set<TopicPartition> partitions,
+      Function<TopicPartition, OptionalLong> entries) {
     this.file = file;
-    this.current = current;
+    this.partitions = partitions;
+    this.entries = entries;
   }
 
   void save() throws IOException {
-    write(new TreeMap<>(current.get()));
+    SortedMap<TopicPartition, Long> offsets = new TreeMap<>();
+    partitions.forEach(partition -> update(offsets, partition));
+    write(offsets);
   }
 
-  /** Returns whether it has written the file. */
-  boolean saveIfChanged() throws IOException {
-    Map<TopicPartition, Long> offsets = current.get();
-    if (written != null && written.equals(offsets) && file.exists()) {
+  private void update(Map<TopicPartition, Long> offsets, TopicPartition partition) {
+    entries
+        .apply(partition)
+        .ifPresentOrElse(offset -> offsets.put(partition, offset), () -> offsets.remove(partition));
+  }
+
+  /** Whether the last write has succeeded, and has another entry than the partition needs now. */
+  boolean isStaleFor(TopicPartition partition) {
+    if (written == null) {
       return false;
     }
-    write(new TreeMap<>(offsets));
+    Long saved = written.get(partition);
+    return !entries
+        .apply(partition)
+        .equals(saved == null ? OptionalLong.empty() : OptionalLong.of(saved));
+  }
+
+  /**
+   * Returns whether it has written the file.
+   *
+   * @param changed includes each log for which it {@linkplain #isStaleFor is stale}
+   */
+  boolean saveIfChanged(Set<PartitionLog> changed) throws IOException {
+    if (written == null || !file.exists()) {
+      save();
+      return true;
+    }
+    if (changed.stream().noneMatch(log -> isStaleFor(log.topicPartition()))) {
+      return false;
+    }
+    changed.forEach(log -> update(written, log.topicPartition()));
+    write(written);
     return true;
   }
 

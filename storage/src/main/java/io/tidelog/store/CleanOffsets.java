@@ -116,6 +116,7 @@ final class CleanOffsets {
     Long before = offsets.get(log.topicPartition());
     if (before != null && before > end) {
       offsets.put(log.topicPartition(), end);
+      log.markChanged();
       save();
     }
   }
@@ -139,13 +140,8 @@ final class CleanOffsets {
   /** Writes all files, as after a move from one directory to another. */
   synchronized void save() throws IOException {
     for (DataDirectory directory : DataDirectory.online(directories)) {
-      Map<TopicPartition, Long> here = new TreeMap<>();
-      for (PartitionLog log : directory.logs()) {
-        Long offset = offsets.get(log.topicPartition());
-        if (offset != null) {
-          here.put(log.topicPartition(), offset);
-        }
-      }
+      Map<TopicPartition, Long> here = new TreeMap<>(offsets);
+      here.keySet().removeIf(partition -> !directory.holds(partition));
       if (!here.isEmpty() || hasFile(directory)) {
         file(directory).write(here);
       }

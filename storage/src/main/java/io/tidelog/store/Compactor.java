@@ -5,6 +5,10 @@ import io.tidelog.compaction.CompactionPlan;
 import io.tidelog.compaction.Workspace;
 import io.tidelog.disk.Internal;
 import io.tidelog.disk.NotAFileException;
+import io.tidelog.log.CompactionSettings;
+import io.tidelog.log.LogChanges;
+import io.tidelog.log.LogChanges.Scope;
+import io.tidelog.log.LogSelection;
 import io.tidelog.log.LogSurroundings;
 import io.tidelog.log.LogView;
 import io.tidelog.log.PartitionLog;
@@ -42,6 +46,8 @@ public final class Compactor implements Closeable {
   private final Map<TopicPartition, CompactionRun> running = new ConcurrentHashMap<>();
   private final Set<TopicPartition> requested = ConcurrentHashMap.newKeySet();
   private final TaskFailures failures;
+  private final LogSelection dirty;
+  private final LogSelection alsoDeleted;
   private final Deque<Workspace> idle = new ArrayDeque<>();
   private CleanerSettings settings = CleanerSettings.DEFAULTS;
   private final Throttle throttle;
@@ -56,6 +62,7 @@ public final class Compactor implements Closeable {
       Surroundings around,
       LogSurroundings logSurroundings,
       Map<TopicPartition, PartitionLog> logs,
+      LogChanges changes,
       CleanOffsets offsets,
       TaskFailures failures,
       Predicate<TopicPartition> isMoving,
@@ -70,6 +77,31 @@ public final class Compactor implements Closeable {
     this.uncleanable = new UncleanableLogs(around);
     this.throttle = new Throttle(around::elapsedMs, 0);
     throttle.limitTo(settings.maxBytesPerSecond());
+    this.dirty = changes.select("compaction", Scope.CONDITION_AND_OFFSETS, this::mayBecomeDue);
+    this.alsoDeleted =
+        changes.select(
+            "the retention of compacted logs",
+            Scope.CONDITION,
+            log -> !log.isClosed() && log.settings().compacts() && log.settings().deletes());
+  }
+
+  /** Whether a log is due, or may become due without a further change. */
+  private boolean mayBecomeDue(PartitionLog log) {
+    if (log.isClosed() || !log.settings().compacts()) {
+      return false;
+    }
+    if (isRequested(log) || failures.has(Task.COMPACTION, log)) {
+      return true;
+    }
+    CompactionSettings lags = log.settings().compaction();
+    if (lags.minLagMs() > 0 || lags.maxLagMs() != Long.MAX_VALUE) {
+      return log.segmentInfos().size() > 1; // Its plan depends on the time, and reads the disk.
+    }
+    try {
+      return planOf(log).verdict().isDue();
+    } catch (IOException | RuntimeException reportedAsCandidate) {
+      return true;
+    }
   }
 
   /**
@@ -94,9 +126,8 @@ public final class Compactor implements Closeable {
   }
 
   private synchronized List<PartitionLog> expiring() {
-    return logs.values().stream()
-        .filter(
-            log -> log.settings().deletes() && isFree(log) && failures.isDue(Task.RETENTION, log))
+    return alsoDeleted.current().stream()
+        .filter(log -> isFree(log) && failures.isDue(Task.RETENTION, log))
         .toList();
   }
 
@@ -123,6 +154,7 @@ public final class Compactor implements Closeable {
       failures.clear(Task.COMPACTION, partition);
       uncleanable.forget(partition);
       requested.add(partition);
+      log.get().markChanged();
       around.scheduler().execute(this::startDue);
     }
   }
@@ -145,6 +177,7 @@ public final class Compactor implements Closeable {
         throw new IOException("Cannot compact " + partition + ": " + problem.get());
       }
       requested.add(partition); // A run that began earlier ends the request too.
+      log.markChanged();
       startDue();
       wait(CLOSED_CHECK_MS);
     }
@@ -226,7 +259,7 @@ public final class Compactor implements Closeable {
 
   private Optional<Candidate> dirtiest() {
     List<Candidate> due =
-        logs.values().stream()
+        dirty.current().stream()
             .filter(this::isFree)
             .flatMap(log -> candidate(log).stream())
             .toList();
@@ -321,6 +354,7 @@ public final class Compactor implements Closeable {
 
   private synchronized void gone(CompactionRun run) {
     notifyAll();
+    run.log().markChanged();
     if (!running.remove(run.log().topicPartition(), run)) {
       return;
     }

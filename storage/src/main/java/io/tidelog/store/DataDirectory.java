@@ -12,6 +12,9 @@ import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFullException;
 import io.tidelog.disk.DiskLock;
 import io.tidelog.disk.NewDirectory;
+import io.tidelog.log.LogChanges;
+import io.tidelog.log.LogChanges.Scope;
+import io.tidelog.log.LogSelection;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.recovery.KnownState;
 import io.tidelog.recovery.SavedOffsets;
@@ -20,9 +23,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
@@ -46,6 +49,7 @@ final class DataDirectory implements Closeable {
   private final CachedCheckpoint recoveryPoints;
   private final CachedCheckpoint starts;
   private final CachedCheckpoint highWatermarks;
+  private final LogSelection unsaved;
   private final SavedOffsets saved;
   private final Set<TopicPartition> foundPartitions = ConcurrentHashMap.newKeySet();
 
@@ -74,7 +78,8 @@ final class DataDirectory implements Closeable {
       DirectoryHealth health,
       Path path,
       DiskLock lock,
-      Map<TopicPartition, PartitionLog> served)
+      Map<TopicPartition, PartitionLog> served,
+      LogChanges changes)
       throws IOException {
     this.disk = around.disk();
     this.path = path;
@@ -90,6 +95,14 @@ final class DataDirectory implements Closeable {
     this.highWatermarks = checkpoint(Kind.HIGH_WATERMARK, log -> log.view().highWatermark());
     this.events = around.events();
     this.saved = SavedOffsets.read(disk, path, this::tellDamaged);
+    this.unsaved = changes.select("the checkpoints", Scope.CONDITION_AND_OFFSETS, this::isUnsaved);
+  }
+
+  private synchronized boolean isUnsaved(PartitionLog log) {
+    TopicPartition partition = log.topicPartition();
+    return highWatermarks.isStaleFor(partition)
+        || recoveryPoints.isStaleFor(partition)
+        || starts.isStaleFor(partition);
   }
 
   /**
@@ -118,13 +131,14 @@ final class DataDirectory implements Closeable {
       Surroundings around,
       DirectoryHealth health,
       Path path,
-      Map<TopicPartition, PartitionLog> served)
+      Map<TopicPartition, PartitionLog> served,
+      LogChanges changes)
       throws IOException {
     NewDirectory.createDurably(around.disk(), path);
     new SnapshotMarker(around.disk(), path).requireAbsent();
     DiskLock lock = around.disk().lock(path.resolve(LOCK));
     try {
-      return new DataDirectory(around, health, path, lock, served);
+      return new DataDirectory(around, health, path, lock, served, changes);
     } catch (IOException | RuntimeException e) {
       lock.close();
       throw e;
@@ -137,13 +151,16 @@ final class DataDirectory implements Closeable {
    * @param served the logs of all directories, which the store keeps up to date
    */
   static List<DataDirectory> openAll(
-      Surroundings around, DirectoryHealth health, Map<TopicPartition, PartitionLog> served)
+      Surroundings around,
+      DirectoryHealth health,
+      Map<TopicPartition, PartitionLog> served,
+      LogChanges changes)
       throws IOException {
     List<DataDirectory> directories = new ArrayList<>();
     try {
       for (Path path : health.directories()) {
         if (!health.isOffline(path)) {
-          directories.add(open(around, health, path, served));
+          directories.add(open(around, health, path, served, changes));
         }
       }
       return List.copyOf(directories);
@@ -190,14 +207,23 @@ final class DataDirectory implements Closeable {
     return log.directory().getParent().equals(path);
   }
 
+  /** Whether the log of a partition is in this directory now. */
+  boolean holds(TopicPartition partition) {
+    PartitionLog log = served.get(partition);
+    return log != null && holds(log);
+  }
+
   /** Lists a log that is about to move here in the checkpoints. */
   void expect(PartitionLog log) {
     expected.add(log);
+    log.markChanged();
   }
 
   /** The move has completed or was abandoned. */
   void expectNoMore(PartitionLog log) {
-    expected.remove(log);
+    if (expected.remove(log)) {
+      log.markChanged();
+    }
   }
 
   boolean wasStoppedCleanly() {
@@ -407,8 +433,9 @@ final class DataDirectory implements Closeable {
 
   /** Writes the recovery points and the high watermarks, each only if it has changed. */
   synchronized void saveReplicaOffsets() throws IOException {
-    recoveryPoints.saveIfChanged();
-    highWatermarks.saveIfChanged();
+    Set<PartitionLog> changed = unsaved.current();
+    recoveryPoints.saveIfChanged(changed);
+    highWatermarks.saveIfChanged(changed);
   }
 
   /** Counts newly durable bytes and returns whether it is time for a checkpoint. */
@@ -420,13 +447,24 @@ final class DataDirectory implements Closeable {
   /** Writes the checkpoints that have changed. */
   synchronized void saveCheckpoints() throws IOException {
     unsavedBytes = 0;
-    boolean hasWritten = recoveryPoints.saveIfChanged();
-    hasWritten |= starts.saveIfChanged();
-    hasWritten |= highWatermarks.saveIfChanged();
+    Set<PartitionLog> changed = unsaved.current();
+    boolean hasWritten = recoveryPoints.saveIfChanged(changed);
+    hasWritten |= starts.saveIfChanged(changed);
+    hasWritten |= highWatermarks.saveIfChanged(changed);
     deleted.clear();
     if (!hasWritten) { // An idle node must notice a failed disk too.
       DirectoryProbe.write(disk, path.resolve(Kind.RECOVERY_POINT.fileName() + ".tmp"));
     }
+  }
+
+  /** Makes the next checkpoint include a change that another thread has yet to mark. */
+  synchronized void retestAll() {
+    unsaved.retestAll();
+  }
+
+  /** The directory is offline, and writes no more checkpoints. */
+  void endCheckpoints() {
+    unsaved.close();
   }
 
   /** Writes all checkpoints, because the next startup trusts them and one may be corrupt by now. */
@@ -448,19 +486,20 @@ final class DataDirectory implements Closeable {
 
   private CachedCheckpoint checkpoint(Kind kind, ToLongFunction<PartitionLog> offsetOf) {
     return new CachedCheckpoint(
-        new OffsetCheckpoint(disk, path, kind), () -> offsets(kind, offsetOf));
+        new OffsetCheckpoint(disk, path, kind),
+        served.keySet(),
+        partition -> entry(partition, kind, offsetOf));
   }
 
-  private Map<TopicPartition, Long> offsets(Kind kind, ToLongFunction<PartitionLog> offsetOf) {
-    Set<PartitionLog> arriving = Set.copyOf(expected); // Read first, or a move is missed.
-    Map<TopicPartition, Long> offsets = new HashMap<>();
-    for (PartitionLog log : served.values()) {
-      long offset = offsetOf.applyAsLong(log);
-      if ((offset > 0 || kind != Kind.LOG_START) && (holds(log) || arriving.contains(log))) {
-        offsets.put(log.topicPartition(), offset);
-      }
+  private OptionalLong entry(
+      TopicPartition partition, Kind kind, ToLongFunction<PartitionLog> offsetOf) {
+    PartitionLog log = served.get(partition);
+    // In this order, or a move is missed.
+    if (log == null || !(expected.contains(log) || holds(log))) {
+      return OptionalLong.empty();
     }
-    return offsets;
+    long offset = offsetOf.applyAsLong(log);
+    return offset > 0 || kind != Kind.LOG_START ? OptionalLong.of(offset) : OptionalLong.empty();
   }
 
   @Override

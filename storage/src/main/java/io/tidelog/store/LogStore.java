@@ -9,6 +9,7 @@ import io.tidelog.disk.NioDisk;
 import io.tidelog.log.Decisions;
 import io.tidelog.log.DoubtedTransaction;
 import io.tidelog.log.FinalFlush;
+import io.tidelog.log.LogChanges;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.LogSurroundings;
 import io.tidelog.log.PartitionLog;
@@ -59,6 +60,7 @@ public final class LogStore implements Closeable {
   private final Surroundings around;
   private final List<DataDirectory> directories;
   private final Map<TopicPartition, PartitionLog> logs;
+  private final LogChanges changes;
   private final DirectoryHealth health;
   private final LockKeeper locks;
   private final Placing placing;
@@ -82,6 +84,7 @@ public final class LogStore implements Closeable {
       DirectoryHealth health,
       List<DataDirectory> directories,
       Map<TopicPartition, PartitionLog> logs,
+      LogChanges changes,
       FileCache fileCache) {
     this.settings = settings;
     this.around = around;
@@ -89,6 +92,7 @@ public final class LogStore implements Closeable {
     this.health = health;
     this.locks = new LockKeeper(health);
     this.logs = logs;
+    this.changes = changes;
     this.fileCache = fileCache;
     this.failures = new TaskFailures(around);
     this.placing = new Placing(directories);
@@ -108,6 +112,7 @@ public final class LogStore implements Closeable {
             around,
             logSurroundings,
             logs,
+            changes,
             cleanOffsets,
             failures,
             moves::isMoving,
@@ -116,9 +121,10 @@ public final class LogStore implements Closeable {
         new BackgroundTasks(
             around,
             this::partitions,
+            changes,
             failures,
             new RetentionPass(around, space, failures, compactor::isRunning),
-            this::saveCheckpoints);
+            this::saveMarkedCheckpoints);
   }
 
   /**
@@ -193,11 +199,13 @@ public final class LogStore implements Closeable {
       FileCache cache,
       Map<TopicPartition, PartitionLog> logs)
       throws IOException {
-    List<DataDirectory> directories = DataDirectory.openAll(around, health, logs);
-    LogStore store = new LogStore(settings, around, health, directories, logs, cache);
+    LogChanges changes = new LogChanges(logs.values(), around::elapsedMs);
+    List<DataDirectory> directories = DataDirectory.openAll(around, health, logs, changes);
+    LogStore store = new LogStore(settings, around, health, directories, logs, changes, cache);
     try {
       new FoundLogs(settings, around, store.logSurroundings, logs).open(directories);
       store.cleanOffsets.read();
+      logs.values().forEach(changes::follow);
       if (settings.isInCluster()) {
         store.openReplicas();
       }
@@ -248,6 +256,7 @@ public final class LogStore implements Closeable {
     if (settings.isInCluster()) {
       registeredAs(-1);
     }
+    directories.stream().filter(each -> !each.isOnline()).forEach(DataDirectory::endCheckpoints);
     closeLogsIn(directory);
   }
 
@@ -400,6 +409,7 @@ public final class LogStore implements Closeable {
   private void serve(PartitionLog log) {
     decisions.apply(log.topicPartition().topic()).ifPresent(log::syncDecisions);
     logs.put(log.topicPartition(), log);
+    changes.follow(log);
   }
 
   private SharedSync sharedSync() {
@@ -418,6 +428,12 @@ public final class LogStore implements Closeable {
   /** All partitions' logs, in no order. */
   public Collection<PartitionLog> partitions() {
     return List.copyOf(logs.values());
+  }
+
+  /** Lets a periodic task visit only the logs on which it has work. */
+  @Internal
+  public LogChanges changes() {
+    return changes;
   }
 
   /**
@@ -473,7 +489,7 @@ public final class LogStore implements Closeable {
 
   /** Starts checking sealed segments in the background at this rate; 0 disables it. */
   public void scrub(long bytesPerSecond) {
-    new Scrub(around, failures, this::partitions, bytesPerSecond).start();
+    new Scrub(around, failures, changes, bytesPerSecond).start();
   }
 
   /** Looks for idle producers more often than the default, which is every ten minutes. */
@@ -613,6 +629,11 @@ public final class LogStore implements Closeable {
    * log.flush.offset.checkpoint.interval.ms.
    */
   public void saveCheckpoints() throws IOException {
+    online().forEach(DataDirectory::retestAll);
+    saveMarkedCheckpoints();
+  }
+
+  private void saveMarkedCheckpoints() throws IOException {
     cleanOffsets.saveIfStale();
     for (DataDirectory directory : online()) {
       directory.saveCheckpoints();

@@ -91,6 +91,7 @@ final class Removal {
 
   private void takeOut(PartitionLog log) throws IOException {
     served.remove(log.topicPartition());
+    log.markChanged();
     log.abandon();
     directories.forEach(directory -> directory.expectNoMore(log));
   }

@@ -87,6 +87,7 @@ final class TaskFailures {
               new TaskFailure(partition, task.label, reason, attempts, sinceMs),
               around.elapsedMs());
         });
+    log.markChanged();
     around
         .events()
         .happened(
@@ -103,6 +104,13 @@ final class TaskFailures {
     long elapsedMs = around.elapsedMs() - mark.failedMs;
     long delayMs = task.firstDelayMs << Math.min(mark.failure.attempts() - 1, MAX_DOUBLINGS);
     return elapsedMs >= delayMs;
+  }
+
+  /** Whether the last attempt has failed. The task then has work on the log. */
+  boolean has(Task task, PartitionLog log) {
+    return !marks.isEmpty()
+        && !log.isClosed()
+        && marks.containsKey(new Key(task, log.topicPartition()));
   }
 
   /** Why the last attempt has failed, if it waits for a retry. */

@@ -51,7 +51,7 @@ class ScrubTest {
             new SplittableRandom(1),
             lab.scheduler,
             (kind, sentence) -> lab.events.add(sentence));
-    return new Scrub(around, new TaskFailures(around), lab.store::partitions, bytesPerSecond);
+    return new Scrub(around, new TaskFailures(around), lab.store.changes(), bytesPerSecond);
   }
 
   @Test

@@ -2,6 +2,8 @@ package io.tidelog.cluster.broker;
 
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.disk.Internal;
+import io.tidelog.log.LogChanges.Scope;
+import io.tidelog.log.LogSelection;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
@@ -9,6 +11,7 @@ import io.tidelog.replica.Topic;
 import io.tidelog.replication.Leader;
 import io.tidelog.store.LogStore;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -16,6 +19,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.DirectoryId;
@@ -39,8 +43,9 @@ import org.slf4j.LoggerFactory;
  * serve is assigned to the LOST directory. The controller treats it as offline: it leads nothing
  * and leaves the ISR.
  *
- * <p>Each scan compares all replicas with the metadata and sends the differences, so a lost or late
- * request is corrected by a later one. All state belongs to the host's timer.
+ * <p>Each scan compares the replicas that are not settled with the metadata, and sends the
+ * differences. So a lost or late request is corrected by a later one. All state belongs to the
+ * host's timer.
  */
 @Internal
 public final class DirectoryAssignments {
@@ -50,7 +55,9 @@ public final class DirectoryAssignments {
   private final DirectoryHost host;
   private final MetadataCache cache;
   private final int nodeId;
+  private final LogStore store;
   private final FullReplicas full;
+  private final LogSelection unsettled;
   private final CompletableFuture<Void> started = new CompletableFuture<>();
 
   /** The replicas that this run has reported as offline, although they have lost no records. */
@@ -60,7 +67,11 @@ public final class DirectoryAssignments {
   private final Map<PartitionLog, Integer> electionEpochs = new HashMap<>();
 
   private final Set<PartitionLog> reportedEmpty = new HashSet<>();
+  private Conditions conditions = new Conditions(false, List.of(), List.of());
   private boolean isSending;
+
+  /** What concerns all replicas, as of the latest scan. */
+  private record Conditions(boolean hasAssignments, List<Uuid> online, List<Path> full) {}
 
   private record Key(Uuid topicId, int index) {}
 
@@ -70,7 +81,10 @@ public final class DirectoryAssignments {
     this.host = host;
     this.cache = cache;
     this.nodeId = cache.node().nodeId();
-    this.full = new FullReplicas(nodeId, store.space());
+    this.full = new FullReplicas(nodeId);
+    this.store = store;
+    this.unsettled =
+        store.changes().select("directory assignments", Scope.CONDITION, this::isUnsettled);
   }
 
   /**
@@ -84,26 +98,76 @@ public final class DirectoryAssignments {
 
   private void scan() {
     host.after(SCAN_MS, this::scan);
-    reportedEmpty.removeIf(PartitionLog::isClosed);
-    electionEpochs.keySet().removeIf(PartitionLog::isClosed);
-    full.beginScan();
     MetadataImage image = cache.image();
+    followConditions(image);
+    Set<PartitionLog> logs = unsettled.current();
+    reportedEmpty.removeIf(PartitionLog::isClosed);
+    electionEpochs.keySet().retainAll(logs);
     withdrawn.removeIf(key -> image.topics().getPartition(key.topicId, key.index) == null);
     List<Assignment> due = new ArrayList<>();
-    if (image.features().metadataVersionOrThrow().isDirectoryAssignmentSupported()) {
-      for (Topic topic : cache.all()) {
-        for (Partition partition : topic.partitions()) {
-          if (Replicas.contains(partition.state().replicas, nodeId)) {
-            Uuid directory = directoryOf(topic, partition, image.cluster());
-            if (isDue(partition, directory, image.cluster())) {
-              due.add(new Assignment(topic.id(), partition, directory));
-            }
-          }
-        }
-      }
+    for (PartitionLog log : logs) {
+      topicOf(log)
+          .ifPresent(
+              topic -> cache.replicaOf(log).ifPresent(one -> compare(topic, one, image, due)));
+    }
+    for (Topic topic : conditions.hasAssignments ? cache.topicsLackingLogs() : List.<Topic>of()) {
+      topic.partitions().stream()
+          .filter(partition -> !partition.isLocal())
+          .forEach(partition -> compare(topic, partition, image, due));
     }
     if (!isSending) {
       send(due);
+    }
+  }
+
+  private void followConditions(MetadataImage image) {
+    BrokerRegistration self = image.cluster().broker(nodeId);
+    Conditions now =
+        new Conditions(
+            image.features().metadataVersionOrThrow().isDirectoryAssignmentSupported(),
+            self == null ? List.of() : self.directories(),
+            store.directories().stream().filter(store.space()::isFull).toList());
+    if (!now.equals(conditions)) {
+      conditions = now;
+      unsettled.retestAll();
+    }
+    full.beginScan(now.full);
+  }
+
+  private Optional<Topic> topicOf(PartitionLog log) {
+    return cache.find(log.topicPartition().topic());
+  }
+
+  /** A settled replica serves from the directory that the metadata has, and needs no report. */
+  private boolean isUnsettled(PartitionLog log) {
+    Topic topic = topicOf(log).orElse(null);
+    Partition partition = cache.replicaOf(log).orElse(null);
+    if (topic == null || partition == null || !conditions.hasAssignments) {
+      return false;
+    }
+    PartitionRegistration state = partition.state();
+    if (!Replicas.contains(state.replicas, nodeId)) {
+      return false;
+    }
+    return partition.isClosed()
+        || state.leader == LeaderConstants.NO_LEADER
+        || !state.directory(nodeId).equals(directoryIdOf(log))
+        || !conditions.online.contains(state.directory(nodeId))
+        || withdrawn.contains(new Key(topic.id(), partition.index()))
+        || full.isFull(topic, partition);
+  }
+
+  private Uuid directoryIdOf(PartitionLog log) {
+    return cache.node().directoryIds().get(log.directory().getParent());
+  }
+
+  private void compare(
+      Topic topic, Partition partition, MetadataImage image, List<Assignment> due) {
+    if (Replicas.contains(partition.state().replicas, nodeId)) {
+      Uuid directory = directoryOf(topic, partition, image.cluster());
+      if (isDue(partition, directory, image.cluster())) {
+        due.add(new Assignment(topic.id(), partition, directory));
+      }
     }
   }
 
@@ -133,7 +197,7 @@ public final class DirectoryAssignments {
     if (isOnline && state.leader != LeaderConstants.NO_LEADER) {
       withdrawn.remove(key);
     }
-    return cache.node().directoryIds().get(log.directory().getParent());
+    return directoryIdOf(log);
   }
 
   /**

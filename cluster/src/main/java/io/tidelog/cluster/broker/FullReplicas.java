@@ -5,8 +5,9 @@ import io.tidelog.replica.FollowerReplica;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
 import io.tidelog.replication.FollowerProgress;
-import io.tidelog.store.DiskSpace;
+import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.image.ClusterImage;
@@ -24,7 +25,8 @@ final class FullReplicas {
   private static final int SETTLE_SCANS = 3;
 
   private final int nodeId;
-  private final DiskSpace space;
+
+  private List<Path> fullDirectories = List.of();
 
   /** The full leaders of the previous scan and of this one. */
   private Map<PartitionLog, Watch> before = Map.of();
@@ -38,23 +40,25 @@ final class FullReplicas {
    */
   private record Watch(int scans, FollowerProgress successor) {}
 
-  FullReplicas(int nodeId, DiskSpace space) {
+  FullReplicas(int nodeId) {
     this.nodeId = nodeId;
-    this.space = space;
   }
 
-  void beginScan() {
+  void beginScan(List<Path> full) {
+    fullDirectories = full;
     before = now;
     now = new HashMap<>();
   }
 
-  /** Call it once in each scan for each open local replica. */
+  /** Internal topics may use the reserve. */
+  boolean isFull(Topic topic, Partition partition) {
+    return hasFailedToAppend(partition)
+        || (!topic.isInternal() && fullDirectories.contains(partition.directory().getParent()));
+  }
+
+  /** Call it once in each scan for each open local replica that {@link #isFull}. */
   boolean mustBeOffline(Topic topic, Partition partition, ClusterImage brokers) {
-    // Internal topics may use the reserve.
-    boolean isFull =
-        hasFailedToAppend(partition)
-            || (!topic.isInternal() && space.isFull(partition.log().directory().getParent()));
-    if (!isFull || partition.state().leader == LeaderConstants.NO_LEADER) {
+    if (!isFull(topic, partition) || partition.state().leader == LeaderConstants.NO_LEADER) {
       return false;
     }
     return partition.state().leader != nodeId || canHandOver(partition, brokers);

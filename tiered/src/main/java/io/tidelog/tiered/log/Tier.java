@@ -5,6 +5,8 @@ import io.tidelog.feature.LineCall;
 import io.tidelog.feature.NodeCall;
 import io.tidelog.feature.NodeFeature;
 import io.tidelog.health.FeatureReport;
+import io.tidelog.log.LogChanges.Scope;
+import io.tidelog.log.LogSelection;
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.LogTier.RemoteEnd;
 import io.tidelog.log.OffsetAtTime;
@@ -34,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -71,6 +74,7 @@ public final class Tier implements RemoteTier, RemoteProbe, StoredCopy, NodeFeat
   private final DeletedTopics deletedTopics;
   private final Lookups lookups;
   private final Job storeCheck;
+  private final LogSelection changed;
   private final AtomicBoolean isTickQueued = new AtomicBoolean();
 
   /** Guarded by this, like the generator. */
@@ -88,6 +92,8 @@ public final class Tier implements RemoteTier, RemoteProbe, StoredCopy, NodeFeat
     this.lookups = new Lookups(services);
     this.storeCheck = new Job(services, "The remote store", "a check");
     this.random = new SplittableRandom(services.around.random().nextLong());
+    this.changed =
+        services.node.store().changes().select("tiered storage", Scope.CONDITION, this::awaitsTick);
   }
 
   /** Does not wait for the store. Closing the result closes the manager. */
@@ -126,7 +132,7 @@ public final class Tier implements RemoteTier, RemoteProbe, StoredCopy, NodeFeat
       services.planner.execute(
           () -> {
             isTickQueued.set(false);
-            tick(false);
+            tickChanged();
           });
     }
   }
@@ -143,7 +149,7 @@ public final class Tier implements RemoteTier, RemoteProbe, StoredCopy, NodeFeat
     if (!services.isClosed) {
       checkStore();
       reportMetadata();
-      services.planner.execute(() -> tick(true));
+      services.planner.execute(this::tickAll);
       CompletableFuture<?> unused = deletedTopics.round(false);
     }
   }
@@ -190,33 +196,56 @@ public final class Tier implements RemoteTier, RemoteProbe, StoredCopy, NodeFeat
         .isPresent();
   }
 
+  private static boolean needsRemote(PartitionLog log) {
+    return log.settings().isTiered() || log.tier().isHeld() || TieredLog.isTurningOff(log);
+  }
+
+  private synchronized boolean awaitsTick(PartitionLog log) {
+    TieredLog known = logs.get(log);
+    if (log.isClosed()) {
+      return known != null;
+    }
+    return needsRemote(log)
+        && services
+            .cache
+            .replicaOf(log)
+            .filter(now -> known == null || known.awaitsTick(now))
+            .isPresent();
+  }
+
+  private synchronized void tickChanged() {
+    for (PartitionLog log : services.isClosed ? Set.<PartitionLog>of() : changed.current()) {
+      if (log.isClosed()) {
+        logs.remove(log);
+      } else {
+        services.cache.replicaOf(log).ifPresent(partition -> tick(partition, false));
+      }
+    }
+    services.uploadQueue.startDue();
+  }
+
   /** Returns the replicas that have, or may have, remote segments. */
-  private synchronized List<TieredLog> tick(boolean isRound) {
+  private synchronized List<TieredLog> tickAll() {
     List<TieredLog> ticked = new ArrayList<>();
-    logs.keySet().removeIf(PartitionLog::isClosed);
     for (Topic topic : services.isClosed ? List.<Topic>of() : services.cache.all()) {
-      boolean wasTiered = isRound && deletesOnDisable(topic);
-      for (Partition partition : topic.partitions()) {
-        if (!partition.isLocal() || partition.isClosed()) {
-          continue;
-        }
-        PartitionLog log = partition.log();
-        if (log.settings().isTiered()
-            || log.tier().isHeld()
-            || wasTiered
-            || TieredLog.isTurningOff(log)) {
-          TieredLog tiered =
-              logs.computeIfAbsent(
-                  log,
-                  added ->
-                      new TieredLog(services, continuation, deleter, partition, random.split()));
-          tiered.tick(partition, isRound);
-          ticked.add(tiered);
+      boolean wasTiered = deletesOnDisable(topic);
+      for (Partition partition : topic.localPartitions()) {
+        if (!partition.isClosed() && (wasTiered || needsRemote(partition.log()))) {
+          ticked.add(tick(partition, true));
         }
       }
     }
     services.uploadQueue.startDue();
     return ticked;
+  }
+
+  private synchronized TieredLog tick(Partition partition, boolean isRound) {
+    TieredLog tiered =
+        logs.computeIfAbsent(
+            partition.log(),
+            added -> new TieredLog(services, continuation, deleter, partition, random.split()));
+    tiered.tick(partition, isRound);
+    return tiered;
   }
 
   private boolean deletesOnDisable(Topic topic) {
@@ -377,7 +406,7 @@ public final class Tier implements RemoteTier, RemoteProbe, StoredCopy, NodeFeat
     reportMetadata();
     return Services.on(
             services.planner,
-            () -> tick(true).stream().map(TieredLog::runNow).toArray(CompletableFuture<?>[]::new))
+            () -> tickAll().stream().map(TieredLog::runNow).toArray(CompletableFuture<?>[]::new))
         .thenCompose(CompletableFuture::allOf)
         .thenCompose(none -> deletedTopics.round(true))
         .thenCompose(none -> storeCheck.idle());

@@ -121,6 +121,14 @@ final class TieredLog {
     }
   }
 
+  /** Whether a tick between rounds has anything to do, now or later. */
+  boolean awaitsTick(Partition now) {
+    return now != partition
+        || isTurningOff(log) != wasTurningOff
+        || activeBase() != seenActiveBase
+        || retryAtMs != NEVER;
+  }
+
   /** Whether a log is no longer tiered, but still starts in the remote store. */
   static boolean isTurningOff(PartitionLog log) {
     LogView view = log.view();
@@ -168,11 +176,13 @@ final class TieredLog {
   private void retrySoon() {
     backoff.reset();
     retryAtMs = Long.MIN_VALUE;
+    log.markChanged();
   }
 
   private void retryLater() {
     long pauseMs = backoff.nextMs(services.setting(Tier.INTERVAL));
     retryAtMs = Math.min(retryAtMs, services.elapsedMs() + pauseMs);
+    log.markChanged();
   }
 
   private void setDue(boolean isDue) {

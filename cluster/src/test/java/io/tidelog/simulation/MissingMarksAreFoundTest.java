@@ -1,0 +1,65 @@
+package io.tidelog.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.fail;
+
+import io.tidelog.log.PartitionLog;
+import java.util.Set;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** The simulation finds a change of a log that does not reach the task which it gives work. */
+@Tag("simulated")
+class MissingMarksAreFoundTest {
+  private static final int MAX_SEEDS = 200;
+
+  private static Scenario scenario(long seed, Set<Fault> faults) {
+    return new Scenario(seed, 3, false, 4000, false, false, -1, 2000, faults);
+  }
+
+  /** Changes a field of one part of each log's state. */
+  private static Flaw setting(String part, String field, Object value) {
+    return new Flaw() {
+      @Override
+      public void afterEvent(Simulation sim, Machine machine) {
+        for (PartitionLog log : machine.components.store().partitions()) {
+          Fields.set(Fields.get(Fields.get(log, "state"), part), field, value);
+        }
+      }
+    };
+  }
+
+  @Test
+  void an_append_that_marks_nothing_is_found() {
+    Simulation sim =
+        new Simulation(scenario(0, Set.of()), setting("marker", "areOffsetsMarked", true));
+    Runnable script =
+        () -> {
+          sim.await("the first checkpoints", () -> sim.events.nowMs() > 5000);
+          sim.writeTo(sim.partitions);
+          sim.await("two more", () -> sim.events.nowMs() > 10_000);
+        };
+
+    assertThatThrownBy(() -> sim.run(script))
+        .rootCause()
+        .hasMessageMatching("No change has marked plain-. for the checkpoints");
+  }
+
+  @Test
+  void a_found_corruption_that_marks_nothing_is_found() {
+    Runnable nothing = () -> {};
+    for (long seed = 0; seed < MAX_SEEDS; seed++) {
+      Scenario scenario = scenario(seed, Set.of(Fault.DAMAGE));
+      Violation found =
+          Seeds.violationOf(new Simulation(scenario, setting("lost", "onChange", nothing)));
+      if (found != null) {
+        System.out.println("Seed " + seed + ": " + found.getMessage());
+        assertThat(found).hasMessageMatching(".*No change has marked plain-. for healing");
+        assertThat(Seeds.violationOf(new Simulation(scenario, Flaw.NONE))).isNull();
+        return;
+      }
+    }
+    fail("No seed shows that the simulation finds the missing mark");
+  }
+}
