@@ -36,9 +36,14 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(value = 180, unit = TimeUnit.SECONDS)
 class BrokerConfigsAsKafkaIT {
-  /** Cannot be altered, and are not the same here and there. */
+  /** Their values or defaults are not the same here and there, so only the errors are compared. */
   private static final Set<String> EACH_ITS_OWN =
-      Set.of("log.dirs", "node.id", "advertised.listeners");
+      Set.of(
+          "log.dirs",
+          "node.id",
+          "advertised.listeners",
+          "num.network.threads",
+          "listener.name.plaintext.num.network.threads");
 
   private static final ConfigResource ONE = new ConfigResource(ConfigResource.Type.BROKER, "1");
   private static final ConfigResource ALL = new ConfigResource(ConfigResource.Type.BROKER, "");
