@@ -81,12 +81,27 @@ class CoordinatorCostTest {
 
           for (int i = 0; i < 3; i++) {
             requireSuccess(addPartition());
-            requireSuccess(verifyPartition());
+            requireSuccess(askAsBroker(/* isVerifyOnly= */ true));
             requireSuccess(commitTransaction());
           }
 
           assertThat(handOffs(states(), TRANSACTION_THREADS) - before).isEqualTo(3 * 3);
           assertThat(recordsOfBatches(from)).containsExactly(1, 1, 2, 1, 2, 1);
+        });
+  }
+
+  @Test
+  void a_broker_that_is_ahead_of_the_markers_is_rejected_without_a_hand_off() {
+    sim.run(
+        () -> {
+          startProducer();
+          requireSuccess(addPartition());
+          requireSuccess(commitTransaction());
+          int before = handOffs(states(), TRANSACTION_THREADS);
+
+          assertThat(askAsBroker(/* isVerifyOnly= */ false).errorCounts())
+              .containsKey(Errors.CONCURRENT_TRANSACTIONS);
+          assertThat(handOffs(states(), TRANSACTION_THREADS)).isEqualTo(before);
         });
   }
 
@@ -183,7 +198,7 @@ class CoordinatorCostTest {
         3);
   }
 
-  private AbstractResponse verifyPartition() {
+  private AbstractResponse askAsBroker(boolean isVerifyOnly) {
     AddPartitionsToTxnRequestData request = new AddPartitionsToTxnRequestData();
     request
         .transactions()
@@ -192,7 +207,7 @@ class CoordinatorCostTest {
                 .setTransactionalId(ID)
                 .setProducerId(producer.producerId())
                 .setProducerEpoch(producer.producerEpoch())
-                .setVerifyOnly(true)
+                .setVerifyOnly(isVerifyOnly)
                 .setTopics(topics()));
     return call(states(), request, 4);
   }

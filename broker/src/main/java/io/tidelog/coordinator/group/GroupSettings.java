@@ -22,6 +22,7 @@ import org.slf4j.LoggerFactory;
 /** The group section of {@link BrokerConfigDef}, as Kafka's group coordinator takes it. */
 public final class GroupSettings {
   private static final String PROTOCOLS = "group.coordinator.rebalance.protocols";
+  private static final String SHARE_THREADS = "share.coordinator.threads";
   private static final String TOPOLOGY_PLUGIN = "group.streams.topology.description.plugin.class";
 
   private final Map<String, String> given;
@@ -66,7 +67,7 @@ public final class GroupSettings {
     try {
       return new GroupSettings(ours);
     } catch (ConfigException | IllegalArgumentException e) {
-      if (!ours.keySet().removeIf(GroupSettings::isForShareGroups)) {
+      if (!ours.keySet().removeIf(name -> isForShareGroups(name) && !name.equals(SHARE_THREADS))) {
         throw new IllegalArgumentException(e.getMessage(), e);
       }
       // Releases without share groups started with any value of these settings.

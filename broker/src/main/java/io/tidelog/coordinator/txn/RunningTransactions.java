@@ -239,11 +239,15 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
         });
   }
 
-  /**
-   * Completes when the markers of an id's previous transaction are committed. It does not wait for
-   * markers that must be retried, or longer than a produce would.
-   */
-  CompletableFuture<Void> previousMarkers(String transactionalId) {
+  /** Whether the first attempt to write the markers of an id's transaction is in progress. */
+  boolean isAttemptingMarkers(String transactionalId) {
+    return completerOf(partitionOf(transactionalId).partition())
+        .filter(completer -> completer.isAttemptingMarkers(transactionalId))
+        .isPresent();
+  }
+
+  /** Completes when that attempt has ended, or when a produce would stop waiting for it. */
+  CompletableFuture<Void> markersAttempted(String transactionalId) {
     return completerOf(partitionOf(transactionalId).partition())
         .map(completer -> completer.markersAttempted(transactionalId, settings.joinPatienceMs()))
         .orElseGet(() -> CompletableFuture.completedFuture(null));

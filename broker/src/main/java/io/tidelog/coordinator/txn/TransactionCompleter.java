@@ -108,6 +108,11 @@ final class TransactionCompleter {
     return undecided.get() > 0;
   }
 
+  boolean isAttemptingMarkers(String transactionalId) {
+    Completion completion = inProgress.get(transactionalId);
+    return completion != null && !completion.attempted.isDone();
+  }
+
   /**
    * Completes when the first attempt to write the markers of an id's transaction has ended, or
    * after a timeout. It is complete if no such attempt is in progress.

@@ -257,12 +257,17 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
       return CompletableFuture.completedFuture(Errors.INVALID_REQUEST);
     }
     return existing(
-            running ->
-                producer.client() == null
-                    ? add(running, producer, partitions, version)
-                    : running
-                        .previousMarkers(producer.transactionalId())
-                        .thenCompose(done -> add(running, producer, partitions, version)))
+            running -> {
+              String id = producer.transactionalId();
+              if (!running.isAttemptingMarkers(id)) {
+                return add(running, producer, partitions, version);
+              } else if (producer.client() == null) {
+                return CompletableFuture.completedFuture(Errors.CONCURRENT_TRANSACTIONS);
+              }
+              return running
+                  .markersAttempted(id)
+                  .thenCompose(done -> add(running, producer, partitions, version));
+            })
         .exceptionally(TransactionErrors::of);
   }
 

@@ -33,6 +33,9 @@ class GroupSettingsTest {
     assertThatThrownBy(() -> GroupSettings.of(Map.of("group.coordinator.threads", "0")))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("group.coordinator.threads");
+    assertThatThrownBy(() -> GroupSettings.of(Map.of("share.coordinator.threads", "0")))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageContaining("share.coordinator.threads");
     assertThatThrownBy(() -> GroupSettings.of(Map.of("offsets.retention.minutes", "week")))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("offsets.retention.minutes");
