@@ -62,7 +62,10 @@ final class BrokerLifecycle {
   private volatile Optional<DiskHandOver> disks = Optional.empty();
 
   /** Completes when the cordoned directories differ from those of the last heartbeat. */
-  private volatile CompletableFuture<?> cordonChange = new CompletableFuture<>();
+  private volatile CompletableFuture<?> cordonChange = CompletableFuture.completedFuture(null);
+
+  /** Those of the last heartbeat. Only the timer's thread uses it. */
+  private List<Uuid> cordonedIds = List.of();
 
   /** Guarded by this, like the following fields. Null while a heartbeat is in flight. */
   private Future<?> next;
@@ -245,13 +248,15 @@ final class BrokerLifecycle {
             .setOfflineLogDirs(List.copyOf(offlineDirectories))
             .setWantFence(!wantsUnfence)
             .setWantShutDown(wantsShutdown);
-    List<Uuid> cordonedIds = cordonedIn(image);
+    if (cordonChange.isDone()) {
+      List<Uuid> ids = cordonedIn(image);
+      cordonedIds = ids;
+      cordonChange = feed.when(later -> !cordonedIn(later).equals(ids));
+      CompletableFuture<?> unused = cordonChange.thenRun(this::hurry);
+    }
     if (CordonedDirectories.areSupported(image)) {
       request.setCordonedLogDirs(cordonedIds);
     }
-    cordonChange.cancel(false);
-    cordonChange = feed.when(later -> !cordonedIn(later).equals(cordonedIds));
-    CompletableFuture<?> unused = cordonChange.thenRun(this::hurry);
     Optional<Consumer<BrokerHeartbeatResponseData>> report =
         disks.map(handOver -> handOver.reportIn(request, !missesHeartbeats()));
     channel
