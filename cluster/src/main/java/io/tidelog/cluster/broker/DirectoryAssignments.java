@@ -11,7 +11,6 @@ import io.tidelog.replica.Topic;
 import io.tidelog.replication.Leader;
 import io.tidelog.store.LogStore;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -55,7 +54,6 @@ public final class DirectoryAssignments {
   private final DirectoryHost host;
   private final MetadataCache cache;
   private final int nodeId;
-  private final LogStore store;
   private final FullReplicas full;
   private final LogSelection unsettled;
   private final CompletableFuture<Void> started = new CompletableFuture<>();
@@ -67,11 +65,13 @@ public final class DirectoryAssignments {
   private final Map<PartitionLog, Integer> electionEpochs = new HashMap<>();
 
   private final Set<PartitionLog> reportedEmpty = new HashSet<>();
-  private Conditions conditions = new Conditions(false, List.of(), List.of());
   private boolean isSending;
 
-  /** What concerns all replicas, as of the latest scan. */
-  private record Conditions(boolean hasAssignments, List<Uuid> online, List<Path> full) {}
+  /** Whether the metadata version has directories, as of this scan. */
+  private boolean hasAssignments;
+
+  /** This broker's directories in the metadata, as of this scan. */
+  private List<Uuid> onlineDirectories = List.of();
 
   private record Key(Uuid topicId, int index) {}
 
@@ -81,8 +81,7 @@ public final class DirectoryAssignments {
     this.host = host;
     this.cache = cache;
     this.nodeId = cache.node().nodeId();
-    this.full = new FullReplicas(nodeId);
-    this.store = store;
+    this.full = new FullReplicas(nodeId, store);
     this.unsettled =
         store.changes().select("directory assignments", Scope.CONDITION, this::isUnsettled);
   }
@@ -110,7 +109,7 @@ public final class DirectoryAssignments {
           .ifPresent(
               topic -> cache.replicaOf(log).ifPresent(one -> compare(topic, one, image, due)));
     }
-    for (Topic topic : conditions.hasAssignments ? cache.topicsLackingLogs() : List.<Topic>of()) {
+    for (Topic topic : hasAssignments ? cache.topicsLackingLogs() : List.<Topic>of()) {
       topic.partitions().stream()
           .filter(partition -> !partition.isLocal())
           .forEach(partition -> compare(topic, partition, image, due));
@@ -120,18 +119,17 @@ public final class DirectoryAssignments {
     }
   }
 
+  /** Tests all replicas again after a change that concerns them all. */
   private void followConditions(MetadataImage image) {
     BrokerRegistration self = image.cluster().broker(nodeId);
-    Conditions now =
-        new Conditions(
-            image.features().metadataVersionOrThrow().isDirectoryAssignmentSupported(),
-            self == null ? List.of() : self.directories(),
-            store.directories().stream().filter(store.space()::isFull).toList());
-    if (!now.equals(conditions)) {
-      conditions = now;
+    List<Uuid> online = self == null ? List.of() : self.directories();
+    boolean isSupported =
+        image.features().metadataVersionOrThrow().isDirectoryAssignmentSupported();
+    if (full.beginScan() || isSupported != hasAssignments || !online.equals(onlineDirectories)) {
+      hasAssignments = isSupported;
+      onlineDirectories = online;
       unsettled.retestAll();
     }
-    full.beginScan(now.full);
   }
 
   private Optional<Topic> topicOf(PartitionLog log) {
@@ -142,7 +140,7 @@ public final class DirectoryAssignments {
   private boolean isUnsettled(PartitionLog log) {
     Topic topic = topicOf(log).orElse(null);
     Partition partition = cache.replicaOf(log).orElse(null);
-    if (topic == null || partition == null || !conditions.hasAssignments) {
+    if (topic == null || partition == null || !hasAssignments) {
       return false;
     }
     PartitionRegistration state = partition.state();
@@ -152,7 +150,7 @@ public final class DirectoryAssignments {
     return partition.isClosed()
         || state.leader == LeaderConstants.NO_LEADER
         || !state.directory(nodeId).equals(directoryIdOf(log))
-        || !conditions.online.contains(state.directory(nodeId))
+        || !onlineDirectories.contains(state.directory(nodeId))
         || withdrawn.contains(new Key(topic.id(), partition.index()))
         || full.isFull(topic, partition);
   }

@@ -5,11 +5,15 @@ import io.tidelog.replica.FollowerReplica;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
 import io.tidelog.replication.FollowerProgress;
+import io.tidelog.store.DiskSpace;
+import io.tidelog.store.LogStore;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.kafka.image.ClusterImage;
 import org.apache.kafka.metadata.LeaderConstants;
 import org.apache.kafka.metadata.PartitionRegistration;
@@ -25,8 +29,11 @@ final class FullReplicas {
   private static final int SETTLE_SCANS = 3;
 
   private final int nodeId;
+  private final DiskSpace space;
+  private final List<Path> directories;
 
-  private List<Path> fullDirectories = List.of();
+  /** As of the start of this scan. */
+  private final Set<Path> fullDirectories = new HashSet<>();
 
   /** The full leaders of the previous scan and of this one. */
   private Map<PartitionLog, Watch> before = Map.of();
@@ -40,14 +47,21 @@ final class FullReplicas {
    */
   private record Watch(int scans, FollowerProgress successor) {}
 
-  FullReplicas(int nodeId) {
+  FullReplicas(int nodeId, LogStore store) {
     this.nodeId = nodeId;
+    this.space = store.space();
+    this.directories = store.directories();
   }
 
-  void beginScan(List<Path> full) {
-    fullDirectories = full;
+  /** Returns whether a directory has filled up or has free space again. */
+  boolean beginScan() {
     before = now;
     now = new HashMap<>();
+    boolean hasChanged = false;
+    for (Path path : directories) {
+      hasChanged |= space.isFull(path) ? fullDirectories.add(path) : fullDirectories.remove(path);
+    }
+    return hasChanged;
   }
 
   /** Internal topics may use the reserve. */
