@@ -30,6 +30,9 @@ public final class GroupTrail extends Recent.Entry {
   /** A longer pause between two commits is idleness, and no habit. */
   private static final long MAX_COMMIT_INTERVAL_MS = TimeUnit.MINUTES.toMillis(15);
 
+  /** Between two readings of a group that has no members and sends nothing. */
+  private static final long STOPPED_INTERVAL_MS = TimeUnit.MINUTES.toMillis(1);
+
   final String groupId;
   private final Recent<GroupTrail> table;
   private final Map<String, Seen> participants = new LinkedHashMap<>(2, 0.75f, true);
@@ -38,6 +41,8 @@ public final class GroupTrail extends Recent.Entry {
 
   /** A sum, because a join must not walk all members on the event loop. */
   private long participantBytes;
+
+  private long readNanos;
 
   /**
    * A member, or a client that commits without being one.
@@ -88,6 +93,7 @@ public final class GroupTrail extends Recent.Entry {
 
   GroupTrail(String groupId, Recent<GroupTrail> table, long nowNanos) {
     this.progress = new Progress(nowNanos);
+    this.readNanos = nowNanos;
     this.groupId = groupId;
     this.table = table;
   }
@@ -215,6 +221,16 @@ public final class GroupTrail extends Recent.Entry {
                     seen.commits == 0 ? null : Long.valueOf(msBetween(seen.commitNanos, nowNanos)),
                     seen.intervalMs)));
     return all;
+  }
+
+  /** Whether the periodic survey reads this group now. The last reading saw all its commits. */
+  public synchronized boolean takesReading(boolean isEmpty, long nowNanos) {
+    boolean isStopped = isEmpty && readNanos - seenNanos > Activity.PRECISION_NANOS;
+    if (isStopped && msBetween(readNanos, nowNanos) < STOPPED_INTERVAL_MS) {
+      return false;
+    }
+    readNanos = nowNanos;
+    return true;
   }
 
   /** Reads or changes the progress, and forgets what is old. */

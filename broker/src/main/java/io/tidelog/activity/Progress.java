@@ -13,7 +13,6 @@ import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +34,9 @@ public final class Progress {
 
   /** As in Kafka's protocol. */
   private static final long NO_COMMIT = -1;
+
+  private static final Comparator<TopicPartition> BY_INDEX =
+      (a, b) -> Integer.compare(a.partition(), b.partition());
 
   private static final int MAX_LOSSES = 100;
   private static final int SAMPLE_FIELDS = 5;
@@ -109,32 +111,48 @@ public final class Progress {
     this.workedNanos = nowNanos;
   }
 
-  /** Returns the history up to this reading. It begins with the first commit. */
+  /** Adds a reading, and returns the history up to it. That begins with the first commit. */
   public List<Sample> read(Reading reading, long nowNanos) {
-    boolean checks = msBetween(checkedNanos, nowNanos) >= BACKLOG_MS;
-    checkedNanos = checks ? nowNanos : checkedNanos;
-    Map<String, Marks> next = new HashMap<>();
-    reading.ends.keySet().stream()
-        .sorted(Comparator.comparingInt(TopicPartition::partition))
-        .collect(Collectors.groupingBy(TopicPartition::topic))
-        .forEach(
-            (topic, names) ->
-                next.put(topic, compare(marks.get(topic), names, reading, checks, nowNanos)));
-    marks = Map.copyOf(next);
+    List<Sample> history = history(nowNanos);
+    add(reading, nowNanos);
     if (reading.committed.isEmpty()) {
       return List.of();
     }
-    long uncommitted = (long) reading.ends.size() - reading.committed.size();
-    List<Sample> history = history(nowNanos);
-    long leastGapMs = history.size() < QUICK_SAMPLES ? 1_000 : INTERVAL_MS - 1_000;
-    if (history.isEmpty() || history.get(history.size() - 1).agoMs >= leastGapMs) {
-      int from = history.size() == MAX_SAMPLES ? SAMPLE_FIELDS : 0;
+    history.add(new Sample(0, reading.lag, consumed, produced, uncommitted(reading)));
+    return history;
+  }
+
+  /** This runs for every group on a timer, and rarely enough to stay unoptimized. */
+  public void add(Reading reading, long nowNanos) {
+    boolean checks = msBetween(checkedNanos, nowNanos) >= BACKLOG_MS;
+    checkedNanos = checks ? nowNanos : checkedNanos;
+    Map<String, List<TopicPartition>> byTopic = new HashMap<>(2);
+    for (TopicPartition name : reading.ends.keySet()) {
+      byTopic.computeIfAbsent(name.topic(), first -> new ArrayList<>()).add(name);
+    }
+    Map<String, Marks> next = new HashMap<>(2);
+    for (Map.Entry<String, List<TopicPartition>> topic : byTopic.entrySet()) {
+      topic.getValue().sort(BY_INDEX);
+      Marks before = marks.get(topic.getKey());
+      next.put(topic.getKey(), compare(before, topic.getValue(), reading, checks, nowNanos));
+    }
+    marks = Map.copyOf(next);
+    int count = samples.length / SAMPLE_FIELDS;
+    long leastGapMs = count < QUICK_SAMPLES ? 1_000 : INTERVAL_MS - 1_000;
+    if (!reading.committed.isEmpty() && (count == 0 || sampleAgoMs(nowNanos) >= leastGapMs)) {
+      int from = count == MAX_SAMPLES ? SAMPLE_FIELDS : 0;
       samples = Arrays.copyOfRange(samples, from, samples.length + SAMPLE_FIELDS);
-      long[] sample = {nowNanos, reading.lag, consumed, produced, uncommitted};
+      long[] sample = {nowNanos, reading.lag, consumed, produced, uncommitted(reading)};
       System.arraycopy(sample, 0, samples, samples.length - SAMPLE_FIELDS, SAMPLE_FIELDS);
     }
-    history.add(new Sample(0, reading.lag, consumed, produced, uncommitted));
-    return history;
+  }
+
+  private long sampleAgoMs(long nowNanos) {
+    return msBetween(samples[samples.length - SAMPLE_FIELDS], nowNanos);
+  }
+
+  private static long uncommitted(Reading reading) {
+    return (long) reading.ends.size() - reading.committed.size();
   }
 
   private Marks compare(

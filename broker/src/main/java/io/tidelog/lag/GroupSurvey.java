@@ -155,9 +155,10 @@ final class GroupSurvey {
     Map<String, GroupTrail> trails = activity.trails();
     Map<String, Followed> some = new HashMap<>();
     int partitions = 0;
+    long nowNanos = nowNanos();
     for (String id : trails.keySet()) {
-      if (listed.containsKey(id)) {
-        ListedGroup group = listed.get(id);
+      ListedGroup group = listed.get(id);
+      if (group != null && trails.get(id).takesReading(Coordinated.isEmpty(group), nowNanos)) {
         var members = coordinated.groups().readOnCaller(id, () -> coordinated.members(group));
         Followed own =
             new Followed(
@@ -181,37 +182,56 @@ final class GroupSurvey {
   private void follow(
       Map<String, Followed> groups, Map<String, GroupTrail> trails, List<String> suspects)
       throws InterruptedException {
-    Set<Wanted> all = new HashSet<>();
+    Set<TopicPartition> names = new HashSet<>();
     for (Followed own : groups.values()) {
-      own.committed.keySet().forEach(name -> all.add(wanted(name, null)));
-      own.assigned.forEach(name -> all.add(wanted(name, null)));
+      names.addAll(own.committed.keySet());
+      names.addAll(own.assigned);
     }
-    Reports reports = leaders.ask(all, null);
-    Function<TopicPartition, LogFacts> logOf = name -> reports.logs().get(wanted(name, null));
+    Reports reports = leaders.ask(names.stream().map(name -> wanted(name, null)).toList(), null);
+    Map<TopicPartition, Long> starts = new HashMap<>();
+    Map<TopicPartition, Long> ends = new HashMap<>();
+    reports
+        .logs()
+        .forEach(
+            (one, log) -> {
+              TopicPartition name = new TopicPartition(one.topic(), one.partition());
+              starts.put(name, log.start());
+              ends.put(name, log.end());
+            });
+    Map<Caller, List<Reader>> readers =
+        reports.readers().stream().collect(Collectors.groupingBy(Reader::caller));
     long nowNanos = nowNanos();
     groups.forEach(
         (id, followed) -> {
           GroupTrail trail = trails.get(id);
-          Set<Caller> callers = callersOf(trail.participants(nowNanos));
-          List<Reader> own =
-              reports.readers().stream().filter(one -> callers.contains(one.caller())).toList();
+          Set<Caller> callers =
+              readers.isEmpty() ? Set.of() : callersOf(trail.participants(nowNanos));
           boolean hasLost =
               trail.withProgress(
                   nowNanos,
                   progress -> {
-                    advance(progress, followed, logOf, own, nowNanos);
+                    for (Caller caller : callers) {
+                      noteLosses(
+                          progress, followed, readers.getOrDefault(caller, List.of()), nowNanos);
+                    }
+                    new Lag(followed.committed, ends)
+                        .reading(followed.assigned)
+                        .ifPresent(reading -> progress.add(reading, nowNanos));
                     return !progress.losses(nowNanos).isEmpty();
                   });
-          boolean isBelowStart =
-              followed.committed.entrySet().stream()
-                  .anyMatch(
-                      one ->
-                          logOf.apply(one.getKey()) != null
-                              && one.getValue() < logOf.apply(one.getKey()).start());
-          if ((hasLost || isBelowStart) && !Coordinated.isEmpty(listed.get(id))) {
+          if ((hasLost || isBelow(followed, starts)) && !Coordinated.isEmpty(listed.get(id))) {
             suspects.add(id);
           }
         });
+  }
+
+  private static boolean isBelow(Followed group, Map<TopicPartition, Long> starts) {
+    for (Map.Entry<TopicPartition, Long> one : group.committed.entrySet()) {
+      if (one.getValue() < starts.getOrDefault(one.getKey(), 0L)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** The partitions of a share group have no owner. */
@@ -233,17 +253,23 @@ final class GroupSurvey {
       List<Reader> readers,
       long nowNanos) {
     Map<TopicPartition, Long> committed = group.committed;
-    for (Reader reader : readers) {
-      TopicPartition name = new TopicPartition(reader.topic(), reader.partition());
-      if (committed.containsKey(name) && hasLost(reader, progress, committed.get(name))) {
-        progress.lost(name, reader.skip(), nowNanos);
-      }
-    }
+    noteLosses(progress, group, readers, nowNanos);
     Map<TopicPartition, Long> ends = new HashMap<>();
     Stream.concat(committed.keySet().stream(), group.assigned.stream())
         .filter(name -> logOf.apply(name) != null)
         .forEach(name -> ends.put(name, logOf.apply(name).end()));
     return new Lag(committed, ends).addTo(progress, group.assigned, nowNanos);
+  }
+
+  private static void noteLosses(
+      Progress progress, Followed group, List<Reader> readers, long nowNanos) {
+    for (Reader reader : readers) {
+      TopicPartition name = new TopicPartition(reader.topic(), reader.partition());
+      Long committed = group.committed.get(name);
+      if (committed != null && hasLost(reader, progress, committed)) {
+        progress.lost(name, reader.skip(), nowNanos);
+      }
+    }
   }
 
   /** A seek to offset 0, or to any that the group had read, loses nothing. */

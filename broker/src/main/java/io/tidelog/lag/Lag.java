@@ -5,10 +5,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -53,11 +53,14 @@ public record Lag(
 
   /** The sum over all partitions but the {@link #unknown} ones; null if no other is left. */
   public @Nullable Long total() {
-    return committed.keySet().stream()
-        .map(this::of)
-        .filter(Objects::nonNull)
-        .reduce(Long::sum)
-        .orElse(null);
+    long sum = 0;
+    boolean isKnown = false;
+    for (TopicPartition partition : committed.keySet()) {
+      Long lag = of(partition);
+      sum += lag == null ? 0 : lag;
+      isKnown |= lag != null;
+    }
+    return isKnown ? Long.valueOf(sum) : null;
   }
 
   /** The partitions that have a committed offset, and whose leader has not reported. */
@@ -77,18 +80,27 @@ public record Lag(
     return topics;
   }
 
-  /** Returns the history. A partial sum would look like progress, so it is not added. */
+  /** Returns the history. */
   public List<Progress.Sample> addTo(
       Progress progress, Set<TopicPartition> assigned, long nowNanos) {
+    return reading(assigned)
+        .map(whole -> progress.read(whole, nowNanos))
+        .orElseGet(() -> progress.history(nowNanos));
+  }
+
+  /** Empty if an end offset is unknown, because a partial sum would look like progress. */
+  Optional<Progress.Reading> reading(Set<TopicPartition> assigned) {
     Map<TopicPartition, Long> own = new HashMap<>();
-    for (TopicPartition name :
-        Stream.concat(committed.keySet().stream(), assigned.stream()).toList()) {
-      if (!ends.containsKey(name)) {
-        return progress.history(nowNanos);
+    for (Set<TopicPartition> names : List.of(committed.keySet(), assigned)) {
+      for (TopicPartition name : names) {
+        Long end = ends.get(name);
+        if (end == null) {
+          return Optional.empty();
+        }
+        own.put(name, end);
       }
-      own.put(name, ends.get(name));
     }
     long total = Objects.requireNonNullElse(total(), 0L);
-    return progress.read(new Progress.Reading(committed, assigned, own, total), nowNanos);
+    return Optional.of(new Progress.Reading(committed, assigned, own, total));
   }
 }

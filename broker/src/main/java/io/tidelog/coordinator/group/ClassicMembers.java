@@ -27,7 +27,20 @@ final class ClassicMembers {
   private final Map<Key, Member> members = new HashMap<>();
   private long nextExpiryMs = Long.MIN_VALUE;
 
-  private record Key(String groupId, String memberId) {}
+  private record Key(String groupId, String memberId) {
+    // The generated methods are slow until the optimizing compiler has inlined their handles.
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Key key
+          && memberId.equals(key.memberId)
+          && groupId.equals(key.groupId);
+    }
+
+    @Override
+    public int hashCode() {
+      return 31 * groupId.hashCode() + memberId.hashCode();
+    }
+  }
 
   private static final class Member {
     private final Holding holding = new Holding();
