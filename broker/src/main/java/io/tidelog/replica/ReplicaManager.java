@@ -3,9 +3,12 @@ package io.tidelog.replica;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.controller.ClusterControl;
+import io.tidelog.log.LogChanges.Scope;
+import io.tidelog.log.LogSelection;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.metadata.Ids;
+import io.tidelog.replication.Leader;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.NewPartition;
 import io.tidelog.store.Scheduler;
@@ -20,6 +23,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -105,9 +109,11 @@ public final class ReplicaManager implements Closeable {
     followThrottles(image);
     apply(image.topics().topicsById().keySet(), image);
     isStarted = true;
+    LogSelection busy =
+        store.changes().select("the ISR", Scope.CONDITION_AND_OFFSETS, this::needsTick);
     scheduler
         .lane(Lane.ISR_CHECKS)
-        .every(Math.max(1, Math.min(MAX_TICK_MS, roles.maxLagMs() / 4)), this::tick);
+        .every(Math.max(1, Math.min(MAX_TICK_MS, roles.maxLagMs() / 4)), () -> tick(busy));
     scheduler.every(RETRY_MS, this::retry);
     healer.watch();
   }
@@ -335,8 +341,18 @@ public final class ReplicaManager implements Closeable {
   }
 
   /** It takes no lock of this class, so a slow metadata change does not delay an ISR change. */
-  private void tick() {
-    roles.tick();
+  private void tick(LogSelection busy) {
+    busy.current().forEach(log -> leaderOf(log).ifPresent(Leader::tick));
+  }
+
+  private boolean needsTick(PartitionLog log) {
+    return leaderOf(log).filter(Leader::needsTick).isPresent();
+  }
+
+  private Optional<Leader> leaderOf(PartitionLog log) {
+    return cache
+        .replicaOf(log)
+        .map(replica -> replica instanceof LeaderReplica led ? led.leader() : null);
   }
 
   private synchronized void retry() {

@@ -11,9 +11,7 @@ import io.tidelog.replication.LeaderHost;
 import io.tidelog.store.Surroundings;
 import java.io.IOException;
 import java.util.Arrays;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
@@ -38,7 +36,6 @@ final class Roles implements LeaderHost {
   private final long maxLagMs;
   private final LongAdder shrinks = new LongAdder();
   private final LongAdder expands = new LongAdder();
-  private final Queue<Leader> awaitingTick = new ConcurrentLinkedQueue<>();
   private volatile boolean isShuttingDown;
 
   Roles(MetadataCache cache, Surroundings around, ClusterControl control) {
@@ -257,18 +254,6 @@ final class Roles implements LeaderHost {
   public CompletableFuture<AlterPartitionResponseData.PartitionData> alterPartition(
       Uuid topicId, AlterPartitionRequestData.PartitionData proposal) {
     return control.alterPartition(topicId, proposal);
-  }
-
-  @Override
-  public void tickSoon(Leader leader) {
-    awaitingTick.add(leader);
-  }
-
-  /** Ticks the leaders that have asked for it. One thread at a time calls this. */
-  void tick() {
-    for (int left = awaitingTick.size(); left > 0; left--) {
-      awaitingTick.remove().tick();
-    }
   }
 
   @Override

@@ -38,6 +38,10 @@ final class EarlyAcks {
     return endOffset;
   }
 
+  synchronized boolean hasWaiters() {
+    return hasWaiters;
+  }
+
   /** Whether an acknowledgement was denied since the last call. */
   synchronized boolean takeWaiters() {
     boolean had = hasWaiters;

@@ -8,7 +8,6 @@ import io.tidelog.log.OffsetOutOfRangeException;
 import io.tidelog.log.PartitionLog;
 import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntPredicate;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.AlterPartitionRequestData;
@@ -43,7 +42,6 @@ public final class Leader {
   /** The rules' high watermark. The log publishes it later if a blocked append holds its lock. */
   private volatile long replicatedEnd;
 
-  private final AtomicBoolean awaitsTick = new AtomicBoolean();
   private volatile boolean isUnderMinIsr;
   private volatile boolean isClosed;
   private volatile boolean isDeposed;
@@ -88,7 +86,6 @@ public final class Leader {
     Leader leader = new Leader(log, start, new LeaderRules(start), acks);
     log.addListener(leader.listener);
     leader.advance();
-    leader.tickSoon();
     return leader;
   }
 
@@ -132,7 +129,6 @@ public final class Leader {
       rules.update(state, minIsr);
     }
     advance();
-    tickSoon();
   }
 
   /**
@@ -143,6 +139,7 @@ public final class Leader {
    */
   public Errors onFetch(int replicaId, long brokerEpoch, long fetchOffset, long logStartOffset) {
     boolean hasStartMoved;
+    boolean hasGoneBack;
     synchronized (this) {
       LeaderRules.Replica follower = rules.follower(replicaId);
       if (follower == null) {
@@ -156,11 +153,14 @@ public final class Leader {
         return Errors.OFFSET_OUT_OF_RANGE;
       }
       hasStartMoved = follower.startOffset != logStartOffset;
+      hasGoneBack = fetchOffset < follower.endOffset;
       follower.startOffset = logStartOffset;
       rules.onFetch(follower, brokerEpoch, fetchOffset, view.start(), view.end());
     }
     advance();
-    tickSoon();
+    if (hasGoneBack) {
+      log.markChanged();
+    }
     if (hasStartMoved) {
       log.notifyListeners();
     }
@@ -180,12 +180,8 @@ public final class Leader {
     return true;
   }
 
-  /**
-   * Removes lagging followers from the ISR, and repeats a proposal that failed. A leader asks its
-   * host for a tick after each event, and after each tick until it is at rest.
-   */
+  /** Removes lagging followers from the ISR, and repeats a proposal that failed. */
   public void tick() {
-    awaitsTick.set(false);
     synchronized (this) {
       rules.onTick(log.view().end());
     }
@@ -193,31 +189,17 @@ public final class Leader {
     if (acks.takeWaiters() || isDeposed) {
       log.notifyListeners(); // These waits can end without a change of the log.
     }
-    if (!isAtRest()) {
-      tickSoon();
-    }
   }
 
-  /** Whether it needs a tick that it has not asked for. An event makes that true for a moment. */
-  public boolean missesTick() {
-    return !isAtRest() && !awaitsTick.get();
-  }
-
-  private synchronized boolean isAtRest() {
-    return isClosed || rules.isAtRest(log.view().end());
-  }
-
-  private void tickSoon() {
-    if (!awaitsTick.get() && !awaitsTick.getAndSet(true)) {
-      host.tickSoon(this);
-    }
+  /** Whether a {@link #tick} could do anything. Whatever makes this true marks the log. */
+  public synchronized boolean needsTick() {
+    return isDeposed || acks.hasWaiters() || (!isClosed && !rules.isAtRest(log.view().end()));
   }
 
   private void onLogChange() {
     if (log.durableEnd() != seenDurableEnd) {
       advance();
     }
-    tickSoon();
   }
 
   /** Runs the rules and carries out what they decide. */
@@ -243,9 +225,11 @@ public final class Leader {
     log.replica().raiseHighWatermarkSoon(leaderEpoch, highWatermark);
     if (!Arrays.equals(before, after)) {
       host.isrChanged(log, before.clone(), after.clone());
+      log.markChanged();
       log.notifyListeners(); // A session must no longer skip a follower that has left.
     }
     if (proposal != null) {
+      log.markChanged();
       send(proposal);
     }
   }
@@ -274,14 +258,13 @@ public final class Leader {
                   .setErrorCode(Errors.NETWORK_EXCEPTION.code()));
     }
     advance();
-    tickSoon();
   }
 
   /** See {@link EarlyAcks#tryAcknowledge}. */
   public boolean tryAcknowledge(long endOffset) {
     boolean isAllowed = acks.tryAcknowledge(endOffset);
     if (!isAllowed) {
-      tickSoon();
+      log.markChanged();
     }
     return isAllowed;
   }
@@ -294,7 +277,7 @@ public final class Leader {
   /** The controller has reported a successor. Unlike {@link #close}, this waits for no lock. */
   public void depose() {
     isDeposed = true;
-    tickSoon();
+    log.markChanged();
   }
 
   public boolean isDeposed() {

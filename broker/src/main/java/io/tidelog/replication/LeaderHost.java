@@ -35,9 +35,6 @@ public interface LeaderHost {
   CompletableFuture<AlterPartitionResponseData.PartitionData> alterPartition(
       Uuid topicId, AlterPartitionRequestData.PartitionData proposal);
 
-  /** Has {@link Leader#tick} called once, at the next check of the ISRs. */
-  default void tickSoon(Leader leader) {}
-
   /** Called after the controller has changed the ISR within a leader epoch. */
   default void isrChanged(PartitionLog log, int[] before, int[] after) {}
 }

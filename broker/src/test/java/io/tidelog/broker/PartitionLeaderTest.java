@@ -190,13 +190,9 @@ class PartitionLeaderTest {
 
   /** A follower that learns it later is away when the next record of a distant producer arrives. */
   @Test
-  void a_follower_learns_a_new_high_watermark_with_the_next_append_or_after_a_millisecond()
+  void a_follower_that_serves_consumers_learns_a_high_watermark_within_a_millisecond()
       throws Exception {
-    cluster.close();
-    cluster = new ScriptedCluster(Map.of()); // No consumer reads from a follower.
-    topic = cluster.create("orders", 1, 2);
-    client = cluster.client().acks(1);
-    second = cluster.follower(2);
+    topic = cluster.create("payments", 1, 2);
     produce("a");
     fetch(second, 0);
     AtomicLong nanos = cluster.stopLoopClock();

@@ -288,6 +288,10 @@ final class ScriptedCluster implements AutoCloseable {
             .setValue(value));
   }
 
+  boolean hasProposal() {
+    return !proposals.isEmpty();
+  }
+
   Proposal nextProposal() throws InterruptedException {
     Proposal proposal = proposals.poll(RawClient.TIMEOUT_MS, TimeUnit.MILLISECONDS);
     assertThat(proposal).as("an AlterPartition request").isNotNull();

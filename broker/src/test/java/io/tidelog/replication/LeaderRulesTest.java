@@ -74,6 +74,26 @@ class LeaderRulesTest implements LeaderHost {
   }
 
   @Test
+  void the_fetches_that_skip_an_idle_partition_keep_its_follower_caught_up() {
+    LeaderRules rules = leaderOfTwo(1, 0, 1);
+    assertThat(rules.isAtRest(0)).as("before the first fetch").isFalse();
+    fetch(rules, 0, 0);
+    assertThat(rules.isAtRest(0)).isTrue();
+    long lastSkipMs = 100 * MAX_LAG_MS;
+    rules.follower(1).skipping = () -> lastSkipMs;
+
+    nowMs = lastSkipMs + MAX_LAG_MS;
+    rules.onTick(1);
+    assertThat(rules.takeProposal()).isNull();
+    assertThat(rules.isAtRest(1)).isFalse();
+    assertThat(rules.progress().get(0).lastFetchMs()).isEqualTo(lastSkipMs);
+
+    nowMs++;
+    rules.onTick(1);
+    assertThat(members(rules.takeProposal())).containsExactly(0);
+  }
+
+  @Test
   void the_high_watermark_waits_for_a_follower_that_has_caught_up_so_that_it_can_join() {
     LeaderRules rules = leaderOfTwo(1, 0);
     assertThat(rules.advanceHighWatermark(10, 10)).isEqualTo(10);

@@ -20,7 +20,8 @@ import org.jspecify.annotations.NullMarked;
 @Internal
 @NullMarked
 public final class LogSelection {
-  private static final long WALK_INTERVAL_MS =
+  /** Also for the other sets that are filled by changes. */
+  public static final long WALK_INTERVAL_MS =
       LogSelection.class.desiredAssertionStatus() ? 500 : 600_000;
 
   private final String task;

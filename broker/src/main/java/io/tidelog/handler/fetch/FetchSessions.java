@@ -3,6 +3,7 @@ package io.tidelog.handler.fetch;
 import io.tidelog.config.Limits;
 import io.tidelog.disk.GuardedBy;
 import io.tidelog.limit.Limit;
+import io.tidelog.log.LogSelection;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -30,7 +31,6 @@ final class FetchSessions {
 
   private static final long EVICTION_AGE_MS = 120_000;
   private static final long USE_PRECISION_MS = 1000;
-  private static final long AUDIT_MS = 300_000;
 
   /** Kafka divides session ids among this many cache shards, and rejects ids outside of them. */
   private static final int SHARDS = 8;
@@ -203,7 +203,7 @@ final class FetchSessions {
     if (!resize(session, size)) {
       partitionLimit.reject("the growth of a fetch session to " + size + " partition(s)");
       close(session.id());
-    } else if (slot != null && slot.usedMs - slot.auditedMs >= AUDIT_MS) {
+    } else if (slot != null && slot.usedMs - slot.auditedMs >= LogSelection.WALK_INTERVAL_MS) {
       slot.auditedMs = slot.usedMs;
       session.partitions().audit();
     }
