@@ -337,7 +337,8 @@ class ArrowsTest {
         .doNotHaveFullyQualifiedName("io.tidelog.testkit.ChildJvm") // So does this class.
         .and()
         // Kafka's Raft client opens the metadata log of a cluster itself.
-        .haveNameNotMatching("io.tidelog.cluster.raft.(RaftNode|UnmappedRaftLog|HeapIndex)")
+        .haveNameNotMatching(
+            "io.tidelog.cluster.raft.(RaftNode|UnmappedRaftLog|HeapIndex|IdleSync)")
         .and()
         // It reads from a file that the Raft client has opened.
         .doNotHaveFullyQualifiedName("io.tidelog.cluster.controller.RaftHandlers$BufferChannel")
