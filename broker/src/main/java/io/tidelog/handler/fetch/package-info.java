@@ -4,9 +4,9 @@
  *
  * <p>A fetch flows one way: {@code FetchHandler}, {@code DelayedFetch}, {@code FetchContext},
  * {@code FetchSessions}, {@code FetchSession}, {@code FetchPass}, {@code FetchedPartitions}, {@code
- * FetchedPartition}, {@code PartitionRead}. Each class uses only later ones. An append wakes a
- * delayed fetch through {@code FetchedPartitions.Waiter}. {@code ReplicaReads} has the policies
- * that concern other replicas.
+ * FetchedPartition}, {@code PartitionRead}. Each class uses only later ones. An append reaches a
+ * session through a {@code LogWatch}, and its delayed fetch through {@code
+ * FetchedPartitions.Waiter}. {@code ReplicaReads} has the policies that concern other replicas.
  *
  * <p>Start reading at: {@link io.tidelog.handler.fetch.FetchHandler}, then {@link
  * io.tidelog.handler.fetch.FetchPass}.
