@@ -23,6 +23,7 @@ import org.apache.kafka.common.requests.AbstractResponse;
  */
 public final class ControllerChannel implements Closeable {
   private static final long RETRY_MS = 50;
+  private static final long LEADER_CHECK_MS = 100;
 
   private final NodeContext context;
   private final Supplier<List<Node>> candidates;
@@ -108,8 +109,8 @@ public final class ControllerChannel implements Closeable {
   /** A controller that is cut off never responds, so a new leader ends the wait for it. */
   private void watch(Node node, CompletableFuture<?> sent) {
     Future<?> check =
-        context.atTickAfter(
-            NodeContext.TICK_MS,
+        context.after(
+            LEADER_CHECK_MS,
             () -> {
               List<Node> nodes = candidates.get();
               if (!nodes.isEmpty() && nodes.stream().noneMatch(now -> now.id() == node.id())) {

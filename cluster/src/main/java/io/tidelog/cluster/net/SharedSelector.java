@@ -3,6 +3,7 @@ package io.tidelog.cluster.net;
 import java.io.IOException;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.Semaphore;
 import org.apache.kafka.common.metrics.Metrics;
@@ -38,6 +39,8 @@ public final class SharedSelector extends Selector {
   /** Kafka's class shows it only through the key of a connection. */
   private java.nio.channels.@Nullable Selector sockets;
 
+  private final long maxIdleMs;
+  private final Map<String, Long> writtenMs = new HashMap<>();
   private long wakesAtMs;
   private long lastSendBytes;
 
@@ -54,6 +57,7 @@ public final class SharedSelector extends Selector {
       LogContext log) {
     super(maxResponseBytes, maxIdleMs, metrics, time, group, Map.of(), false, channels, log);
     this.time = time;
+    this.maxIdleMs = maxIdleMs;
     this.bytesSent = metrics.getSensor("bytes-sent:");
     this.requestsSent = metrics.getSensor("requests-sent:");
   }
@@ -125,6 +129,7 @@ public final class SharedSelector extends Selector {
           || !channel.hasSend()
           || lastSendBytes > MAX_DIRECT_WRITE_BYTES
           || !channel.ready()
+          || mayLookIdle(id)
           || hasExpiringLogin(channel)) {
         return false;
       }
@@ -138,6 +143,13 @@ public final class SharedSelector extends Selector {
     } catch (IOException failsAgainInThePoll) {
       return false;
     }
+  }
+
+  /** Only a poll that writes keeps Kafka's code from closing a connection that was idle. */
+  private boolean mayLookIdle(String id) {
+    long nowMs = time.hiResClockMs();
+    Long beforeMs = writtenMs.put(id, nowMs);
+    return maxIdleMs >= 0 && (beforeMs == null || nowMs - beforeMs > maxIdleMs / 2);
   }
 
   /** A poll renews such a login before a write. The channel reads the clock only if it has one. */

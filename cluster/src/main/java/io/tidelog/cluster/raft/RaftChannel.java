@@ -186,6 +186,11 @@ final class RaftChannel implements NetworkChannel {
     }
   }
 
+  /** When a leader last served a fetch, or the time of startup. */
+  long fetchedMs() {
+    return fetchedMs;
+  }
+
   /** The time since a leader last served a fetch, or since startup. */
   long sinceFetchMs() {
     return context.time().hiResClockMs() - fetchedMs;

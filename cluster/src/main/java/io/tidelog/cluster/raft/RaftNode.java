@@ -131,6 +131,7 @@ public final class RaftNode implements MetadataSource, Closeable {
     isStalled =
         staleness.sample(
             context.time().hiResClockMs(), isBlocked, committedEnd, loader.lastAppliedOffset() + 1);
+    staleness.servedAt(channel.fetchedMs());
     if (!isStopped) {
       context.atTickAfter(NodeContext.TICK_MS, this::watchThread);
     }
@@ -296,9 +297,11 @@ public final class RaftNode implements MetadataSource, Closeable {
   }
 
   private void run() {
-    // Whoever sets the interval of the controller's empty records also chooses that of the syncs.
+    // Only a controller syncs its metadata log. Whoever sets the interval of the empty records
+    // also chooses that of the syncs.
     boolean syncsWhenIdle =
-        !context.settings().explicit().containsKey("metadata.max.idle.interval.ms");
+        context.cluster().isController()
+            && !context.settings().explicit().containsKey("metadata.max.idle.interval.ms");
     try (IdleSync idle = new IdleSync(logDirectory.getParent(), context.time().hiResClockMs())) {
       while (!isStopped && client.isRunning()) {
         client.poll();

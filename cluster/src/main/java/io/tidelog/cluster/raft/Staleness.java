@@ -9,7 +9,7 @@ final class Staleness {
   /** Half of the time after which the other voters replace a blocked leader. */
   static final long LATE_MS = 1000;
 
-  /** A node that fetches nothing new for so long has no active controller, or an idle one. */
+  /** A node that fetches nothing new for so long has no active controller. */
   static final long MAX_CATCH_UP_MS = 30_000;
 
   private long dueEnd;
@@ -19,6 +19,16 @@ final class Staleness {
 
   /** Responses from before the blockage may have brought the log this far. */
   private long staleEnd;
+
+  private long servedMs = Long.MIN_VALUE;
+
+  /**
+   * Records when a leader last served a fetch. Call it after a sample, so that the Raft client has
+   * taken the response by the next one.
+   */
+  void servedAt(long fetchedMs) {
+    servedMs = fetchedMs;
+  }
 
   /**
    * Returns whether the node is stale.
@@ -39,10 +49,11 @@ final class Staleness {
       blockedAtMs = nowMs;
     }
     long sinceBlockedMs = nowMs - blockedAtMs;
+    // An idle controller writes nothing for seconds, but it serves fetches.
+    boolean hasNews = appliedEnd > staleEnd || servedMs >= blockedAtMs + LATE_MS;
     if (isCatchingUp && sinceBlockedMs < LATE_MS) {
       staleEnd = Math.max(committedEnd, appliedEnd);
-    } else if ((appliedEnd > staleEnd && appliedEnd >= committedEnd)
-        || sinceBlockedMs >= MAX_CATCH_UP_MS) {
+    } else if ((hasNews && appliedEnd >= committedEnd) || sinceBlockedMs >= MAX_CATCH_UP_MS) {
       isCatchingUp = false;
     }
     return isCatchingUp || nowMs - dueSinceMs >= LATE_MS;

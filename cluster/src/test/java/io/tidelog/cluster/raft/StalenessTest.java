@@ -36,6 +36,15 @@ class StalenessTest {
   }
 
   @Test
+  void an_empty_response_to_a_later_fetch_shows_that_nothing_was_missed() {
+    assertThat(staleness.sample(0, true, 10, 10)).isTrue();
+    staleness.servedAt(500);
+    assertThat(staleness.sample(1000, false, 10, 10)).as("an earlier fetch").isTrue();
+    staleness.servedAt(1000);
+    assertThat(staleness.sample(1250, false, 10, 10)).isFalse();
+  }
+
+  @Test
   void a_blocked_raft_client_does_not_hold_up_a_node_that_has_lost_its_quorum() {
     assertThat(staleness.sample(0, true, 10, 10)).isTrue();
     assertThat(staleness.sample(Staleness.MAX_CATCH_UP_MS, false, 0, 10)).isFalse();
