@@ -57,6 +57,7 @@ set_options() {
     *-Xmx*) options+=(${TIDELOG_HEAP:+"-Xmx$TIDELOG_HEAP"} ${sizes#"$initial"} $young) ;;
     *) options+=("-Xmx${TIDELOG_HEAP:-${heap_mib}m}" $sizes $young) ;;
   esac
+  case " ${options[*]} " in *' -XX:MaxNewSize='*) has_small_young=yes ;; *) has_small_young='' ;; esac
   # Most agents read MBeans.
   case $users in *-javaagent:*) options+=(-Dtidelog.agent=true) ;; esac
   # An archive that does not fit, for example beside an agent, only makes startup slower.
@@ -77,10 +78,10 @@ tune_compiler() {
     # The file's classes also reach the first compiler early. All others wait longer, to make up for that.
     options=("-XX:CompileCommandFile=${BASH_SOURCE[0]%/*}/request-classes.txt" -XX:Tier0InvokeNotifyFreqLog=9
       -XX:Tier3InvocationThreshold=500 -XX:Tier3MinInvocationThreshold=250 "${options[@]}")
+    # What only a start runs, once for each partition, is not worth the optimising compiler.
+    options=(-XX:Tier4InvocationThreshold=20000 -XX:Tier4MinInvocationThreshold=5000
+      -XX:Tier4CompileThreshold=100000 -XX:Tier4BackEdgeThreshold=200000 "${options[@]}")
   fi
-  # What only a start runs, once for each partition, is not worth the optimising compiler.
-  options=(-XX:Tier4InvocationThreshold=20000 -XX:Tier4MinInvocationThreshold=5000
-    -XX:Tier4CompileThreshold=100000 -XX:Tier4BackEdgeThreshold=200000 "${options[@]}")
   # Only that compiler uses the CPU's AES-GCM instructions. TLS would wait 160 MB or more for it.
   options=(-XX:CompileCommand=quiet
     '-XX:CompileCommand=CompileThresholdScaling,com.sun.crypto.provider.*::*,0.05' "${options[@]}")
@@ -98,10 +99,11 @@ start_java() {
       if runs_cluster_node "$@"; then options=(-XX:+PerfDisableSharedMem "${options[@]}"); fi
       # Returns the memory that the compiler has freed; the C library would keep it.
       if [ "$java_version" -ge 22 ]; then options=(-XX:TrimNativeHeapInterval=5000 "${options[@]}"); fi
-      # Two threads of an idle JVM would wake 25 times a second to find nothing. The young generation is
-      # too small to leave work for concurrent refinement. A later Java may drop a diagnostic option.
+      # Two threads of an idle JVM would wake 25 times a second to find nothing. A later Java may drop a diagnostic option.
       if [ "$java_version" -ge 21 ] && [ "$java_version" -le 25 ]; then
-        options=(-XX:+UnlockDiagnosticVMOptions -XX:-G1UseConcRefinement -XX:AsyncDeflationInterval=5000 "${options[@]}")
+        options=(-XX:+UnlockDiagnosticVMOptions -XX:AsyncDeflationInterval=5000 "${options[@]}")
+        # Our young generation is too small to leave work for concurrent refinement.
+        if [ -n "$has_small_young" ]; then options=(-XX:-G1UseConcRefinement "${options[@]}"); fi
       fi
       # Java's default, by name. Otherwise the first socket opens every jar to search for another one.
       case $OSTYPE in
