@@ -101,9 +101,9 @@ start_java() {
       if [ "$java_version" -ge 22 ]; then options=(-XX:TrimNativeHeapInterval=5000 "${options[@]}"); fi
       # Two threads of an idle JVM would wake 25 times a second to find nothing. A later Java may drop a diagnostic option.
       if [ "$java_version" -ge 21 ] && [ "$java_version" -le 25 ]; then
-        options=(-XX:+UnlockDiagnosticVMOptions -XX:AsyncDeflationInterval=5000 "${options[@]}")
         # Our young generation is too small to leave work for concurrent refinement.
         if [ -n "$has_small_young" ]; then options=(-XX:-G1UseConcRefinement "${options[@]}"); fi
+        options=(-XX:+UnlockDiagnosticVMOptions -XX:AsyncDeflationInterval=5000 "${options[@]}")
       fi
       # Java's default, by name. Otherwise the first socket opens every jar to search for another one.
       case $OSTYPE in
