@@ -5,15 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.metrics.QuorumMetrics;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
-import java.lang.management.ThreadInfo;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -29,17 +26,19 @@ class IdleNodeTest {
   @TempDir Path root;
 
   @Test
+  @EnabledOnOs(OS.LINUX)
   void an_idle_cluster_seldom_writes_metadata_or_wakes_its_timers() throws Exception {
     try (TestCluster cluster = TestCluster.start(root, 3, Map.of())) {
       int follower = cluster.admin().describeMetadataQuorum().quorumInfo().get().leaderId() % 3 + 1;
       awaitRaftRequests(cluster, follower, 2);
+      ThreadCounters timers = new ThreadCounters(name -> name.matches("tidelog-node-[123]-timer"));
       long startNanos = System.nanoTime();
       long records = -metric(cluster, follower, "raft-metrics", "log-end-offset");
-      long wakeUps = -timerWakeUps();
+      long wakeUps = -timers.wakeUps();
 
       awaitRaftRequests(cluster, follower, 6);
 
-      wakeUps += timerWakeUps();
+      wakeUps += timers.wakeUps();
       records += metric(cluster, follower, "raft-metrics", "log-end-offset");
       double seconds = (System.nanoTime() - startNanos) / 1e9;
       SoftAssertions counts = new SoftAssertions();
@@ -90,13 +89,5 @@ class IdleNodeTest {
     QuorumMetrics metrics =
         cluster.broker(id).internals().node().features().find(QuorumMetrics.class).orElseThrow();
     return ((Number) metrics.value(group, name).orElseThrow()).longValue();
-  }
-
-  private static long timerWakeUps() {
-    ThreadInfo[] threads = ManagementFactory.getThreadMXBean().dumpAllThreads(false, false, 0);
-    return Arrays.stream(threads)
-        .filter(thread -> thread.getThreadName().matches("tidelog-node-[123]-timer"))
-        .mapToLong(ThreadInfo::getWaitedCount)
-        .sum();
   }
 }

@@ -1,14 +1,9 @@
 package io.tidelog.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import com.sun.management.ThreadMXBean;
-import io.tidelog.testkit.LiveThreads;
 import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,9 +11,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import javax.management.ObjectName;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
@@ -30,6 +22,8 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -50,9 +44,7 @@ class ReplicatedBudgetTest {
 
   private static final int ROUNDS = 12;
   private static final int RECORDS = 8;
-  private static final Pattern THREAD = Pattern.compile("(?m)^\"(.*)\" #(\\d+) .* nid=(\\w+)");
 
-  /** The kernel counts the system calls that read or write, and each sleep that ends a wake-up. */
   private record Cost(long readsAndWrites, long wakeUps, long bytes) {
     Cost since(Cost before) {
       return new Cost(
@@ -62,12 +54,9 @@ class ReplicatedBudgetTest {
     }
   }
 
-  /** The directory in /proc of each thread, by its id in Java. */
-  private final Map<Long, Path> tasks = new HashMap<>();
-
   @Test
+  @EnabledOnOs(OS.LINUX)
   void a_replicated_produce_stays_within_its_budgets(@TempDir Path root) throws Exception {
-    assumeTrue(Files.exists(Path.of("/proc/self/io")), "needs Linux's counters of threads");
     Map<String, String> settings =
         Map.of(
             "num.network.threads",
@@ -94,10 +83,9 @@ class ReplicatedBudgetTest {
         Awaitility.await().pollInSameThread().until(() -> produce(client, topic));
         List<Cost> ofLeader = new ArrayList<>();
         List<Cost> ofFollowers = new ArrayList<>();
-        findTasks();
-        Set<Thread> loops = LiveThreads.named(name -> name.startsWith("tidelog-loop-"));
-        Set<Thread> fetchers = LiveThreads.named(name -> name.contains("-fetcher-2-"));
-        assertThat(fetchers).hasSize(2);
+        ThreadCounters loops = new ThreadCounters(name -> name.startsWith("tidelog-loop-"));
+        ThreadCounters fetchers = new ThreadCounters(name -> name.contains("-fetcher-2-"));
+        assertThat(fetchers.threads()).isEqualTo(2);
         for (int round = 0; round < ROUNDS; round++) {
           Cost leaderBefore = usedBy(loops);
           Cost followersBefore = usedBy(fetchers);
@@ -143,42 +131,7 @@ class ReplicatedBudgetTest {
     return client.call(data).errorCounts().keySet().equals(Set.of(Errors.NONE));
   }
 
-  /** Only a thread dump has the kernel's ids of Java's threads. */
-  private void findTasks() throws Exception {
-    Object dump =
-        ManagementFactory.getPlatformMBeanServer()
-            .invoke(
-                new ObjectName("com.sun.management:type=DiagnosticCommand"),
-                "threadPrint",
-                new Object[] {new String[0]},
-                new String[] {String[].class.getName()});
-    for (Matcher thread = THREAD.matcher(dump.toString()); thread.find(); ) {
-      tasks.put(
-          Long.parseLong(thread.group(2)),
-          Path.of("/proc/self/task", Long.decode(thread.group(3)).toString()));
-    }
-  }
-
-  private Cost usedBy(Set<Thread> threads) throws IOException {
-    long calls = 0;
-    long wakeUps = 0;
-    long bytes = 0;
-    for (Thread thread : threads) {
-      Path task = tasks.get(thread.getId());
-      calls += counter(task.resolve("io"), "syscr") + counter(task.resolve("io"), "syscw");
-      wakeUps += counter(task.resolve("status"), "voluntary_ctxt_switches");
-      bytes +=
-          ((ThreadMXBean) ManagementFactory.getThreadMXBean())
-              .getThreadAllocatedBytes(thread.getId());
-    }
-    return new Cost(calls, wakeUps, bytes);
-  }
-
-  private static long counter(Path file, String name) throws IOException {
-    return Files.readAllLines(file).stream()
-        .filter(line -> line.startsWith(name + ":"))
-        .mapToLong(line -> Long.parseLong(line.substring(name.length() + 1).trim()))
-        .findAny()
-        .orElseThrow();
+  private static Cost usedBy(ThreadCounters threads) throws IOException {
+    return new Cost(threads.readsAndWrites(), threads.wakeUps(), threads.allocatedBytes());
   }
 }

@@ -2,6 +2,7 @@ package io.tidelog.tiered;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.testkit.LiveThreads;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Set;
@@ -16,7 +17,7 @@ class RemotePoolsTest {
   /** A pool starts a thread for each task until it has all of them. */
   @Test
   void the_pools_follow_their_settings_at_runtime(@TempDir Path directory) throws Exception {
-    Set<Thread> before = Thread.getAllStackTraces().keySet();
+    Set<Thread> before = LiveThreads.all();
     try (TieredNode node = new TieredNode(directory, Map.of(COPIERS, "1", READERS, "1"))) {
       node.alter(ConfigResource.Type.BROKER, "", COPIERS, "2", READERS, "2");
       node.create("orders");
@@ -24,7 +25,7 @@ class RemotePoolsTest {
       node.tierAll("orders");
       assertThat(node.read("orders", 0)).hasSize(4);
 
-      assertThat(Thread.getAllStackTraces().keySet())
+      assertThat(LiveThreads.all())
           .filteredOn(thread -> !before.contains(thread))
           .extracting(Thread::getName)
           .contains("tidelog-remote-copy-1", "tidelog-remote-read-1")

@@ -2,6 +2,7 @@ package io.tidelog.bench.cluster;
 
 import io.tidelog.bench.result.Figure;
 import io.tidelog.bench.result.Sample;
+import io.tidelog.bench.wire.Pause;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -125,7 +126,7 @@ abstract class Clients implements AutoCloseable {
       if (System.nanoTime() > deadline) {
         throw new IOException("timed out after " + START_TIMEOUT + ", waiting until " + what);
       }
-      Thread.sleep(POLL_MS);
+      Pause.millis(POLL_MS);
     }
   }
 

@@ -1,6 +1,7 @@
 package io.tidelog.bench.cluster;
 
 import io.tidelog.bench.server.ThreeNodes;
+import io.tidelog.bench.wire.Pause;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
@@ -278,7 +279,7 @@ public final class Cluster implements AutoCloseable {
         }
       }
       long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunNs);
-      Thread.sleep(Math.max(POLL_MS, Math.min(tookMs, 5 * POLL_MS)));
+      Pause.millis(Math.max(POLL_MS, Math.min(tookMs, 5 * POLL_MS)));
     }
     throw new IOException("timed out after " + TIMEOUT + ", waiting until " + what);
   }

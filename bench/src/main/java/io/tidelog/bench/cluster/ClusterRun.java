@@ -11,6 +11,7 @@ import io.tidelog.bench.result.Sample;
 import io.tidelog.bench.run.Scratch;
 import io.tidelog.bench.server.Meter;
 import io.tidelog.bench.server.Usage;
+import io.tidelog.bench.wire.Pause;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -219,6 +220,6 @@ final class ClusterRun {
   }
 
   static void sleep(double seconds) throws InterruptedException {
-    Thread.sleep(Math.round(seconds * 1000));
+    Pause.millis(Math.round(seconds * 1000));
   }
 }

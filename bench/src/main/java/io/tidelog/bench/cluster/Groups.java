@@ -2,6 +2,7 @@ package io.tidelog.bench.cluster;
 
 import io.tidelog.bench.cluster.Cluster.Topic;
 import io.tidelog.bench.wire.GroupMember;
+import io.tidelog.bench.wire.Pause;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -48,7 +49,7 @@ final class Groups extends Clients {
       long heartbeatNs = begunNs + random.nextLong(heartbeatEveryNs);
       long commitNs = begunNs + random.nextLong(commitEveryNs);
       run(() -> work(group, heartbeatNs, commitNs));
-      Thread.sleep(JOIN_APART_MS);
+      Pause.millis(JOIN_APART_MS);
     }
     await("all groups have their members", () -> joined.get() == count);
   }

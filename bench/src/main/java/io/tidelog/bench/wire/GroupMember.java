@@ -83,7 +83,7 @@ public final class GroupMember implements AutoCloseable {
           || !(Errors.forCode(error).exception() instanceof RetriableException)) {
         RefusedException.throwIfError("Joining " + group, error, null);
       }
-      Thread.sleep(RETRY_MS);
+      Pause.millis(RETRY_MS);
     }
   }
 
