@@ -58,12 +58,4 @@ class BackedUpSimulationTest {
 
     assertThat(Seeds.violationOf(sim)).isNull();
   }
-
-  @Test
-  void health_warns_before_an_older_backup_brings_a_deleted_key_back() {
-    Simulation sim = BackupWorkload.simulation(Scenario.of(239369344302800L), Flaw.NONE);
-
-    assertThat(Seeds.violationOf(sim)).isNull();
-    assertThat(sim.partitions).anyMatch(partition -> !partition.takenFromOlderBackup.isEmpty());
-  }
 }

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.requests.FetchRequest;
@@ -16,8 +17,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Health reports the two waits of a compacted partition's backup. The seeds vary only the timing
- * and the keys.
+ * Health reports the three waits of a compacted partition with a backup. The seeds vary only the
+ * timing and the keys.
  */
 @Tag("simulated")
 class BackupWaitsTest {
@@ -84,6 +85,50 @@ class BackupWaitsTest {
         });
   }
 
+  @ParameterizedTest
+  @ValueSource(longs = {0, 1})
+  void health_warns_before_an_older_backup_brings_a_deleted_key_back(long seed) {
+    run(
+        seed,
+        () -> {
+          History table = partition("sole-table");
+          Machine holder = sim.machine(sim.controller.state(table).replicas[0]);
+          put(table, "before", "kept");
+          Entry deleted = put(table, "deleted", "old");
+          Entry erased = put(table, "erased", "live");
+          put(table, "after", "kept");
+          sim.await(backup::awaited, () -> backup.awaited() == null);
+          backup.downUntilMs = Long.MAX_VALUE;
+          Entry tombstone = put(table, "deleted", null);
+          writeUntil(table, () -> !isStored(holder, table, tombstone));
+
+          // The lost range includes the gap that the deleted key has left before this batch.
+          holder.whenDown = ending -> Damage.eraseBatch(sim, holder, table, erased);
+          holder.shutDown();
+          sim.await("the damage", () -> holder.whenDown == null);
+          Reader reader = new Reader(sim, table, IsolationLevel.READ_COMMITTED, true);
+          reader.run();
+          sim.await("the finding", () -> reports(Finding.Kind.OFFSETS_UNAVAILABLE, table));
+          backup.downUntilMs = 0;
+
+          long askedMs = sim.events.nowMs() + 20_000;
+          sim.await(
+              "rounds of healing from the older point", () -> sim.operator.surveyedMs > askedMs);
+          assertThat(sim.operator.report.about(table))
+              .anyMatch(finding -> finding.advice().contains("deleted keys can come back"));
+          assertThat(isStored(holder, table, deleted)).as("restored without a decision").isFalse();
+
+          sim.operator.allowGivingUp();
+          sim.await("a complete read", () -> !reader.isActive);
+
+          assertThat(table.takenFromOlderBackup).containsExactlyInAnyOrder(deleted, erased);
+          assertThat(reader.values).containsEntry("deleted", "old").containsEntry("erased", "live");
+          sim.checkAllReplicas();
+          backup.awaitPause();
+          sim.checkHealthy(sim.events.nowMs());
+        });
+  }
+
   private void run(long seed, Runnable script) {
     Flaw slowReads =
         new Flaw() {
@@ -125,6 +170,19 @@ class BackupWaitsTest {
       producer.writeOne(() -> {});
       sim.await("a write", () -> producer.pending() == 0);
     }
+  }
+
+  /** Without idempotence, because compaction keeps the last batch of a producer even if empty. */
+  private Entry put(History partition, String key, String value) {
+    long offset = partition.end();
+    new PlainProducer(sim, partition, 1).put(partition, key, value);
+    sim.await("a write", () -> partition.end() > offset);
+    return partition.at(offset);
+  }
+
+  private static boolean isStored(Machine holder, History partition, Entry entry) {
+    return ReplicaFiles.placesOf(ReplicaFiles.of(holder.disks, partition).batches)
+        .contains(new History.Place(entry.offset(), entry.leaderEpoch()));
   }
 
   /** No record is missing, but the backup cannot know that. */

@@ -64,14 +64,23 @@ final class Damage {
       Simulation sim, Machine machine, History partition, Entry marker, boolean isWhole) {
     Damage damage = new Damage(sim, machine, partition, Machine.Ending.SHUTDOWN);
     damage.mayLoseMarker = true;
+    damage.corrupt(marker, isWhole);
+  }
+
+  /** Overwrites this replica's copy of the batch with a record, after a shutdown. */
+  static void eraseBatch(Simulation sim, Machine machine, History partition, Entry entry) {
+    new Damage(sim, machine, partition, Machine.Ending.SHUTDOWN).corrupt(entry, true);
+  }
+
+  private void corrupt(Entry entry, boolean isWhole) {
     try {
-      for (ReplicaFiles.Stored stored : damage.files.batches) {
+      for (ReplicaFiles.Stored stored : files.batches) {
         if (ReplicaFiles.placesOf(List.of(stored))
-            .contains(new History.Place(marker.offset(), marker.leaderEpoch()))) {
+            .contains(new History.Place(entry.offset(), entry.leaderEpoch()))) {
           if (isWhole) {
-            damage.erase(stored);
+            erase(stored);
           } else {
-            damage.flipBit(stored);
+            flipBit(stored);
           }
         }
       }

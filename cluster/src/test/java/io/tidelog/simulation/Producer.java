@@ -191,6 +191,20 @@ abstract class Producer extends Client {
       long timestampMs = events.clock.millis() + (value == null ? 0 : eventTimeShiftMs);
       batch.records.add(new SimpleRecord(timestampMs, Utils.utf8(key), value, headers));
     }
+    enqueue(partition, batch);
+  }
+
+  /** Writes one record outside of a transaction. A null value deletes the key. */
+  final void put(History partition, String key, String value) {
+    Batch batch = new Batch();
+    batch.then = () -> {};
+    batch.records.add(
+        new SimpleRecord(
+            events.clock.millis(), Utils.utf8(key), value == null ? null : Utils.utf8(value)));
+    enqueue(partition, batch);
+  }
+
+  private void enqueue(History partition, Batch batch) {
     Lane lane = lanes.computeIfAbsent(partition, Lane::new);
     lane.batches.add(batch);
     waitsFor(partition);
