@@ -4,12 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 
+import io.tidelog.log.LogListener;
 import io.tidelog.log.PartitionLog;
+import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The simulation finds a change of a log that does not reach the task which it gives work. */
+/**
+ * The simulation finds a change of a log that does not reach the task or fetch session that needs
+ * it.
+ */
 @Tag("simulated")
 class MissingMarksAreFoundTest {
   private static final int MAX_SEEDS = 200;
@@ -44,6 +49,36 @@ class MissingMarksAreFoundTest {
     assertThatThrownBy(() -> sim.run(script))
         .rootCause()
         .hasMessageMatching("No change has marked plain-. for the checkpoints");
+  }
+
+  /** The audit runs in the handler of Fetch, so this also shows that its assertions fail a seed. */
+  @Test
+  void an_append_that_reaches_no_fetch_session_is_found() {
+    Simulation sim = new Simulation(scenario(0, Set.of()), Flaw.NONE);
+    Runnable script =
+        () -> {
+          History partition = sim.partitions.get(0);
+          sim.writeTo(sim.partitions);
+          sim.await("idle sessions", () -> sim.events.nowMs() > 5000);
+          removeWatches(sim.machine(sim.controller.state(partition).leader).log(partition));
+          new PlainProducer(sim, partition, 1).writeOne(() -> {});
+          sim.await("two audits", () -> sim.events.nowMs() > 10_000);
+        };
+
+    assertThatThrownBy(() -> sim.run(script))
+        .hasCauseInstanceOf(Violation.class)
+        .rootCause()
+        .isExactlyInstanceOf(AssertionError.class)
+        .hasMessageStartingWith("a fetch session has missed a change");
+  }
+
+  private static void removeWatches(PartitionLog log) {
+    Object listeners = Fields.get(Fields.get(Fields.get(log, "state"), "callbacks"), "listeners");
+    for (Object listener : List.copyOf((Set<?>) Fields.get(listeners, "listeners"))) {
+      if (listener.getClass().getSimpleName().equals("LogWatch")) {
+        log.removeListener((LogListener) listener);
+      }
+    }
   }
 
   @Test
