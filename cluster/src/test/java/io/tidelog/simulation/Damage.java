@@ -72,6 +72,28 @@ final class Damage {
     new Damage(sim, machine, partition, Machine.Ending.SHUTDOWN).corrupt(entry, true);
   }
 
+  /** Deletes a segment and its indexes, after a shutdown. */
+  static void loseSegment(Simulation sim, Machine machine, History partition, Path segment) {
+    try {
+      new Damage(sim, machine, partition, Machine.Ending.SHUTDOWN).loseSegment(segment, true);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    makeDurable(sim, machine);
+  }
+
+  /** Flips one of the lowest eight bits of a batch's base offset, after a shutdown. */
+  static void flipBaseOffset(
+      Simulation sim, Machine machine, History partition, ReplicaFiles.Stored target, int bit) {
+    try {
+      new Damage(sim, machine, partition, Machine.Ending.SHUTDOWN)
+          .flipBit(target, target.position() + Records.SIZE_OFFSET - 1, bit);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    makeDurable(sim, machine);
+  }
+
   private void corrupt(Entry entry, boolean isWhole) {
     try {
       for (ReplicaFiles.Stored stored : files.batches) {
@@ -174,13 +196,7 @@ final class Damage {
             !segment.equals(files.segments.get(0))
                 && !segment.equals(files.segments.get(files.segments.size() - 1));
         boolean withIndexes = events.percent(60) && !(isInner && partition.topic.isCompacted());
-        if (mayDestroy(
-            stored -> stored.segment().equals(segment),
-            "loses " + segment + (withIndexes ? " and its indexes" : ""))) {
-          String name = segment.getFileName().toString();
-          deleteAll(
-              other -> other.startsWith(withIndexes ? name.substring(0, name.indexOf('.')) : name));
-        }
+        loseSegment(segment, withIndexes);
       }
       case 3 -> {
         int size =
@@ -196,6 +212,16 @@ final class Damage {
         }
       }
       default -> flipBit(target);
+    }
+  }
+
+  private void loseSegment(Path segment, boolean withIndexes) throws IOException {
+    if (mayDestroy(
+        stored -> stored.segment().equals(segment),
+        "loses " + segment + (withIndexes ? " and its indexes" : ""))) {
+      String name = segment.getFileName().toString();
+      deleteAll(
+          other -> other.startsWith(withIndexes ? name.substring(0, name.indexOf('.')) : name));
     }
   }
 
@@ -229,11 +255,16 @@ final class Damage {
     }
     int position = target.position() + events.random.nextInt(from, to);
     int bit = events.random.nextInt(Byte.SIZE);
-    if (isNoticeable(target, position - target.position())
-        && mayDestroy(
-            stored ->
-                stored.segment().equals(target.segment()) && stored.position() == target.position(),
-            "has a flipped bit at byte " + position + " of " + target.segment())) {
+    if (isNoticeable(target, position - target.position())) {
+      flipBit(target, position, bit);
+    }
+  }
+
+  private void flipBit(ReplicaFiles.Stored target, int position, int bit) throws IOException {
+    if (mayDestroy(
+        stored ->
+            stored.segment().equals(target.segment()) && stored.position() == target.position(),
+        "has a flipped bit at byte " + position + " of " + target.segment())) {
       try (DiskFile file = machine.disks.open(target.segment())) {
         ByteBuffer one = ByteBuffer.allocate(1);
         file.read(one, position);

@@ -16,8 +16,6 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs the {@link Simulation} of the real code. {@code ./dev sim} runs more seeds, or repeats one.
@@ -26,16 +24,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("windows")
 @Tag("simulated")
 class SimulationTest {
-  /** In each seed a flipped bit raises the base offset of a batch beside missing offsets. */
-  @ParameterizedTest
-  @ValueSource(longs = {7831, 8671})
-  void healing_keeps_no_batch_at_the_wrong_offsets(long seed) {
-    Simulation sim = new Simulation(Seeds.scenario(seed), Flaw.NONE);
-
-    assertThat(Seeds.violationOf(sim)).isNull();
-    assertThat(sim.events.counts()).containsKey("flipped bit outside the CRC");
-  }
-
   @Test
   @Tag("long")
   void the_transaction_after_one_that_a_power_cut_took_survives_a_clean_restart() {
