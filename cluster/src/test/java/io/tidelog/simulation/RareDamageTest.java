@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Scripts damage that few seeds have. The seeds vary only the timing. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -63,6 +64,38 @@ class RareDamageTest {
           sim.checkAllReplicas();
           sim.checkHealthy(sim.events.nowMs());
           assertThat(ReplicaFiles.of(holder.disks, partition).hasCorruption).isFalse();
+        });
+  }
+
+  /** The producer's next batch survives, so the leader has passed the retry's sequence number. */
+  @ParameterizedTest
+  @ValueSource(longs = {0, 1, 2, 3})
+  void a_retry_may_be_rejected_if_its_only_copy_was_destroyed_before_its_commit(long seed) {
+    Set<Fault> faults = Set.of(Fault.LAST_COPY_DAMAGE);
+    Set<Scenario.Extra> extras = Set.of(Scenario.Extra.UNREPLICATED);
+    run(
+        new Scenario(seed, 1, true, 4000, false, false, -1, 900, faults, extras),
+        () -> {
+          History partition = sim.partitions.get(0);
+          Machine holder = sim.machine(1);
+          PlainProducer producer = new PlainProducer(sim, partition, -1);
+          producer.put(partition, "k", "committed");
+          sim.await("a write", () -> producer.pending() == 0);
+          holder.process.syncsHangUntilMs = sim.events.nowMs() + Simulation.FAULTS_MS;
+          producer.put(partition, "k", "destroyed");
+          producer.put(partition, "k", "kept");
+          sim.await("both appends", () -> holder.log(partition).view().end() == 3);
+          Entry erased =
+              Entry.allOf(ReplicaFiles.of(holder.disks, partition).batches.get(1).batch()).get(0);
+
+          restart(holder, () -> Damage.eraseBatch(sim, holder, partition, erased));
+          sim.await("the retries", () -> producer.pending() == 0);
+
+          assertThat(partition.at(erased.offset())).as("what was committed there").isNull();
+          assertThat(sim.events.counts()).containsKey("explained sequence error");
+          sim.operator.allowGivingUp();
+          sim.checkAllReplicas();
+          sim.checkHealthy(sim.events.nowMs());
         });
   }
 

@@ -34,15 +34,6 @@ class SimulationTest {
 
   @Test
   @Tag("long")
-  void a_retry_may_be_rejected_if_its_only_copy_was_destroyed_before_its_commit() {
-    Simulation sim = new Simulation(Seeds.scenario(395590401814494L), Flaw.NONE);
-
-    assertThat(Seeds.violationOf(sim)).isNull();
-    assertThat(sim.events.counts()).containsKey("explained sequence error");
-  }
-
-  @Test
-  @Tag("long")
   void an_epoch_that_compaction_has_removed_is_no_loss() {
     Simulation sim = new Simulation(Seeds.scenario(34652232618103L), Flaw.NONE);
 
