@@ -82,6 +82,11 @@ public record LeaderReplica(
   }
 
   @Override
+  public boolean hurriesHighWatermark() {
+    return leader.hurriesHighWatermark();
+  }
+
+  @Override
   public void requireMinIsr() {
     Partition.super.requireMinIsr();
     if (leader.isUnderMinIsr()) {

@@ -130,6 +130,11 @@ public sealed interface Partition
     return false;
   }
 
+  /** See {@link Leader#hurriesHighWatermark}. */
+  default boolean hurriesHighWatermark() {
+    return false;
+  }
+
   // ---- The local replica
 
   default TopicPartition topicPartition() {

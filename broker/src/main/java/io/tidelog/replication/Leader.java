@@ -43,6 +43,7 @@ public final class Leader {
   private volatile long replicatedEnd;
 
   private volatile boolean isUnderMinIsr;
+  private volatile boolean lacksSpareReplica;
   private volatile boolean isClosed;
   private volatile boolean isDeposed;
 
@@ -215,6 +216,7 @@ public final class Leader {
       long durableEnd = log.durableEnd();
       seenDurableEnd = durableEnd;
       isUnderMinIsr = rules.isUnderMinIsr();
+      lacksSpareReplica = rules.lacksSpareReplica();
       highWatermark = rules.advanceHighWatermark(log.view().end(), durableEnd);
       replicatedEnd = highWatermark;
       proposal = rules.takeProposal();
@@ -298,6 +300,14 @@ public final class Leader {
   /** Whether the ISR is smaller than min.insync.replicas. The high watermark then stands still. */
   public boolean isUnderMinIsr() {
     return isUnderMinIsr;
+  }
+
+  /**
+   * Whether the followers need each high watermark at once. A successor below min.insync.replicas
+   * cannot raise its own, and would hide acknowledged records from consumers.
+   */
+  public boolean hurriesHighWatermark() {
+    return lacksSpareReplica;
   }
 
   /** False while an earlier leader may have reported a higher high watermark than this one has. */

@@ -406,6 +406,11 @@ class LeaderRules {
     return pending == null && (highWatermark >= leaderEnd || !mayCommit());
   }
 
+  /** Whether the ISR would be below its minimum without this leader, so nothing could commit. */
+  final boolean lacksSpareReplica() {
+    return isr.length <= configuredMinIsr;
+  }
+
   /** The ISR that the controller is known to have. The array must not be changed. */
   final int[] isr() {
     return isr;

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.junit.jupiter.api.AfterEach;
@@ -118,6 +119,21 @@ class IdleSessionTest {
     List<PartitionData> response = SessionClient.partitions(follower.receive());
     assertThat(response).extracting(PartitionData::highWatermark).containsExactly(0L, 1L);
     assertThat(Batches.values(response.get(0))).containsExactly("b");
+  }
+
+  /** As the next leader it would be below the minimum, and could never commit the record itself. */
+  @Test
+  void a_follower_learns_a_high_watermark_at_once_if_the_isr_has_no_replica_to_spare()
+      throws Exception {
+    Topic tight = cluster.create("tight", 1, 2, 3);
+    cluster.configure(ConfigResource.Type.TOPIC, "tight", "min.insync.replicas", "3");
+    producer.produce(tight, 0, Batches.of("a"));
+    follower.name(tight, at(1)).fetch();
+    cluster.dispatch(() -> follower.waiting(FOREVER_MS, 1).send());
+
+    cluster.follower(3).name(tight, at(1)).fetch();
+
+    assertThat(SessionClient.partitions(follower.receive()).get(0).highWatermark()).isEqualTo(1);
   }
 
   @Test

@@ -230,6 +230,9 @@ final class LogAppender {
       written += offer.isWritten() ? 1 : 0;
     }
     if (written == 0) {
+      if (state.isClosed()) {
+        state.notifyListeners(); // A failed write may have closed it.
+      }
       return;
     }
     try {

@@ -32,11 +32,13 @@ public final class LogChanges {
   /** The logs that one selection has yet to test, in the order of their changes. */
   final class Inbox {
     private final Scope scope;
+    private final boolean wantsClosed;
 
     @GuardedBy("LogChanges.this")
     private Set<PartitionLog> marked = new LinkedHashSet<>(logs);
 
-    private Inbox(Scope scope) {
+    private Inbox(Scope scope, boolean wantsClosed) {
+      this.wantsClosed = wantsClosed;
       this.scope = scope;
     }
 
@@ -57,7 +59,11 @@ public final class LogChanges {
 
     private void add(PartitionLog log) {
       synchronized (LogChanges.this) {
-        marked.add(log);
+        if (wantsClosed || !log.isClosed()) {
+          marked.add(log);
+        } else {
+          marked.remove(log);
+        }
       }
     }
 
@@ -96,7 +102,20 @@ public final class LogChanges {
    */
   public synchronized LogSelection select(
       String task, Scope scope, Predicate<PartitionLog> hasWork) {
-    Inbox inbox = new Inbox(scope);
+    return open(task, new Inbox(scope, true), hasWork);
+  }
+
+  /**
+   * Like {@link #select}, among the open logs. It keeps no deleted log, so it suits a task that a
+   * setting can turn off or make very rare.
+   */
+  public synchronized LogSelection selectOpen(
+      String task, Scope scope, Predicate<PartitionLog> hasWork) {
+    return open(task, new Inbox(scope, false), log -> !log.isClosed() && hasWork.test(log));
+  }
+
+  @GuardedBy("this")
+  private LogSelection open(String task, Inbox inbox, Predicate<PartitionLog> hasWork) {
     inboxes.add(inbox);
     return new LogSelection(task, inbox, logs, hasWork, elapsedMs);
   }

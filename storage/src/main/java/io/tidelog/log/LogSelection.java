@@ -15,14 +15,13 @@ import org.jspecify.annotations.NullMarked;
  * that had work last time. Thread-safe.
  *
  * <p>Its invariant: <b>whatever gives a task work on a log marks that log.</b> A rare walk over all
- * logs makes up for a missing mark. With assertions on it is frequent, and fails instead.
+ * logs makes up for a missing mark. In Tidelog's tests it is frequent, and fails.
  */
 @Internal
 @NullMarked
 public final class LogSelection {
   /** Also for the other sets that are filled by changes. */
-  public static final long WALK_INTERVAL_MS =
-      LogSelection.class.desiredAssertionStatus() ? 500 : 600_000;
+  public static final long WALK_INTERVAL_MS = isInOwnTests() ? 500 : 600_000;
 
   private final String task;
   private final LogChanges.Inbox inbox;
@@ -52,6 +51,12 @@ public final class LogSelection {
     this.hasWork = hasWork;
     this.elapsedMs = elapsedMs;
     this.walkedMs = elapsedMs.getAsLong();
+  }
+
+  /** Users' tests enable assertions too, so the marker is a file of Tidelog's testkit. */
+  private static boolean isInOwnTests() {
+    return LogSelection.class.desiredAssertionStatus()
+        && LogSelection.class.getResource("/io/tidelog/testkit/audit-marks.txt") != null;
   }
 
   /** The logs that have work now, in an order that does not depend on their identities. */

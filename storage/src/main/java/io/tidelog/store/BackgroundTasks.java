@@ -46,16 +46,17 @@ final class BackgroundTasks {
     this.failures = failures;
     this.retention = retention;
     this.checkpoints = checkpoints;
-    this.awaitingFlush = changes.select("flush.ms", Scope.CONDITION_AND_OFFSETS, this::awaitsFlush);
+    this.awaitingFlush =
+        changes.selectOpen("flush.ms", Scope.CONDITION_AND_OFFSETS, this::awaitsFlush);
     this.largeUnflushed =
-        changes.select(
+        changes.selectOpen(
             "the flush of evicted files",
             Scope.CONDITION_AND_OFFSETS,
             log -> isUnflushed(log) && log.sizeBytes() >= MAX_UNCONFIRMED_BYTES);
   }
 
   private static boolean isUnflushed(PartitionLog log) {
-    return !log.isClosed() && log.view().end() > log.recoveryPoint();
+    return log.view().end() > log.recoveryPoint();
   }
 
   private boolean awaitsFlush(PartitionLog log) {

@@ -77,17 +77,17 @@ public final class Compactor implements Closeable {
     this.uncleanable = new UncleanableLogs(around);
     this.throttle = new Throttle(around::elapsedMs, 0);
     throttle.limitTo(settings.maxBytesPerSecond());
-    this.dirty = changes.select("compaction", Scope.CONDITION_AND_OFFSETS, this::mayBecomeDue);
+    this.dirty = changes.selectOpen("compaction", Scope.CONDITION_AND_OFFSETS, this::mayBecomeDue);
     this.alsoDeleted =
-        changes.select(
+        changes.selectOpen(
             "the retention of compacted logs",
             Scope.CONDITION,
-            log -> !log.isClosed() && log.settings().compacts() && log.settings().deletes());
+            log -> log.settings().compacts() && log.settings().deletes());
   }
 
   /** Whether a log is due, or may become due without a further change. */
   private boolean mayBecomeDue(PartitionLog log) {
-    if (log.isClosed() || !log.settings().compacts()) {
+    if (!log.settings().compacts()) {
       return false;
     }
     if (isRequested(log) || failures.has(Task.COMPACTION, log)) {

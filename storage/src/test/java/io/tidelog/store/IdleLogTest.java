@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.checkpoint.OffsetCheckpoint;
+import io.tidelog.log.LogChanges;
 import io.tidelog.log.LogChanges.Scope;
 import io.tidelog.log.LogSelection;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
+import java.lang.ref.WeakReference;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -48,6 +50,22 @@ class IdleLogTest {
       lab.scheduler.advanceMs(STORE.checkpointIntervalMs());
       assertThat(saved(OffsetCheckpoint.Kind.RECOVERY_POINT)).isEqualTo(4);
       assertThat(saved(OffsetCheckpoint.Kind.HIGH_WATERMARK)).isEqualTo(4);
+    }
+  }
+
+  @Test
+  void a_task_that_never_runs_keeps_no_deleted_log() throws IOException {
+    try (Lab lab = idleForDays(Map.of())) {
+      LogSelection neverPolled =
+          lab.store.changes().selectOpen("a task", LogChanges.Scope.CONDITION, log -> true);
+      WeakReference<Object> deleted = new WeakReference<>(lab.orders());
+
+      lab.store.delete(Lab.ORDERS);
+      lab.scheduler.advanceMs(TimeUnit.HOURS.toMillis(1));
+      System.gc();
+
+      assertThat(deleted.get()).isNull();
+      assertThat(neverPolled.current()).isEmpty();
     }
   }
 

@@ -36,9 +36,10 @@ final class DelayedFetch implements FetchedPartitions.Waiter {
   /**
    * A follower's fetch without records waits this long for an append, if a client may be waiting
    * until the follower learns an offset: a new log start offset, or a high watermark when consumers
-   * read from followers. Responding at once would double the fetches of a producer that waits for
-   * each response. After an empty response the follower is away for a round trip, so a longer wait
-   * would delay records that arrive later. Any other high watermark waits for the next response.
+   * read from followers or the ISR has no replica to spare. Responding at once would double the
+   * fetches of a producer that waits for each response. After an empty response the follower is
+   * away for a round trip, so a longer wait would delay records that arrive later. Any other high
+   * watermark waits for the next response.
    */
   private static final int OFFSETS_DELAY_MS = 1;
 

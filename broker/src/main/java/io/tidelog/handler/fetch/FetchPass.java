@@ -399,7 +399,8 @@ final class FetchPass {
     boolean mustInclude =
         !isIncremental || isRedirect || hasNewStart || !partition.wasHighWatermarkSent(view);
     if (isIncremental && mustInclude && params.isFromFollower()) {
-      hasNewOffsetsForFollower |= hasNewStart || params.replicas().servesFromFollowers();
+      hasNewOffsetsForFollower |=
+          hasNewStart || params.replicas().servesFromFollowers() || source.hurriesHighWatermark();
     }
     // A follower needs the log start offset to join the ISR, and may have ignored an earlier
     // response.

@@ -85,7 +85,7 @@ final class LogWatch implements PartitionListener {
     LogView now = partition.offsets();
     return now.start() != before.start()
         || (client.bound() == ReadUpTo.LOG_END && now.end() != before.end())
-        || (client.awaitsCommits()
+        || ((client.awaitsCommits() || partition.hurriesHighWatermark())
             && (now.highWatermark() != before.highWatermark() || now.stable() != before.stable()))
         || (partition.isLeader() && !partition.isStillLeader())
         || partition.isClosed();
