@@ -103,7 +103,7 @@ final class FetchPass {
   private final boolean isIncremental;
   private final LogErrors errors;
   private final FetchResponseData response = new FetchResponseData();
-  private final List<Included> included = new ArrayList<>();
+  private final List<Included> included = new ArrayList<>(2);
   private List<Deferred> deferred = List.of();
   private final ReadAhead readAhead = new ReadAhead();
   private int deferredDone;
@@ -250,7 +250,7 @@ final class FetchPass {
       count(entry.partition, entry.data);
       FetchedPartition.Key key = entry.partition.key();
       if (lastKey == null || !lastKey.isSameTopic(key)) {
-        lastTopic = new ArrayList<>();
+        lastTopic = new ArrayList<>(2);
         response
             .responses()
             .add(

@@ -6,8 +6,6 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -41,13 +39,13 @@ final class FetchedPartitions {
   private static final Comparator<FetchedPartition> BY_PLACE =
       (a, b) -> Long.compare(a.place(), b.place());
 
-  private final Map<FetchedPartition.Key, FetchedPartition> byKey = new LinkedHashMap<>();
+  private final Map<FetchedPartition.Key, FetchedPartition> byKey = new LinkedHashMap<>(2);
 
   /** All that are not idle. */
-  private final List<FetchedPartition> due = new ArrayList<>();
+  private final List<FetchedPartition> due = new ArrayList<>(2);
 
-  /** What the watches have reported since the last pass. */
-  private final Queue<FetchedPartition> changed = new ConcurrentLinkedQueue<>();
+  /** What the watches have reported since the last pass. Guarded by itself. */
+  private final List<FetchedPartition> changed = new ArrayList<>();
 
   private final AtomicReference<Waiter> waiter = new AtomicReference<>();
   private volatile boolean hasNews;
@@ -200,8 +198,11 @@ final class FetchedPartitions {
   }
 
   private void takeChanged() {
-    for (FetchedPartition next = changed.poll(); next != null; next = changed.poll()) {
-      makeDue(next);
+    synchronized (changed) {
+      for (int i = 0; i < changed.size(); i++) {
+        makeDue(changed.get(i));
+      }
+      changed.clear();
     }
   }
 
@@ -236,7 +237,9 @@ final class FetchedPartitions {
 
   /** Any thread may call this. */
   void changed(FetchedPartition partition) {
-    changed.add(partition);
+    synchronized (changed) {
+      changed.add(partition);
+    }
   }
 
   /**
