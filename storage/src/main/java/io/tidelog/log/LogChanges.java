@@ -106,8 +106,8 @@ public final class LogChanges {
   }
 
   /**
-   * Like {@link #select}, among the open logs. It keeps no deleted log, so it suits a task that a
-   * setting can turn off or make very rare.
+   * Like {@link #select}, among the open logs. It collects no deleted logs, so it suits a task that
+   * a setting can turn off or make very rare.
    */
   public synchronized LogSelection selectOpen(
       String task, Scope scope, Predicate<PartitionLog> hasWork) {

@@ -31,6 +31,7 @@ import org.apache.kafka.common.requests.ApiVersionsRequest;
 import org.apache.kafka.common.requests.BeginQuorumEpochRequest;
 import org.apache.kafka.common.requests.EndQuorumEpochRequest;
 import org.apache.kafka.common.requests.FetchRequest;
+import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.requests.FetchSnapshotRequest;
 import org.apache.kafka.common.requests.UpdateRaftVoterRequest;
 import org.apache.kafka.common.requests.VoteRequest;
@@ -69,6 +70,7 @@ final class RaftChannel implements NetworkChannel {
   private volatile Leader followed;
 
   private volatile long fetchedMs;
+  private volatile Optional<Staleness.LeaderEnd> lastEnd = Optional.empty();
 
   /** By address. */
   private final Map<String, String> problems = new ConcurrentSkipListMap<>();
@@ -145,6 +147,10 @@ final class RaftChannel implements NetworkChannel {
               if (errorOf(response) == Errors.NONE) {
                 fetchedMs = context.time().hiResClockMs();
                 followed = leader;
+                long offset = OriginCheck.partitionOf(request).fetchOffset();
+                if (showsEnd(partitionOf(response), offset)) {
+                  lastEnd = Optional.of(new Staleness.LeaderEnd(offset, fetchedMs));
+                }
               }
               return response;
             });
@@ -186,9 +192,17 @@ final class RaftChannel implements NetworkChannel {
     }
   }
 
-  /** When a leader last served a fetch, or the time of startup. */
-  long fetchedMs() {
-    return fetchedMs;
+  /** From the last response that showed that the leader had nothing new. */
+  Optional<Staleness.LeaderEnd> lastEnd() {
+    return lastEnd;
+  }
+
+  /** Any other response may bring an election, which the Raft client has yet to apply. */
+  static boolean showsEnd(FetchResponseData.PartitionData response, long fetchOffset) {
+    return FetchResponse.recordsSize(response) == 0
+        && response.divergingEpoch().epoch() < 0
+        && response.snapshotId().endOffset() < 0
+        && response.highWatermark() == fetchOffset;
   }
 
   /** The time since a leader last served a fetch, or since startup. */

@@ -127,11 +127,11 @@ public final class RaftNode implements MetadataSource, Closeable {
   }
 
   private void watchThread() {
+    channel.lastEnd().ifPresent(staleness::leaderEndedAt);
     isBlocked = stall.sampleMs(thread) >= Staleness.LATE_MS;
     isStalled =
         staleness.sample(
             context.time().hiResClockMs(), isBlocked, committedEnd, loader.lastAppliedOffset() + 1);
-    staleness.servedAt(channel.fetchedMs());
     if (!isStopped) {
       context.atTickAfter(NodeContext.TICK_MS, this::watchThread);
     }

@@ -20,14 +20,13 @@ final class Staleness {
   /** Responses from before the blockage may have brought the log this far. */
   private long staleEnd;
 
-  private long servedMs = Long.MIN_VALUE;
+  private LeaderEnd leaderEnd = new LeaderEnd(0, Long.MIN_VALUE);
 
-  /**
-   * Records when a leader last served a fetch. Call it after a sample, so that the Raft client has
-   * taken the response by the next one.
-   */
-  void servedAt(long fetchedMs) {
-    servedMs = fetchedMs;
+  /** At this time the quorum's leader had committed its whole log, which ended at this offset. */
+  record LeaderEnd(long offset, long atMs) {}
+
+  void leaderEndedAt(LeaderEnd latest) {
+    leaderEnd = latest;
   }
 
   /**
@@ -50,7 +49,9 @@ final class Staleness {
     }
     long sinceBlockedMs = nowMs - blockedAtMs;
     // An idle controller writes nothing for seconds, but it serves fetches.
-    boolean hasNews = appliedEnd > staleEnd || servedMs >= blockedAtMs + LATE_MS;
+    boolean hasNews =
+        appliedEnd > staleEnd
+            || (leaderEnd.atMs >= blockedAtMs + LATE_MS && appliedEnd >= leaderEnd.offset);
     if (isCatchingUp && sinceBlockedMs < LATE_MS) {
       staleEnd = Math.max(committedEnd, appliedEnd);
     } else if ((hasNews && appliedEnd >= committedEnd) || sinceBlockedMs >= MAX_CATCH_UP_MS) {

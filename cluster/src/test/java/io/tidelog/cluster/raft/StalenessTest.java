@@ -2,6 +2,13 @@ package io.tidelog.cluster.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.FetchResponseData.EpochEndOffset;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.message.FetchResponseData.SnapshotId;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
 
 class StalenessTest {
@@ -38,10 +45,28 @@ class StalenessTest {
   @Test
   void an_empty_response_to_a_later_fetch_shows_that_nothing_was_missed() {
     assertThat(staleness.sample(0, true, 10, 10)).isTrue();
-    staleness.servedAt(500);
+    staleness.leaderEndedAt(new Staleness.LeaderEnd(10, 500));
     assertThat(staleness.sample(1000, false, 10, 10)).as("an earlier fetch").isTrue();
-    staleness.servedAt(1000);
-    assertThat(staleness.sample(1250, false, 10, 10)).isFalse();
+    staleness.leaderEndedAt(new Staleness.LeaderEnd(12, 1000));
+    assertThat(staleness.sample(1250, false, 10, 10)).as("before it is applied").isTrue();
+    staleness.leaderEndedAt(new Staleness.LeaderEnd(10, 1250));
+    assertThat(staleness.sample(1500, false, 10, 10)).isFalse();
+  }
+
+  @Test
+  void a_response_that_may_bring_an_election_does_not_show_the_leaders_end() {
+    PartitionData empty = new PartitionData().setHighWatermark(10);
+    assertThat(RaftChannel.showsEnd(empty, 10)).isTrue();
+    assertThat(
+            List.of(
+                empty.duplicate().setHighWatermark(9),
+                empty
+                    .duplicate()
+                    .setRecords(
+                        MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(new byte[1]))),
+                empty.duplicate().setDivergingEpoch(new EpochEndOffset().setEpoch(3)),
+                empty.duplicate().setSnapshotId(new SnapshotId().setEndOffset(40))))
+        .noneMatch(response -> RaftChannel.showsEnd(response, 10));
   }
 
   @Test
