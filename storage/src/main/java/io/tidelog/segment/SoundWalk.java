@@ -258,7 +258,11 @@ public final class SoundWalk {
     long first = last - batch.lastOffsetDelta();
     if (BaseOffsetRule.isOverruled(
         batch.baseOffset(), batch.lastOffsetDelta(), last, expected, part.endOffset())) {
-      expected = expected == LogPart.AS_FOUND ? first : expected;
+      if (expected == LogPart.AS_FOUND) {
+        expected = firstByIndexes();
+        requireCrc(position); // The count of offsets may be what is wrong, and not the base offset.
+        expected = first;
+      }
       throw outOfOrder("%d to %d according to both indexes".formatted(first, last));
     }
   }

@@ -736,8 +736,11 @@ class RangeRestoreTest {
     }
   }
 
-  @Test
-  void an_indexed_batch_with_a_corrupt_offset_count_is_lost_and_not_skipped() throws IOException {
+  /** With a small error, a lower base offset would fit the indexes too. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 1 << 16})
+  void an_indexed_batch_with_a_corrupt_offset_count_is_lost_and_not_skipped(int lastOffsetDelta)
+      throws IOException {
     Map<String, String> indexed = Map.of("index.interval.bytes", "1");
     SimDisk disk = new SimDisk(1);
     int position;
@@ -751,7 +754,11 @@ class RangeRestoreTest {
       written.log.rollIfNotEmpty();
       written.commitAll(1);
     }
-    Loss.flip(disk, SegmentFiles.path(FOLDER, 0, SegmentFiles.LOG), position + 24);
+    new Damage(disk)
+        .write(
+            SegmentFiles.path(FOLDER, 0, SegmentFiles.LOG),
+            position + 23,
+            ByteBuffer.allocate(Integer.BYTES).putInt(lastOffsetDelta).array());
 
     try (Replica replica = Replica.open(disk, DATA, indexed)) {
       assertThatThrownBy(() -> Lab.bytesAt(replica.log, 2, 1))
