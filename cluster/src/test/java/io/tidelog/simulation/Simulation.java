@@ -248,7 +248,7 @@ final class Simulation {
                         || faults.broken == null
                         || !partitionsOf(faults.broken).contains(partition))
             .toList(),
-        workload::waitsForOperator);
+        partition -> workload.waitsForOperator(partition) || awaitsBrokenReplica(partition));
     if (events.percent(25)) {
       // Nobody acts for a while. Whoever is stuck then needs a finding.
       long untilMs = events.nowMs() + Health.STALL_MS + 1000;
@@ -259,6 +259,17 @@ final class Simulation {
     if (faults.broken != null) {
       faults.broken.repairDisks();
     }
+  }
+
+  /**
+   * Kafka's controller has elected a replica that was removed and added again, and so is empty. It
+   * must wait for the replica on the broken disk, which may have the last records.
+   */
+  private boolean awaitsBrokenReplica(History partition) {
+    PartitionRegistration state = controller.state(partition);
+    return faults.broken != null
+        && partition.staleInElr.contains(state.leader)
+        && Replicas.contains(state.replicas, faults.broken.id);
   }
 
   void writeTo(List<History> targets) {
