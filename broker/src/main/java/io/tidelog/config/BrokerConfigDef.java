@@ -1409,6 +1409,12 @@ public final class BrokerConfigDef {
         1,
         "The controller fences a broker after this time without a heartbeat.");
     inCluster(
+        "controller.socket.timeout.ms",
+        INT,
+        "30000",
+        1,
+        "How long a node waits for the active controller's response, before it repeats the request on a new connection.");
+    inCluster(
         "tidelog.disk.hang.timeout.ms",
         INT,
         "10000",

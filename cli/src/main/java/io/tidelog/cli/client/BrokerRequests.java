@@ -17,7 +17,6 @@ import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.network.Selectable;
-import org.apache.kafka.common.network.Selector;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.utils.Time;
@@ -63,7 +62,6 @@ public final class BrokerRequests implements AutoCloseable {
     SharedSelector selector =
         new SharedSelector(
             maxResponseBytes,
-            Selector.NO_IDLE_TIMEOUT_MS,
             new Metrics(Time.SYSTEM),
             Time.SYSTEM,
             "tool",
@@ -90,7 +88,7 @@ public final class BrokerRequests implements AutoCloseable {
             MetadataRecoveryStrategy.NONE,
             BootstrapConfiguration.DISABLED,
             false);
-    return new RequestSender.Client(network, selector);
+    return new RequestSender.Client(network, selector, Integer.MAX_VALUE);
   }
 
   /** The given addresses, with negative ids. */

@@ -1,11 +1,14 @@
 package io.tidelog.cluster.controller;
 
 import io.tidelog.cluster.net.NodeContext;
+import io.tidelog.cluster.net.PortProbe;
+import io.tidelog.cluster.net.PortProbe.Port;
 import java.io.Closeable;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.SynchronousQueue;
@@ -40,9 +43,6 @@ final class BrokerSessions implements Closeable {
   /** The controller's thread learns of an election at about the same time as the loader's. */
   private static final long CLAIM_MS = 50;
 
-  /** Long enough for the kernel to repeat a lost SYN, and too short for it to give up. */
-  private static final int CONNECT_TIMEOUT_MS = 2000;
-
   private final NodeContext context;
   private final QuorumController controller;
   private final ControllerImage image;
@@ -69,14 +69,12 @@ final class BrokerSessions implements Closeable {
         new HungBrokers(
             context.time()::hiResClockMs, context.settings().number("broker.session.timeout.ms"));
     String name = context.settings().text("inter.broker.listener.name");
-    PortProbe ports =
-        new PortProbe(
-            (name == null || name.isEmpty()
-                    ? context.settings().text("security.inter.broker.protocol")
-                    : name)
-                .toUpperCase(Locale.ROOT),
-            CONNECT_TIMEOUT_MS,
-            context.time()::hiResClockMs);
+    String listener =
+        (name == null || name.isEmpty()
+                ? context.settings().text("security.inter.broker.protocol")
+                : name)
+            .toUpperCase(Locale.ROOT);
+    PortProbe ports = new PortProbe(context.time()::hiResClockMs);
     probes =
         new ThreadPoolExecutor(
             0,
@@ -90,10 +88,18 @@ final class BrokerSessions implements Closeable {
         new FailureDetector(
             context.time()::hiResClockMs,
             context.settings().number("broker.session.timeout.ms"),
-            broker -> CompletableFuture.supplyAsync(() -> ports.probe(broker), probes),
+            broker -> CompletableFuture.supplyAsync(() -> probe(ports, broker, listener), probes),
             this::fence);
     image.onElection(() -> context.after(CLAIM_MS, this::check));
     context.atTickAfter(NodeContext.TICK_MS, this::tick);
+  }
+
+  private static Port probe(PortProbe ports, BrokerRegistration broker, String listener) {
+    Set<String> names = broker.listeners().keySet();
+    return broker
+        .node(names.size() == 1 ? names.iterator().next() : listener)
+        .map(ports::probe)
+        .orElse(Port.UNKNOWN);
   }
 
   /** What must not wait for the next tick gets a check of its own. */

@@ -1,5 +1,6 @@
 package io.tidelog.cluster.controller;
 
+import io.tidelog.cluster.net.PortProbe.Port;
 import io.tidelog.pace.Backoff;
 import java.util.HashMap;
 import java.util.Map;
@@ -21,15 +22,6 @@ final class FailureDetector {
   private static final long MAX_PROBE_INTERVAL_MS = 30_000;
   private static final long NEVER = Long.MIN_VALUE;
   private static final int STANDBY = -1;
-
-  /** The result of an attempt to connect to a broker. */
-  enum Port {
-    OPEN,
-    /** The host responded, and no process listens on the port. */
-    REFUSED,
-    /** The host did not respond, or the attempt failed for a local reason. */
-    UNKNOWN
-  }
 
   private final LongSupplier clockMs;
   private final long sessionMs;

@@ -1,5 +1,6 @@
 package io.tidelog.cluster.fetch;
 
+import io.tidelog.cluster.net.HostNames;
 import io.tidelog.cluster.net.NodeContext;
 import io.tidelog.cluster.net.Threads;
 import java.io.IOException;
@@ -27,6 +28,7 @@ final class FetcherThread implements FetcherDriver {
             name,
             () -> context.clients().channelsToBrokers(name),
             fetcher.settings(),
+            HostNames.SYSTEM,
             context.time());
     FetcherThread driver = new FetcherThread(name, fetcher, client);
     driver.thread.setDaemon(true);

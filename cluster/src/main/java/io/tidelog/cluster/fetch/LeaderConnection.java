@@ -1,6 +1,6 @@
 package io.tidelog.cluster.fetch;
 
-import io.tidelog.cluster.net.HostNames;
+import io.tidelog.cluster.net.Link;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.reflect.Field;
@@ -13,6 +13,7 @@ import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.apache.kafka.clients.HostResolver;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.memory.MemoryPool;
 import org.apache.kafka.common.network.ChannelBuilder;
@@ -40,6 +41,7 @@ final class LeaderConnection implements LeaderClient {
   private final Supplier<ChannelBuilder> builders;
   private final FetchSettings settings;
   private final Time time;
+  private final Link link;
   private final FrameBuffer buffer;
   private final RequestWriter writer;
   private final Selector selector;
@@ -54,12 +56,17 @@ final class LeaderConnection implements LeaderClient {
   private volatile boolean isCancelled;
 
   LeaderConnection(
-      String clientId, Supplier<ChannelBuilder> builders, FetchSettings settings, Time time)
+      String clientId,
+      Supplier<ChannelBuilder> builders,
+      FetchSettings settings,
+      HostResolver names,
+      Time time)
       throws IOException {
     this.clientId = clientId;
     this.builders = builders;
     this.settings = settings;
     this.time = time;
+    this.link = new Link(names, time::hiResClockMs);
     this.buffer = new FrameBuffer(settings.maxFrameBytes());
     this.writer = new RequestWriter(clientId, buffer);
     this.selector = Selector.open();
@@ -72,7 +79,7 @@ final class LeaderConnection implements LeaderClient {
     try {
       long nowMs = time.hiResClockMs();
       deadlineMs = nowMs + settings.timeoutMs() + settings.maxWaitMs();
-      if (!leader.equals(connectedTo)) {
+      if (!leader.equals(connectedTo) || link.isIdle()) {
         connect(leader);
       } else if (channel.maybeBeginClientReauthentication(time::nanoseconds)) {
         authenticate();
@@ -84,6 +91,7 @@ final class LeaderConnection implements LeaderClient {
         return null;
       }
       ApiMessage response = parse(buffer.response(), api, version);
+      link.used();
       isUsable = true;
       return response;
     } catch (RuntimeException e) { // A failed login, or a response that cannot be parsed.
@@ -96,12 +104,25 @@ final class LeaderConnection implements LeaderClient {
   }
 
   private void connect(Node leader) throws IOException {
+    while (true) {
+      try {
+        open(leader, link.nextAddress(leader));
+        break;
+      } catch (IOException e) {
+        if (isCancelled || !link.hasOtherAddress() || time.hiResClockMs() >= deadlineMs) {
+          throw e;
+        }
+      }
+    }
+    authenticate();
+    connectedTo = leader;
+  }
+
+  private void open(Node leader, InetSocketAddress address) throws IOException {
     disconnect();
     if (builder == null) {
       builder = builders.get();
     }
-    InetSocketAddress address =
-        new InetSocketAddress(HostNames.SYSTEM.resolve(leader.host())[0], leader.port());
     socket = SocketChannel.open();
     socket.configureBlocking(false);
     socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
@@ -115,11 +136,10 @@ final class LeaderConnection implements LeaderClient {
         builder.buildChannel(
             leader.idString(), key, settings.maxFrameBytes(), MemoryPool.NONE, new NoMetadata());
     transport = transportOf(channel);
+    long untilMs = Math.min(deadlineMs, time.hiResClockMs() + Link.CONNECT_TIMEOUT_MS);
     while (!channel.finishConnect()) {
-      await();
+      await(untilMs, "No connection in time");
     }
-    authenticate();
-    connectedTo = leader;
   }
 
   private void authenticate() throws IOException {
@@ -178,14 +198,18 @@ final class LeaderConnection implements LeaderClient {
     return response;
   }
 
-  /** Waits until the socket may be ready, or for {@link #wakeUp}. */
   private void await() throws IOException {
-    long remainingMs = deadlineMs - time.hiResClockMs();
+    await(deadlineMs, "No response within replica.socket.timeout.ms");
+  }
+
+  /** Waits until the socket may be ready, or for {@link #wakeUp}. */
+  private void await(long untilMs, String timeout) throws IOException {
+    long remainingMs = untilMs - time.hiResClockMs();
     if (isCancelled) {
       throw new IOException("The request was cancelled");
     }
     if (remainingMs <= 0) {
-      throw new SocketTimeoutException("No response within replica.socket.timeout.ms");
+      throw new SocketTimeoutException(timeout);
     }
     if (!channel.hasBytesBuffered()) {
       selector.select(key -> {}, remainingMs);

@@ -9,9 +9,10 @@ public interface Connector {
 
         @Override
         public Sender toControllers(NodeContext context, String name) {
+          int attemptMs = context.settings().integer("controller.socket.timeout.ms");
           return new RequestSender(
               name,
-              () -> context.clients().toControllers(name, REQUEST_TIMEOUT_MS),
+              () -> context.clients().toControllers(name, attemptMs),
               context.time(),
               context.fatal());
         }

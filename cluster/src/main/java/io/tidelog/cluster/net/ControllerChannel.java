@@ -18,8 +18,9 @@ import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
 
 /**
- * Sends requests to the active controller on one connection, and repeats them when another
- * controller takes over. Thread-safe.
+ * Sends requests to the active controller on one connection. As Kafka does, it repeats them when
+ * another controller takes over, when the connection is lost, and when a response takes longer than
+ * controller.socket.timeout.ms. Thread-safe.
  */
 public final class ControllerChannel implements Closeable {
   private static final long RETRY_MS = 50;

@@ -39,11 +39,7 @@ import org.apache.kafka.image.MetadataImage;
 public final class NodeClients {
   private static final int RECONNECT_BACKOFF_MS = 50;
   private static final int MAX_RECONNECT_BACKOFF_MS = 500;
-  private static final int SETUP_TIMEOUT_MS = 10_000;
   private static final int MAX_SETUP_TIMEOUT_MS = 30_000;
-
-  /** Below the ten minutes after which a listener closes an idle connection. */
-  private static final long MAX_IDLE_MS = 540_000;
 
   private final ClusterHost host;
   private final ServerSettings settings;
@@ -136,13 +132,7 @@ public final class NodeClients {
     LogContext log = new LogContext("[" + name + "] ");
     SharedSelector selector =
         new SharedSelector(
-            NetworkReceive.UNLIMITED,
-            MAX_IDLE_MS,
-            metrics,
-            time,
-            "node",
-            channels(route, log),
-            log);
+            NetworkReceive.UNLIMITED, metrics, time, "node", channels(route, log), log);
     NetworkClient network =
         new NetworkClient(
             new ManualMetadataUpdater(),
@@ -155,7 +145,7 @@ public final class NodeClients {
             Selectable.USE_DEFAULT_BUFFER_SIZE,
             receiveBufferBytes,
             requestTimeoutMs,
-            SETUP_TIMEOUT_MS,
+            Link.CONNECT_TIMEOUT_MS,
             MAX_SETUP_TIMEOUT_MS,
             time,
             true,
@@ -168,7 +158,7 @@ public final class NodeClients {
             MetadataRecoveryStrategy.NONE,
             BootstrapConfiguration.DISABLED,
             false);
-    return new RequestSender.Client(network, selector);
+    return new RequestSender.Client(network, selector, requestTimeoutMs);
   }
 
   private ChannelBuilder channels(ClusterSettings.Route route, LogContext log) {

@@ -1,5 +1,6 @@
 package io.tidelog.cluster.net;
 
+import java.net.UnknownHostException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -7,12 +8,12 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.ClientResponse;
+import org.apache.kafka.clients.HostResolver;
 import org.apache.kafka.clients.NetworkClient;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.errors.AuthenticationException;
@@ -40,6 +41,7 @@ public final class RequestSender implements Sender {
 
   private final String name;
   private final Supplier<Client> clients;
+  private final HostResolver names;
   private final Time time;
   private final FaultHandler faults;
 
@@ -50,16 +52,24 @@ public final class RequestSender implements Sender {
   private Thread thread;
   private boolean isClosed;
 
-  /** By node id. Like the next field, it is for whoever has the selector. */
+  /** By node id. Like the next two fields, it is for whoever has the selector. */
   private final Map<Integer, Deque<Call>> unsent = new HashMap<>();
+
+  private final Map<Integer, Link> links = new HashMap<>();
 
   /** Of the last request. A thread that wakes by then need not be told of the next one's. */
   private long lastDeadlineMs;
 
-  private final Set<Call> unanswered = ConcurrentHashMap.newKeySet();
+  /** With the time at which each one fails. */
+  private final Map<Call, Long> unanswered = new ConcurrentHashMap<>();
 
-  /** A client, and the selector that it uses. */
-  public record Client(NetworkClient network, SharedSelector selector) {}
+  /**
+   * A client, and the selector that it uses.
+   *
+   * @param attemptMs the longest wait for a response, from when the request is written. Time in the
+   *     queue does not count, so that a busy peer does not get a request twice.
+   */
+  public record Client(NetworkClient network, SharedSelector selector, int attemptMs) {}
 
   private record Call(
       Node node,
@@ -73,8 +83,14 @@ public final class RequestSender implements Sender {
    * @param faults gets an exception that ends the thread
    */
   public RequestSender(String name, Supplier<Client> clients, Time time, FaultHandler faults) {
+    this(name, clients, HostNames.SYSTEM, time, faults);
+  }
+
+  RequestSender(
+      String name, Supplier<Client> clients, HostResolver names, Time time, FaultHandler faults) {
     this.name = name;
     this.clients = clients;
+    this.names = names;
     this.time = time;
     this.faults = faults;
   }
@@ -116,10 +132,10 @@ public final class RequestSender implements Sender {
         thread.setDaemon(true);
         thread.start();
       }
-      unanswered.add(call);
+      unanswered.put(call, call.deadlineMs());
       if (inbox.isEmpty() && client.selector().tryBorrow()) {
         try {
-          if (!sendDirectly(client, call) || call.deadlineMs() < client.selector().wakesAtMs()) {
+          if (!sendDirectly(client, call) || lastDeadlineMs < client.selector().wakesAtMs()) {
             client.network().wakeup();
           }
         } finally {
@@ -137,14 +153,19 @@ public final class RequestSender implements Sender {
     NetworkClient network = borrowed.network();
     Node node = call.node();
     long remainingMs = call.deadlineMs() - time.hiResClockMs();
-    if (unsent.containsKey(node.id())
-        || remainingMs <= 0
-        || !network.isReady(node, time.milliseconds())) {
+    if (unsent.containsKey(node.id()) || remainingMs <= 0 || !isReady(network, node)) {
       enqueue(call);
       return network.hasInFlightRequests(node.idString());
     }
-    lastDeadlineMs = call.deadlineMs();
-    return transmit(borrowed, call, (int) remainingMs);
+    return transmit(borrowed, call, remainingMs);
+  }
+
+  private boolean isReady(NetworkClient network, Node node) {
+    return network.isReady(node, time.milliseconds()) && !linkTo(node).isIdle();
+  }
+
+  private Link linkTo(Node node) {
+    return links.computeIfAbsent(node.id(), id -> new Link(names, time::hiResClockMs));
   }
 
   private void enqueue(Call call) {
@@ -182,7 +203,7 @@ public final class RequestSender implements Sender {
     try {
       for (List<Consumer<NetworkClient>> work = takeInbox(); work != null; work = takeInbox()) {
         work.forEach(each -> each.accept(network));
-        long waitMs = untilDeadlineMs();
+        long waitMs = IDLE_POLL_MS;
         for (Iterator<Deque<Call>> all = unsent.values().iterator(); all.hasNext(); ) {
           Deque<Call> calls = all.next();
           waitMs = Math.min(waitMs, sendReady(own, calls));
@@ -190,7 +211,7 @@ public final class RequestSender implements Sender {
             all.remove();
           }
         }
-        poll(network, hasMail() ? 0 : waitMs);
+        poll(network, hasMail() ? 0 : Math.min(waitMs, untilDeadlineMs()));
       }
     } catch (RuntimeException | Error e) {
       faults.handleFault("Thread " + name + " failed", e);
@@ -199,7 +220,7 @@ public final class RequestSender implements Sender {
         isClosed = true;
       }
       Utils.closeQuietly(network, name);
-      List.copyOf(unanswered).forEach(call -> fail(call, closed()));
+      List.copyOf(unanswered.keySet()).forEach(call -> fail(call, closed()));
     }
   }
 
@@ -207,8 +228,8 @@ public final class RequestSender implements Sender {
   private long untilDeadlineMs() {
     long nowMs = time.hiResClockMs();
     long waitMs = lastDeadlineMs > nowMs ? lastDeadlineMs - nowMs : IDLE_POLL_MS;
-    for (Call call : unanswered) {
-      waitMs = Math.min(waitMs, Math.max(MIN_POLL_MS, call.deadlineMs() - nowMs));
+    for (long deadlineMs : unanswered.values()) {
+      waitMs = Math.min(waitMs, Math.max(MIN_POLL_MS, deadlineMs - nowMs));
     }
     return waitMs;
   }
@@ -219,7 +240,7 @@ public final class RequestSender implements Sender {
       network.poll(waitMs, time.milliseconds());
     } catch (RuntimeException e) {
       LOG.warn("{} closes its connections after an invalid response: {}", name, e.toString());
-      for (Call call : List.copyOf(unanswered)) {
+      for (Call call : List.copyOf(unanswered.keySet())) {
         network.disconnect(call.node().idString());
         fail(call, new NetworkException("A response was invalid.", e));
       }
@@ -238,39 +259,68 @@ public final class RequestSender implements Sender {
       long remainingMs = call.deadlineMs() - elapsedMs;
       if (call.response().isDone() || remainingMs <= 0) {
         fail(call, new TimeoutException("No response from " + addressOf(node) + " in time."));
-      } else if (network.isReady(node, nowMs)) {
-        transmit(own, call, (int) remainingMs);
-      } else if (network.hasInFlightRequests(node.idString())) {
+      } else if (isReady(network, node)) {
+        transmit(own, call, remainingMs);
+      } else if (network.hasInFlightRequests(node.idString()) || connectOrFail(own, call)) {
         waitMs = Math.min(waitMs, Math.max(MIN_POLL_MS, network.pollDelayMs(node, nowMs)));
         continue;
-      } else if (!call.mayReconnect() && network.connectionFailed(node)) {
-        fail(call, closed(node));
-      } else {
-        boolean isKnown = HostNames.SYSTEM.addressesOf(node.host()).length > 0;
-        if (isKnown) {
-          network.ready(node, nowMs); // Connects, unless an attempt has just failed.
-        }
-        if (isKnown && !network.connectionFailed(node)) {
-          waitMs = Math.min(waitMs, Math.max(MIN_POLL_MS, network.pollDelayMs(node, nowMs)));
-          continue;
-        }
-        AuthenticationException rejection = network.authenticationException(node);
-        fail(call, rejection != null ? rejection : unreachable(node, isKnown));
       }
       all.remove();
     }
     return waitMs;
   }
 
-  private static NetworkException unreachable(Node node, boolean isKnown) {
-    return new NetworkException(
-        "Cannot connect to " + addressOf(node) + (isKnown ? "." : ": the name does not resolve."));
+  /** Returns whether a connection is on its way. Otherwise the call has failed. */
+  private boolean connectOrFail(Client own, Call call) {
+    NetworkClient network = own.network();
+    Node node = call.node();
+    Link link = linkTo(node);
+    if (!call.mayReconnect() && (network.connectionFailed(node) || link.isIdle())) {
+      fail(call, closed(node));
+      return false;
+    }
+    try {
+      if (link.isIdle() || network.connectionDelay(node, time.milliseconds()) == 0) {
+        connect(own, node, link);
+      }
+      while (network.connectionFailed(node)
+          && network.authenticationException(node) == null
+          && link.hasOtherAddress()) {
+        connect(own, node, link);
+      }
+    } catch (UnknownHostException e) {
+      fail(call, unreachable(node, ": the name does not resolve."));
+      return false;
+    }
+    if (network.connectionFailed(node)) {
+      AuthenticationException rejection = network.authenticationException(node);
+      fail(call, rejection != null ? rejection : unreachable(node, "."));
+      return false;
+    }
+    return true;
+  }
+
+  private void connect(Client own, Node node, Link link) throws UnknownHostException {
+    own.selector().connectNextTo(link.nextAddress(node));
+    long nowMs = time.milliseconds();
+    if (own.network().connectionDelay(node, nowMs) > 0) {
+      own.network().close(node.idString()); // An idle connection, or the backoff after a failure.
+    }
+    own.network().ready(node, nowMs);
+  }
+
+  private static NetworkException unreachable(Node node, String ending) {
+    return new NetworkException("Cannot connect to " + addressOf(node) + ending);
   }
 
   /** Returns whether the whole request is written. */
-  private boolean transmit(Client own, Call call, int timeoutMs) {
+  private boolean transmit(Client own, Call call, long remainingMs) {
     NetworkClient network = own.network();
     long nowMs = time.milliseconds();
+    int timeoutMs = (int) Math.min(remainingMs, own.attemptMs());
+    lastDeadlineMs = time.hiResClockMs() + timeoutMs;
+    unanswered.replace(call, lastDeadlineMs);
+    linkTo(call.node()).used();
     try {
       network.send(
           network.newClientRequest(

@@ -1,10 +1,11 @@
 package io.tidelog.cluster.net;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
-import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Semaphore;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.metrics.Sensor;
@@ -39,8 +40,7 @@ public final class SharedSelector extends Selector {
   /** Kafka's class shows it only through the key of a connection. */
   private java.nio.channels.@Nullable Selector sockets;
 
-  private final long maxIdleMs;
-  private final Map<String, Long> writtenMs = new HashMap<>();
+  private @Nullable InetSocketAddress nextAddress;
   private long wakesAtMs;
   private long lastSendBytes;
 
@@ -49,17 +49,27 @@ public final class SharedSelector extends Selector {
    */
   public SharedSelector(
       int maxResponseBytes,
-      long maxIdleMs,
       Metrics metrics,
       Time time,
       String group,
       ChannelBuilder channels,
       LogContext log) {
-    super(maxResponseBytes, maxIdleMs, metrics, time, group, Map.of(), false, channels, log);
+    super(
+        maxResponseBytes, NO_IDLE_TIMEOUT_MS, metrics, time, group, Map.of(), false, channels, log);
     this.time = time;
-    this.maxIdleMs = maxIdleMs;
     this.bytesSent = metrics.getSensor("bytes-sent:");
     this.requestsSent = metrics.getSensor("requests-sent:");
+  }
+
+  /** Sets the address of the next connection, which {@link Link} chooses for Kafka's client. */
+  void connectNextTo(InetSocketAddress address) {
+    nextAddress = address;
+  }
+
+  @Override
+  public void connect(String id, InetSocketAddress ignored, int sendBytes, int receiveBytes)
+      throws IOException {
+    super.connect(id, Objects.requireNonNull(nextAddress), sendBytes, receiveBytes);
   }
 
   @Override
@@ -129,7 +139,6 @@ public final class SharedSelector extends Selector {
           || !channel.hasSend()
           || lastSendBytes > MAX_DIRECT_WRITE_BYTES
           || !channel.ready()
-          || mayLookIdle(id)
           || hasExpiringLogin(channel)) {
         return false;
       }
@@ -143,13 +152,6 @@ public final class SharedSelector extends Selector {
     } catch (IOException failsAgainInThePoll) {
       return false;
     }
-  }
-
-  /** Only a poll that writes keeps Kafka's code from closing a connection that was idle. */
-  private boolean mayLookIdle(String id) {
-    long nowMs = time.hiResClockMs();
-    Long beforeMs = writtenMs.put(id, nowMs);
-    return maxIdleMs >= 0 && (beforeMs == null || nowMs - beforeMs > maxIdleMs / 2);
   }
 
   /** A poll renews such a login before a write. The channel reads the clock only if it has one. */

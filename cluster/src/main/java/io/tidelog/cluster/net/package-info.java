@@ -4,7 +4,8 @@
  * <p>This package is internal and may change in any release.
  *
  * <p>Start reading at: {@link io.tidelog.cluster.net.NodeClients}, then {@link
- * io.tidelog.cluster.net.RequestSender}.
+ * io.tidelog.cluster.net.RequestSender}. {@link io.tidelog.cluster.net.Link} has the rules for
+ * addresses and idle time, which every connection between nodes follows.
  *
  * <p>Uses: broker, config, metadata, store, Kafka's network client, slf4j.
  *

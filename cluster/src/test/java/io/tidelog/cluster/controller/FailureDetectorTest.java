@@ -2,7 +2,7 @@ package io.tidelog.cluster.controller;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.cluster.controller.FailureDetector.Port;
+import io.tidelog.cluster.net.PortProbe.Port;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

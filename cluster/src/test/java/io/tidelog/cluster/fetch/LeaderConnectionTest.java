@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
+import io.tidelog.cluster.Firewall;
+import io.tidelog.cluster.TimeAhead;
+import io.tidelog.cluster.net.HostNames;
 import io.tidelog.testkit.security.TestAuthority;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -12,22 +15,20 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Supplier;
 import javax.security.auth.callback.Callback;
 import javax.security.auth.callback.PasswordCallback;
 import javax.security.auth.callback.UnsupportedCallbackException;
 import org.apache.kafka.clients.ClientUtils;
+import org.apache.kafka.clients.HostResolver;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.message.MetadataRequestData;
@@ -47,6 +48,7 @@ class LeaderConnectionTest {
 
   private final ExecutorService thread = Executors.newSingleThreadExecutor();
   private final TimeAhead time = new TimeAhead();
+  private HostResolver names = HostNames.SYSTEM;
 
   /** Counts how often the client is asked for its password. */
   public static final class CountedLogins extends SaslClientCallbackHandler {
@@ -58,30 +60,6 @@ class LeaderConnectionTest {
         COUNT.incrementAndGet();
       }
       super.handle(callbacks);
-    }
-  }
-
-  private static final class TimeAhead implements Time {
-    volatile long aheadNanos;
-
-    @Override
-    public long nanoseconds() {
-      return Time.SYSTEM.nanoseconds() + aheadNanos;
-    }
-
-    @Override
-    public long milliseconds() {
-      return Time.SYSTEM.milliseconds();
-    }
-
-    @Override
-    public void sleep(long ms) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public void waitObject(Object monitor, Supplier<Boolean> condition, long deadlineMs) {
-      throw new UnsupportedOperationException();
     }
   }
 
@@ -99,6 +77,7 @@ class LeaderConnectionTest {
             ClientUtils.createChannelBuilder(
                 new AdminClientConfig(all), Time.SYSTEM, new LogContext()),
         new FetchSettings(1, 0, 1, 1 << 20, 1 << 20, 10, 600_000, -1, 2 << 20),
+        names,
         time);
   }
 
@@ -148,15 +127,18 @@ class LeaderConnectionTest {
     }
 
     try (Broker broker = Broker.start(BrokerSettings.of(server))) {
-      try (LeaderConnection connection = connection(client)) {
-        List<Integer> logins = new ArrayList<>();
-        for (int minutes : List.of(0, 1, 59)) {
-          time.aheadNanos = TimeUnit.MINUTES.toNanos(minutes);
-          ApiMessage response = connection.call(at(broker.port()), request, VERSION, () -> false);
+      try (LeaderConnection connection = connection(client);
+          Firewall firewall = new Firewall(broker.port())) {
+        // The connection stays in use, because an idle one is replaced.
+        int minutes = 0;
+        for (; minutes < 60 && CountedLogins.COUNT.get() < 2; minutes += 2) {
+          ApiMessage response = connection.call(at(firewall.port()), request, VERSION, () -> false);
           assertThat(((MetadataResponseData) response).topics()).hasSize(1000);
-          logins.add(CountedLogins.COUNT.getAndSet(0));
+          time.advance(Duration.ofMinutes(2));
         }
-        assertThat(logins).containsExactly(1, 0, 1);
+        assertThat(minutes).isGreaterThan(30);
+        assertThat(CountedLogins.COUNT).hasValue(2);
+        assertThat(firewall.connections()).isOne();
       }
       client.put("sasl.jaas.config", LOGIN + "username=\"node\" password=\"wrong\";");
       try (LeaderConnection connection = connection(client)) {
@@ -164,6 +146,28 @@ class LeaderConnectionTest {
             .isInstanceOf(IOException.class)
             .hasMessageContaining("Authentication failed");
       }
+    }
+  }
+
+  @Test
+  void it_tries_each_address_and_replaces_a_connection_that_was_idle(@TempDir Path root)
+      throws Exception {
+    InetAddress[] addresses = {
+      InetAddress.getByName("127.0.0.2"), InetAddress.getByName("127.0.0.1")
+    };
+    names = name -> addresses;
+    Map<String, String> server =
+        Map.of("log.dirs", root.toString(), "listeners", "PLAINTEXT://127.0.0.1:0");
+    try (Broker broker = Broker.start(BrokerSettings.of(server));
+        Firewall firewall = new Firewall(broker.port());
+        LeaderConnection connection = connection(Map.of())) {
+      Node leader = new Node(1, "127.0.0.2", firewall.port());
+      connection.call(leader, new MetadataRequestData(), VERSION, () -> false);
+
+      time.advance(Duration.ofSeconds(240));
+      connection.call(leader, new MetadataRequestData(), VERSION, () -> false);
+
+      assertThat(firewall.connections()).isEqualTo(2);
     }
   }
 

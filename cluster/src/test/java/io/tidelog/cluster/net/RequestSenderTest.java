@@ -6,10 +6,13 @@ import static org.awaitility.Awaitility.await;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
+import io.tidelog.cluster.Firewall;
+import io.tidelog.cluster.TimeAhead;
 import io.tidelog.testkit.security.TestAuthority;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -21,11 +24,13 @@ import java.util.stream.IntStream;
 import org.apache.kafka.clients.ApiVersions;
 import org.apache.kafka.clients.BootstrapConfiguration;
 import org.apache.kafka.clients.ClientUtils;
+import org.apache.kafka.clients.HostResolver;
 import org.apache.kafka.clients.ManualMetadataUpdater;
 import org.apache.kafka.clients.MetadataRecoveryStrategy;
 import org.apache.kafka.clients.NetworkClient;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.errors.NetworkException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.metrics.Metrics;
@@ -48,6 +53,9 @@ class RequestSenderTest {
   private final Map<String, String> client = new HashMap<>();
   private final Metrics metrics = new Metrics();
   private final AtomicInteger wakeUps = new AtomicInteger();
+  private final TimeAhead time = new TimeAhead();
+  private HostResolver names = HostNames.SYSTEM;
+  private int attemptMs = LONG_MS;
 
   @ParameterizedTest
   @ValueSource(strings = {"PLAINTEXT", "SSL"})
@@ -124,6 +132,63 @@ class RequestSenderTest {
     }
   }
 
+  @Test
+  void an_attempt_ends_before_the_deadline() throws Exception {
+    attemptMs = 200;
+    try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        RequestSender sender = sender(false)) {
+      CompletableFuture<?> sent = sender.send(at(silent.getLocalPort()), about(1), LONG_MS);
+
+      assertThatThrownBy(() -> sent.get(30, TimeUnit.SECONDS))
+          .hasCauseInstanceOf(TimeoutException.class);
+    }
+  }
+
+  @Test
+  void a_request_after_four_idle_minutes_takes_a_new_connection() throws Exception {
+    try (Broker broker = start("PLAINTEXT", 0);
+        Firewall firewall = new Firewall(broker.port());
+        RequestSender sender = sender(true)) {
+      Node node = at(firewall.port());
+      for (int minute = 0; minute < 5; minute++) {
+        time.advance(Duration.ofMinutes(1));
+        sender.send(node, about(1), LONG_MS).get();
+      }
+      assertThat(firewall.connections()).as("in use").isOne();
+
+      time.advance(Duration.ofSeconds(240));
+      firewall.forget();
+
+      assertThatThrownBy(
+              () -> sender.send(node, about(1), LONG_MS, false).get(30, TimeUnit.SECONDS))
+          .hasCauseInstanceOf(NetworkException.class);
+      sender.send(node, about(1), LONG_MS).get(30, TimeUnit.SECONDS);
+      assertThat(firewall.connections()).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void one_request_tries_each_address_of_a_name() throws Exception {
+    InetAddress[] addresses = {
+      InetAddress.getByName("127.0.0.3"),
+      InetAddress.getByName("127.0.0.2"),
+      InetAddress.getByName("127.0.0.1")
+    };
+    names = name -> addresses;
+    try (RequestSender sender = sender(true)) {
+      Node node;
+      try (Broker broker = start("PLAINTEXT", 0)) {
+        node = new Node(1, "127.0.0.2", broker.port());
+        sender.send(node, about(1), LONG_MS).get(30, TimeUnit.SECONDS);
+      }
+
+      for (int i = 0; i < 2; i++) {
+        assertThatThrownBy(() -> sender.send(node, about(1), LONG_MS).get(30, TimeUnit.SECONDS))
+            .hasCauseInstanceOf(NetworkException.class);
+      }
+    }
+  }
+
   private static MetadataRequest.Builder about(int topics) {
     return new MetadataRequest.Builder(
         IntStream.range(0, topics).mapToObj(i -> "x".repeat(200) + i).toList(), false);
@@ -166,7 +231,6 @@ class RequestSenderTest {
     SharedSelector selector =
         new SharedSelector(
             1 << 20,
-            LONG_MS,
             metrics,
             Time.SYSTEM,
             "node",
@@ -178,8 +242,8 @@ class RequestSenderTest {
             new ManualMetadataUpdater(),
             "test",
             1,
-            0,
-            0,
+            50,
+            50,
             -1,
             -1,
             LONG_MS,
@@ -200,8 +264,9 @@ class RequestSenderTest {
         };
     return new RequestSender(
         "sender",
-        () -> new RequestSender.Client(network, selector),
-        Time.SYSTEM,
+        () -> new RequestSender.Client(network, selector, attemptMs),
+        names,
+        time,
         IllegalStateException::new);
   }
 }

@@ -1,19 +1,15 @@
-package io.tidelog.cluster.controller;
+package io.tidelog.cluster.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.broker.Parts;
-import io.tidelog.cluster.controller.FailureDetector.Port;
+import io.tidelog.cluster.SilentPort;
+import io.tidelog.cluster.net.PortProbe.Port;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.net.SocketTimeoutException;
-import java.util.List;
-import org.apache.kafka.common.Endpoint;
-import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.security.auth.SecurityProtocol;
-import org.apache.kafka.metadata.BrokerRegistration;
+import org.apache.kafka.common.Node;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -25,9 +21,9 @@ class PortProbeTest {
   private final Parts parts = new Parts();
   private long nowMs;
   private long msBetweenClockReads;
-  private final PortProbe probe = new PortProbe("PLAINTEXT", TIMEOUT_MS, this::readClock);
+  private final PortProbe probe = new PortProbe(HostNames.SYSTEM, TIMEOUT_MS, this::readClock);
   private ServerSocket listener;
-  private BrokerRegistration broker;
+  private Node broker;
 
   private long readClock() {
     nowMs += msBetweenClockReads;
@@ -41,14 +37,8 @@ class PortProbeTest {
     assertThat(probe.probe(broker)).isEqualTo(Port.OPEN);
   }
 
-  private BrokerRegistration brokerAt(String host) {
-    Endpoint endpoint =
-        new Endpoint("PLAINTEXT", SecurityProtocol.PLAINTEXT, host, listener.getLocalPort());
-    return new BrokerRegistration.Builder()
-        .setId(1)
-        .setIncarnationId(Uuid.ONE_UUID)
-        .setListeners(List.of(endpoint))
-        .build();
+  private Node brokerAt(String host) {
+    return new Node(1, host, listener.getLocalPort());
   }
 
   @AfterEach
@@ -57,13 +47,7 @@ class PortProbeTest {
   }
 
   private void fillAcceptQueue() throws IOException {
-    try {
-      while (true) {
-        parts.add(new Socket()).connect(listener.getLocalSocketAddress(), 200);
-      }
-    } catch (SocketTimeoutException full) {
-      // The kernel now drops every SYN, as a frozen host does.
-    }
+    SilentPort.silence(listener, parts);
   }
 
   @Test
@@ -96,6 +80,20 @@ class PortProbeTest {
     listener.close();
 
     assertThat(probe.probe(brokerAt("[no name]"))).isEqualTo(Port.UNKNOWN);
+  }
+
+  @Test
+  void a_refusal_counts_only_at_the_address_where_the_node_has_listened() throws IOException {
+    InetAddress[] addresses = {InetAddress.getByName("127.0.0.2"), listener.getInetAddress()};
+    PortProbe ofBoth = new PortProbe(name -> addresses, TIMEOUT_MS, this::readClock);
+    assertThat(ofBoth.probe(broker)).isEqualTo(Port.OPEN);
+
+    fillAcceptQueue();
+    assertThat(ofBoth.probe(broker)).isEqualTo(Port.UNKNOWN);
+    assertThat(ofBoth.probe(broker)).isEqualTo(Port.UNKNOWN);
+
+    listener.close();
+    assertThat(ofBoth.probe(broker)).isEqualTo(Port.REFUSED);
   }
 
   @Test
