@@ -271,6 +271,8 @@ public final class Broker implements AutoCloseable {
                     () -> metrics.servers().values().forEach(Server::disconnectIfBlocked)));
     StandbyDispatcher.watch(node, metrics.servers().values(), quotas, around.scheduler());
     startup.listening(node, apis);
+    Runnable reconnect = () -> metrics.servers().values().forEach(Server::drainConnections);
+    node.cluster().ifPresent(cluster -> cluster.whileCutOff(reconnect));
     transactions.resume();
     if (topics != null && node.cluster().isPresent()) {
       StartupTopics.create(topics, node, around.platform(), hooks);

@@ -31,6 +31,12 @@ public interface ClusterControl extends ControlPlane {
   /** Whether a heartbeat is overdue, so that the controller may soon fence this broker. */
   boolean missesHeartbeats();
 
+  /**
+   * Sets what runs now and then while this broker may be cut off from a cluster that has replaced
+   * it. It must not block.
+   */
+  void whileCutOff(Runnable action);
+
   /** The leader of the quorum, as far as this node knows. */
   OptionalInt activeController();
 

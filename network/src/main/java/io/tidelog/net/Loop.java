@@ -224,6 +224,10 @@ final class Loop implements EventLoop, Runnable {
     starved.add(connection);
   }
 
+  void drainConnections() {
+    List.copyOf(connections).forEach(Connection::drain);
+  }
+
   /** Closes every connection, whatever it is doing. */
   void closeConnections() {
     List.copyOf(connections).forEach(Connection::close);
@@ -263,7 +267,7 @@ final class Loop implements EventLoop, Runnable {
   /** Stops reading; ends when all responses under way have been sent, or when the time is over. */
   void drain() {
     isDraining = true;
-    List.copyOf(connections).forEach(Connection::drain);
+    drainConnections();
     timers.schedule(this::end, service.limits().drainMs(), nanoTime());
     endIfDrained();
   }

@@ -118,6 +118,10 @@ final class LoopGroup {
     onEach(Loop::closeStalled);
   }
 
+  void drainConnections() {
+    onEach(Loop::drainConnections);
+  }
+
   /** Completes when every loop has closed its connections. */
   CompletableFuture<Void> closeConnections() {
     return CompletableFuture.allOf(

@@ -97,6 +97,11 @@ public final class Server implements AutoCloseable {
     }
   }
 
+  /** Closes each open connection when its responses in progress are sent, and keeps listening. */
+  public void drainConnections() {
+    group.drainConnections();
+  }
+
   /** Connections that are open now. */
   public int openConnections() {
     return group.openConnections();

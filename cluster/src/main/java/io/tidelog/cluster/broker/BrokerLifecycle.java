@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.apache.kafka.common.Endpoint;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
@@ -57,6 +58,7 @@ final class BrokerLifecycle {
   private volatile boolean wantsUnfence;
   private volatile boolean wantsShutdown;
   private volatile long lastResponseMs;
+  private volatile LongConsumer failures = silenceMs -> {};
 
   /** Empty until the logs are open. */
   private volatile Optional<DiskHandOver> disks = Optional.empty();
@@ -144,6 +146,11 @@ final class BrokerLifecycle {
   void reportDisksWith(DiskHandOver handOver) {
     disks = Optional.of(handOver);
     handOver.start();
+  }
+
+  /** The listener gets {@link #silenceMs} after each failed heartbeat. It must not block. */
+  void reportFailuresTo(LongConsumer listener) {
+    failures = listener;
   }
 
   Optional<DiskHandOver> disks() {
@@ -327,6 +334,9 @@ final class BrokerLifecycle {
           context.nodeId(),
           context.cluster().quorumAddresses(),
           problem);
+    }
+    if (!isStopped) {
+      failures.accept(silenceMs());
     }
     schedule(HURRIED_MS);
   }

@@ -92,6 +92,7 @@ public final class KraftControl implements ClusterControl {
   private boolean isClosed;
   private volatile DirectoryAssignments directories;
   private volatile Optional<ReplicaManager> replicas = Optional.empty();
+  private volatile Runnable whileCutOff = () -> {};
 
   /** Completes when the controller knows the directories of the replicas that startup found. */
   private CompletableFuture<Void> assigned;
@@ -148,6 +149,8 @@ public final class KraftControl implements ClusterControl {
     assigned = directories.start();
     lifecycle.reportDisksWith(
         new DiskHandOver(context, raft, feed, node.cache(), store.health().pendingWrites()));
+    lifecycle.reportFailuresTo(
+        new CutOffWatch(context, raft, node.cache(), () -> whileCutOff.run())::heartbeatFailed);
     store.health().addListener(this::reportOffline);
   }
 
@@ -276,6 +279,11 @@ public final class KraftControl implements ClusterControl {
   @Override
   public boolean isFenced() {
     return lifecycle.isFenced();
+  }
+
+  @Override
+  public void whileCutOff(Runnable action) {
+    whileCutOff = action;
   }
 
   @Override

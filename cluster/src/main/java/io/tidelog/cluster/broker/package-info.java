@@ -1,6 +1,7 @@
 /**
  * Job: a broker's side of KRaft: registration and heartbeats, applying metadata, forwarding, ISR
- * proposals, producer ids, directory assignments and the hand-over for a hung disk.
+ * proposals, producer ids, directory assignments, the hand-over for a hung disk, and the clients of
+ * a leader that is cut off.
  *
  * <p>This package is internal and may change in any release.
  *
@@ -10,7 +11,7 @@
  * pace, protocol, replica, replication, store, Kafka's image and request classes, slf4j.
  *
  * <p>Threads: metadata is applied on the loader's thread. Responses arrive on the threads of the
- * senders, and retries start on the timer.
+ * senders, and retries start on the timer. A background thread probes the voters' ports.
  */
 @Internal
 package io.tidelog.cluster.broker;

@@ -55,6 +55,11 @@ public interface MetadataSource {
     return List.of();
   }
 
+  /** The controller listeners of those voters, without this node. */
+  default List<Node> otherVoters() {
+    return List.of();
+  }
+
   /** The level of kraft.version, which is not in the image. */
   short kraftVersion();
 

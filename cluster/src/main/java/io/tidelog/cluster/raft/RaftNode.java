@@ -376,12 +376,16 @@ public final class RaftNode implements MetadataSource, Closeable {
     if (!isBlocked) {
       return known;
     }
-    List<Node> others =
-        voters().stream()
-            .filter(id -> id != context.nodeId())
-            .flatMap(id -> client.voterNode(id, listener).stream())
-            .toList();
+    List<Node> others = otherVoters();
     return others.isEmpty() ? known : others;
+  }
+
+  @Override
+  public List<Node> otherVoters() {
+    return voters().stream()
+        .filter(id -> id != context.nodeId())
+        .flatMap(id -> client.voterNode(id, listener).stream())
+        .toList();
   }
 
   @Override
