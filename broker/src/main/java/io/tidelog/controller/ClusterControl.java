@@ -45,7 +45,7 @@ public interface ClusterControl extends ControlPlane {
     return List.of();
   }
 
-  /** Whether this node's disk may have kept it from hearing of an election. */
+  /** Whether a disk or a pause may have kept this node from hearing of an election. */
   default boolean isMetadataStalled() {
     return false;
   }

@@ -25,7 +25,10 @@ public interface MetadataSource {
     return leader().stream().toList();
   }
 
-  /** Whether this node's disk may have kept it from hearing of an election. It takes no lock. */
+  /**
+   * Whether a disk or a pause may have kept this node from hearing of an election. It takes no
+   * lock.
+   */
   default boolean isStalled() {
     return false;
   }

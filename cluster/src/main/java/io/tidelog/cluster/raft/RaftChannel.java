@@ -31,7 +31,6 @@ import org.apache.kafka.common.requests.ApiVersionsRequest;
 import org.apache.kafka.common.requests.BeginQuorumEpochRequest;
 import org.apache.kafka.common.requests.EndQuorumEpochRequest;
 import org.apache.kafka.common.requests.FetchRequest;
-import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.requests.FetchSnapshotRequest;
 import org.apache.kafka.common.requests.UpdateRaftVoterRequest;
 import org.apache.kafka.common.requests.VoteRequest;
@@ -70,7 +69,7 @@ final class RaftChannel implements NetworkChannel {
   private volatile Leader followed;
 
   private volatile long fetchedMs;
-  private volatile Optional<Staleness.LeaderEnd> lastEnd = Optional.empty();
+  private volatile Optional<Staleness.Fetch> lastFetch = Optional.empty();
 
   /** By address. */
   private final Map<String, String> problems = new ConcurrentSkipListMap<>();
@@ -139,6 +138,7 @@ final class RaftChannel implements NetworkChannel {
     boolean continues = leader.equals(followed) && sinceFetchMs() < MAX_PAUSE_MS;
     OriginCheck check = continues ? null : OriginCheck.of(log);
     followed = null;
+    long sentMs = context.time().hiResClockMs();
     return (check == null
             ? sender.send(node, builder(request), requestTimeoutMs, !continues)
             : checkAndFetch(node, request, check))
@@ -147,9 +147,9 @@ final class RaftChannel implements NetworkChannel {
               if (errorOf(response) == Errors.NONE) {
                 fetchedMs = context.time().hiResClockMs();
                 followed = leader;
-                long offset = OriginCheck.partitionOf(request).fetchOffset();
-                if (showsEnd(partitionOf(response), offset)) {
-                  lastEnd = Optional.of(new Staleness.LeaderEnd(offset, fetchedMs));
+                long highWatermark = partitionOf(response).highWatermark();
+                if (highWatermark >= 0) { // A new leader has none yet.
+                  lastFetch = Optional.of(new Staleness.Fetch(sentMs, highWatermark));
                 }
               }
               return response;
@@ -192,17 +192,8 @@ final class RaftChannel implements NetworkChannel {
     }
   }
 
-  /** From the last response that showed that the leader had nothing new. */
-  Optional<Staleness.LeaderEnd> lastEnd() {
-    return lastEnd;
-  }
-
-  /** Any other response may bring an election, which the Raft client has yet to apply. */
-  static boolean showsEnd(FetchResponseData.PartitionData response, long fetchOffset) {
-    return FetchResponse.recordsSize(response) == 0
-        && response.divergingEpoch().epoch() < 0
-        && response.snapshotId().endOffset() < 0
-        && response.highWatermark() == fetchOffset;
+  Optional<Staleness.Fetch> lastFetch() {
+    return lastFetch;
   }
 
   /** The time since a leader last served a fetch, or since startup. */

@@ -87,10 +87,13 @@ public final class RaftNode implements MetadataSource, Closeable {
   private final AtomicReference<String> snapshotsDisabled = new AtomicReference<>();
   private volatile MetadataImage image = MetadataImage.EMPTY;
   private volatile boolean isStopped;
-  private final Staleness staleness = new Staleness();
+  private final Staleness staleness;
   private volatile long committedEnd;
+
+  /** Written after the high watermark, so that a follower's never counts as a leader's. */
+  private volatile boolean isLeader;
+
   private volatile boolean isBlocked;
-  private volatile boolean isStalled;
 
   /**
    * Recovers the log and starts the Raft client.
@@ -119,6 +122,7 @@ public final class RaftNode implements MetadataSource, Closeable {
               .formatted(logDirectory, e.getMessage() == null ? e : e.getMessage()));
     }
     client.register(new FlushBeforeRemoval(loader));
+    staleness = new Staleness(context.time().hiResClockMs());
     thread = new Thread(this::run, context.threadPrefix() + "raft");
     thread.start();
     if (context.cluster().isBroker()) {
@@ -127,11 +131,15 @@ public final class RaftNode implements MetadataSource, Closeable {
   }
 
   private void watchThread() {
-    channel.lastEnd().ifPresent(staleness::leaderEndedAt);
     isBlocked = stall.sampleMs(thread) >= Staleness.LATE_MS;
-    isStalled =
-        staleness.sample(
-            context.time().hiResClockMs(), isBlocked, committedEnd, loader.lastAppliedOffset() + 1);
+    staleness.sample(
+        context.time().hiResClockMs(),
+        new Staleness.Sample(
+            isBlocked,
+            isLeader,
+            committedEnd,
+            loader.lastAppliedOffset() + 1,
+            channel.lastFetch()));
     if (!isStopped) {
       context.atTickAfter(NodeContext.TICK_MS, this::watchThread);
     }
@@ -145,7 +153,7 @@ public final class RaftNode implements MetadataSource, Closeable {
 
   @Override
   public boolean isStalled() {
-    return isStalled;
+    return staleness.isStale(context.time().hiResClockMs());
   }
 
   /** The settings of one of Kafka's definitions, with Tidelog's defaults where it has any. */
@@ -305,8 +313,9 @@ public final class RaftNode implements MetadataSource, Closeable {
     try (IdleSync idle = new IdleSync(logDirectory.getParent(), context.time().hiResClockMs())) {
       while (!isStopped && client.isRunning()) {
         client.poll();
-        votes.persist(client.leaderAndEpoch().isLeader(context.nodeId()));
         committedEnd = client.highWatermark().orElse(0); // It can throw on another thread.
+        isLeader = client.leaderAndEpoch().isLeader(context.nodeId());
+        votes.persist(isLeader);
         if (syncsWhenIdle) {
           idle.syncIfDue(context.time().hiResClockMs(), log.endOffset().offset());
         }
