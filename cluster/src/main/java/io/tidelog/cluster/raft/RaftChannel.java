@@ -11,6 +11,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
@@ -34,6 +35,7 @@ import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.FetchSnapshotRequest;
 import org.apache.kafka.common.requests.UpdateRaftVoterRequest;
 import org.apache.kafka.common.requests.VoteRequest;
+import org.apache.kafka.raft.LeaderAndEpoch;
 import org.apache.kafka.raft.NetworkChannel;
 import org.apache.kafka.raft.RaftLog;
 import org.apache.kafka.raft.RaftRequest;
@@ -60,6 +62,7 @@ final class RaftChannel implements NetworkChannel {
   private final RaftLog log;
   private final int requestTimeoutMs;
   private final VoteGuard votes;
+  private final Supplier<LeaderAndEpoch> known;
   private final RequestSender sender;
   private final AtomicInteger correlationIds = new AtomicInteger();
   private volatile BiConsumer<Node, Throwable> observer = (node, failure) -> {};
@@ -74,7 +77,13 @@ final class RaftChannel implements NetworkChannel {
   /** By address. */
   private final Map<String, String> problems = new ConcurrentSkipListMap<>();
 
-  RaftChannel(NodeContext context, int requestTimeoutMs, VoteGuard votes, RaftLog log) {
+  RaftChannel(
+      NodeContext context,
+      int requestTimeoutMs,
+      VoteGuard votes,
+      RaftLog log,
+      Supplier<LeaderAndEpoch> known) {
+    this.known = known;
     this.log = log;
     this.fetchedMs = context.time().hiResClockMs();
     this.votes = votes;
@@ -233,7 +242,7 @@ final class RaftChannel implements NetworkChannel {
     if (problem.isEmpty()) {
       problems.remove(address);
       explainEarlierLeader(address, response);
-      votes.received(request.data(), response.data());
+      votes.received(request.data(), response.data(), known.get());
       return response.data();
     }
     problems.put(address, problem.get());

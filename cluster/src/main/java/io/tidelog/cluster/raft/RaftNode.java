@@ -111,7 +111,9 @@ public final class RaftNode implements MetadataSource, Closeable {
     try {
       quorumConfig = new QuorumConfig(config(QuorumConfig.CONFIG_DEF));
       log = openLog();
-      channel = new RaftChannel(context, quorumConfig.requestTimeoutMs(), votes, log);
+      channel =
+          new RaftChannel(
+              context, quorumConfig.requestTimeoutMs(), votes, log, this::leaderAndEpoch);
       client = openClient(context.identity().directoryIds().get(directory));
       loader = openLoader();
     } catch (IOException | RuntimeException e) {

@@ -13,19 +13,22 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.message.EndQuorumEpochResponseData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.VoteRequestData;
 import org.apache.kafka.common.message.VoteResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.raft.LeaderAndEpoch;
 import org.apache.kafka.server.common.OffsetAndEpoch;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a voter that has started with an empty metadata log out of elections. It may have lost its
- * disk, and with it records that were committed because it had them.
+ * Keeps a voter out of elections if it has started with an empty metadata log, or with an old copy
+ * of its log. It may have lost records that were committed because it had them. An old copy shows
+ * only if another voter names this node as the leader of an epoch that it does not remember.
  *
  * <p><b>Invariant:</b> no vote of this node, not even its own, elects a leader that lacks a
  * committed record which another voter still has. So until it has fetched up to a leader's high
@@ -160,7 +163,7 @@ public final class VoteGuard {
   private String reason() {
     Set<Integer> silent = new TreeSet<>(others);
     silent.removeAll(ends.keySet());
-    return "This controller started with an empty metadata log, and waits to catch up with a leader"
+    return "This controller started with an empty or outdated metadata log, and waits to catch up with a leader"
         + (silent.isEmpty()
             ? "."
             : ". It does not vote before that, or until voters " + silent + " respond.");
@@ -176,39 +179,62 @@ public final class VoteGuard {
     }
   }
 
-  /** Sees each response before the Raft client does, and drops the votes that it must not count. */
-  synchronized void received(ApiMessage request, ApiMessage response) {
-    if (!isGuarding) {
-      return;
-    }
+  /**
+   * Sees each response before the Raft client does, and drops the votes that it must not count.
+   *
+   * @param known what the Raft client knows now
+   */
+  synchronized void received(ApiMessage request, ApiMessage response, LeaderAndEpoch known) {
     if (response instanceof VoteResponseData votes) {
-      boolean counts = supports(((VoteRequestData) request).topics().get(0).partitions().get(0));
+      VoteRequestData.PartitionData own =
+          ((VoteRequestData) request).topics().get(0).partitions().get(0);
       for (VoteResponseData.TopicData topic : votes.topics()) {
         for (VoteResponseData.PartitionData vote : topic.partitions()) {
-          vote.setVoteGranted(counts && vote.voteGranted())
-              .setLeaderId(unlessSelf(vote.leaderId()));
+          vote.setLeaderId(unlessForgotten(vote.leaderId(), vote.leaderEpoch(), known));
+          vote.setVoteGranted(supports(own) && vote.voteGranted());
+        }
+      }
+    } else if (response instanceof EndQuorumEpochResponseData ended) {
+      for (EndQuorumEpochResponseData.TopicData topic : ended.topics()) {
+        for (EndQuorumEpochResponseData.PartitionData each : topic.partitions()) {
+          each.setLeaderId(unlessForgotten(each.leaderId(), each.leaderEpoch(), known));
         }
       }
     } else if (response instanceof FetchResponseData fetched) {
-      int epoch =
-          ((FetchRequestData) request).topics().get(0).partitions().get(0).currentLeaderEpoch();
-      fetched
-          .responses()
-          .forEach(topic -> topic.partitions().forEach(each -> fetched(epoch, each)));
+      for (FetchResponseData.FetchableTopicResponse topic : fetched.responses()) {
+        for (FetchResponseData.PartitionData each : topic.partitions()) {
+          FetchResponseData.LeaderIdAndEpoch leader = each.currentLeader();
+          leader.setLeaderId(unlessForgotten(leader.leaderId(), leader.leaderEpoch(), known));
+          fetched(OriginCheck.partitionOf((FetchRequestData) request).currentLeaderEpoch(), each);
+        }
+      }
     }
   }
 
-  /**
-   * This node may have led before it lost its disk. The Raft client would fail if it heard that.
-   */
-  private int unlessSelf(int leaderId) {
-    return leaderId == nodeId ? -1 : leaderId;
+  /** The Raft client would fail if it heard that it leads an epoch which its disk has lost. */
+  private int unlessForgotten(int leaderId, int epoch, LeaderAndEpoch known) {
+    boolean isRemembered =
+        epoch < known.epoch() || (epoch == known.epoch() && known.isLeader(nodeId));
+    if (leaderId != nodeId || isRemembered) {
+      return leaderId;
+    }
+    if (!isGuarding) {
+      isGuarding = true;
+      hasHistory = true;
+      target = null;
+      ends.clear();
+      LOG.warn(
+          "Node {} was the active controller in epoch {}, but {} does not show that. The directory is an old copy, or another controller has this node.id. This node catches up before it votes",
+          nodeId,
+          epoch,
+          marker.getParent());
+    }
+    return -1;
   }
 
   /** A leader has a high watermark only when it covers all that earlier leaders committed. */
   private void fetched(int epoch, FetchResponseData.PartitionData response) {
-    response.currentLeader().setLeaderId(unlessSelf(response.currentLeader().leaderId()));
-    if (response.errorCode() != Errors.NONE.code()) {
+    if (!isGuarding || response.errorCode() != Errors.NONE.code()) {
       return;
     }
     hasHistory = true;
@@ -219,16 +245,22 @@ public final class VoteGuard {
     }
   }
 
-  /** Deletes the marker once the guard has ended. Only the Raft client's thread calls it. */
+  /** Makes the marker follow the guard. Only the Raft client's thread calls it. */
   void persist(boolean isLeader) throws IOException {
+    boolean needsMarker;
     synchronized (this) {
       isGuarding &= !isLeader;
-      if (isGuarding || !isMarked) {
+      if (isGuarding == isMarked) {
         return;
       }
-      isMarked = false;
+      isMarked = isGuarding;
+      needsMarker = isGuarding;
     }
-    disk.delete(marker);
+    if (needsMarker) {
+      disk.create(marker).close();
+    } else {
+      disk.delete(marker);
+    }
     disk.syncDirectory(marker.getParent());
   }
 }

@@ -5,22 +5,30 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.metadata.MetadataDirectory;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.Set;
 import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.message.EndQuorumEpochRequestData;
+import org.apache.kafka.common.message.EndQuorumEpochResponseData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.VoteRequestData;
 import org.apache.kafka.common.message.VoteResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.VoteRequest;
+import org.apache.kafka.raft.LeaderAndEpoch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The guard of node 1. */
 class VoteGuardTest {
   private static final Set<Integer> OF_THREE = Set.of(2, 3);
+  private static final LeaderAndEpoch KNOWN = new LeaderAndEpoch(OptionalInt.empty(), 2);
 
   @TempDir Path root;
 
@@ -42,7 +50,8 @@ class VoteGuardTest {
     guard.received(
         candidacy(1, lastEpoch, endOffset),
         new VoteResponseData()
-            .setTopics(List.of(new VoteResponseData.TopicData().setPartitions(List.of(vote)))));
+            .setTopics(List.of(new VoteResponseData.TopicData().setPartitions(List.of(vote)))),
+        KNOWN);
     return vote.voteGranted();
   }
 
@@ -61,7 +70,8 @@ class VoteGuardTest {
             .setResponses(
                 List.of(
                     new FetchResponseData.FetchableTopicResponse()
-                        .setPartitions(List.of(partition)))));
+                        .setPartitions(List.of(partition)))),
+        KNOWN);
   }
 
   private static FetchResponseData.PartitionData committed(long highWatermark) {
@@ -100,6 +110,36 @@ class VoteGuardTest {
 
     assertThat(response.currentLeader().leaderId()).isEqualTo(-1);
     assertThat(response.currentLeader().leaderEpoch()).isEqualTo(3);
+  }
+
+  /** The leader that the Raft client hears of, when another voter names node 1. */
+  private static int leaderHeard(VoteGuard guard, int epoch, LeaderAndEpoch known) {
+    EndQuorumEpochResponseData.PartitionData named =
+        new EndQuorumEpochResponseData.PartitionData().setLeaderId(1).setLeaderEpoch(epoch);
+    EndQuorumEpochResponseData.TopicData topic =
+        new EndQuorumEpochResponseData.TopicData().setPartitions(List.of(named));
+    guard.received(
+        new EndQuorumEpochRequestData(),
+        new EndQuorumEpochResponseData().setTopics(List.of(topic)),
+        known);
+    return named.leaderId();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3})
+  void a_voter_that_has_forgotten_its_leadership_votes_like_an_empty_one(int epoch)
+      throws IOException {
+    Files.createDirectory(root.resolve("__cluster_metadata-0"));
+    VoteGuard guard = start(OF_THREE, false);
+    assertThat(leaderHeard(guard, 1, KNOWN)).isOne();
+    assertThat(leaderHeard(guard, 2, new LeaderAndEpoch(OptionalInt.of(1), 2))).isOne();
+    assertThat(votesFor(guard, 2, 1, 90)).isTrue();
+
+    assertThat(leaderHeard(guard, epoch, KNOWN)).isEqualTo(-1);
+    guard.persist(false);
+
+    assertThat(votesFor(guard, 2, 1, 90)).isFalse();
+    assertThat(votesFor(start(OF_THREE, false), 2, 1, 90)).as("after a restart").isFalse();
   }
 
   @Test
