@@ -1,6 +1,7 @@
 package io.tidelog.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 
@@ -60,7 +61,8 @@ class MissingMarksAreFoundTest {
           History partition = sim.partitions.get(0);
           sim.writeTo(sim.partitions);
           sim.await("idle sessions", () -> sim.events.nowMs() > 5000);
-          removeWatches(sim.machine(sim.controller.state(partition).leader).log(partition));
+          removeWatches(
+              sim.machine(sim.controller.state(partition).leader).log(partition), "LogWatch");
           new PlainProducer(sim, partition, 1).writeOne(() -> {});
           sim.await("two audits", () -> sim.events.nowMs() > 10_000);
         };
@@ -72,10 +74,30 @@ class MissingMarksAreFoundTest {
         .hasMessageStartingWith("a fetch session has missed a change");
   }
 
-  private static void removeWatches(PartitionLog log) {
+  @Test
+  void a_new_start_offset_that_reaches_no_fetcher_is_found() {
+    Simulation sim = new Simulation(scenario(0, Set.of()), Flaw.NONE);
+    Runnable script =
+        () -> {
+          History partition = sim.partitions.get(0);
+          sim.writeTo(sim.partitions);
+          sim.await("idle fetchers", () -> sim.events.nowMs() > 5000);
+          PartitionLog log =
+              sim.machine(sim.controller.state(partition).leader % 3 + 1).log(partition);
+          removeWatches(log, "Watch");
+          assertThatCode(() -> log.advanceStart(log.view().end())).doesNotThrowAnyException();
+          sim.await("two walks", () -> sim.events.nowMs() > 10_000);
+        };
+
+    assertThatThrownBy(() -> sim.run(script))
+        .rootCause()
+        .hasMessageMatching("No change has marked plain-. for its fetcher");
+  }
+
+  private static void removeWatches(PartitionLog log, String type) {
     Object listeners = Fields.get(Fields.get(Fields.get(log, "state"), "callbacks"), "listeners");
     for (Object listener : List.copyOf((Set<?>) Fields.get(listeners, "listeners"))) {
-      if (listener.getClass().getSimpleName().equals("LogWatch")) {
+      if (listener.getClass().getSimpleName().equals(type)) {
         log.removeListener((LogListener) listener);
       }
     }

@@ -3,6 +3,7 @@ package io.tidelog.cluster.fetch;
 import io.tidelog.cluster.net.RequestSender;
 import io.tidelog.disk.WouldBlockException;
 import io.tidelog.log.LogClosedException;
+import io.tidelog.log.LogSelection;
 import io.tidelog.log.LogSyncs;
 import io.tidelog.replication.Follower;
 import java.io.IOException;
@@ -83,6 +84,7 @@ public final class Fetcher {
   private long responses;
   private long mayAbandonAtMs = Long.MIN_VALUE;
   private long checkPositionsAtMs = Long.MIN_VALUE;
+  private long walkAtMs = Long.MIN_VALUE;
 
   /** Whether a log start offset is being saved, which DeleteRecords waits to hear of. */
   private boolean awaitsStart;
@@ -231,6 +233,10 @@ public final class Fetcher {
   private void checkPositions() {
     checkPositionsAtMs = nowMs + POSITION_CHECK_MS;
     awaitsStart = false;
+    if (nowMs >= walkAtMs) {
+      walkAtMs = nowMs + LogSelection.WALK_INTERVAL_MS;
+      assigned.findUnmarked(session.members());
+    }
     for (FollowedPartition partition : assigned.takeMoved()) {
       if (!session.contains(partition)) {
         continue; // It is marked again when it returns.

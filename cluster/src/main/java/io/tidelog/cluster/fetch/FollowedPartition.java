@@ -50,6 +50,13 @@ final class FollowedPartition {
     this.follower = follower;
   }
 
+  /** Whether the log has changed since {@link #updatePosition}. */
+  boolean isOutdated() {
+    return follower.position() != fetchOffset
+        || follower.logStartOffset() != logStartOffset
+        || follower.log().isClosed();
+  }
+
   /** Takes the position from the log, and returns whether it has changed. */
   boolean updatePosition() {
     long offset = follower.fetchOffset();

@@ -3,6 +3,7 @@ package io.tidelog.cluster.fetch;
 import io.tidelog.log.LogListener;
 import io.tidelog.log.PartitionLog;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +24,9 @@ final class MovedPartitions {
   private final class Watch implements LogListener {
     private final FollowedPartition partition;
     private final AtomicBoolean isQueued = new AtomicBoolean();
+
+    /** Whether the last walk found it outdated. Another thread may have been about to mark it. */
+    private boolean wasUnmarked;
 
     Watch(FollowedPartition partition) {
       this.partition = partition;
@@ -64,12 +68,29 @@ final class MovedPartitions {
     }
   }
 
+  /** Makes up for a missing mark, as {@link io.tidelog.log.LogSelection} does. */
+  void findUnmarked(Collection<FollowedPartition> inSession) {
+    for (FollowedPartition partition : inSession) {
+      Watch watch = watches.get(partition);
+      if (watch == null) {
+        continue;
+      }
+      boolean isUnmarked = !watch.isQueued.get() && partition.isOutdated();
+      if (isUnmarked && watch.wasUnmarked) {
+        mark(partition);
+        assert false : "No change has marked " + partition + " for its fetcher";
+      }
+      watch.wasUnmarked = isUnmarked;
+    }
+  }
+
   /** The partitions that were marked, or whose logs have changed, since the last call. */
   List<FollowedPartition> takeMoved() {
     List<FollowedPartition> taken = new ArrayList<>();
     for (int left = moved.size(); left > 0; left--) {
       Watch watch = moved.remove();
       watch.isQueued.set(false);
+      watch.wasUnmarked = false;
       taken.add(watch.partition);
     }
     return taken;
