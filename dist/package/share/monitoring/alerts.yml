@@ -42,8 +42,8 @@ groups:
         expr: tidelog_loop_round_seconds{job="tidelog"} > 10
         labels: {severity: critical}
         annotations:
-          summary: "An event loop of {{ $labels.instance }} has been blocked for {{ $value | humanizeDuration }}."
-          description: "Its clients get no responses. Check the disk, and take a thread dump with jcmd."
+          summary: "An event loop of {{ $labels.instance }}, or its write, has been blocked for {{ $value | humanizeDuration }}."
+          description: "Some clients get no responses. Check the disk, and take a thread dump with jcmd."
       - alert: TidelogLoopSaturated
         expr: rate(tidelog_loop_busy_seconds_total{job="tidelog"}[5m]) > 0.9
         for: 15m

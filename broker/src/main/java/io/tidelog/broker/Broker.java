@@ -263,13 +263,13 @@ public final class Broker implements AutoCloseable {
             hooks,
             parts);
     PoolSizes.follow(node.cache(), metrics.servers(), apis.workers(), around.scheduler());
-    // The clients of a blocked loop would find the new leaders only after their own timeouts.
+    // Clients that wait for a hung disk would find the new leaders only after their own timeouts.
     node.cluster()
         .ifPresent(
             cluster ->
                 cluster.whileHandedOver(
-                    () -> metrics.servers().values().forEach(Server::disconnectIfBlocked)));
-    StandbyDispatcher.watch(node, metrics.servers().values(), quotas, around.scheduler());
+                    sinceMs ->
+                        metrics.servers().values().forEach(one -> one.disconnectWaiting(sinceMs))));
     startup.listening(node, apis);
     Runnable reconnect = () -> metrics.servers().values().forEach(Server::drainConnections);
     node.cluster().ifPresent(cluster -> cluster.whileCutOff(reconnect));

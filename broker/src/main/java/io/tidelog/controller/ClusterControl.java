@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongConsumer;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.AlterPartitionRequestData;
@@ -62,9 +63,9 @@ public interface ClusterControl extends ControlPlane {
 
   /**
    * Sets what runs a few times a second while a disk hangs and other brokers have taken over. It
-   * must not block.
+   * gets the milliseconds since the last of them did, and must not block.
    */
-  default void whileHandedOver(Runnable action) {}
+  default void whileHandedOver(LongConsumer action) {}
 
   /** The level of kraft.version, which is not in the metadata image. */
   short kraftVersion();

@@ -6,7 +6,6 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.PriorityQueue;
-import java.util.function.LongSupplier;
 import org.apache.kafka.server.util.timer.Timer;
 import org.apache.kafka.server.util.timer.TimerTask;
 import org.apache.kafka.server.util.timer.TimerTaskEntry;
@@ -31,7 +30,6 @@ public final class ClockTimer implements Timer {
 
   private final InstantSource clock;
   private final Scheduler scheduler;
-  private final LongSupplier pausedMs;
   private final PriorityQueue<TimerTaskEntry> waiting =
       new PriorityQueue<>((a, b) -> Long.compare(a.expirationMs, b.expirationMs));
   private int sweepAbove = SMALLEST_SWEEP;
@@ -40,14 +38,6 @@ public final class ClockTimer implements Timer {
   private boolean closed;
 
   public ClockTimer(ClockTime time, Scheduler scheduler) {
-    this(time, scheduler, () -> 0);
-  }
-
-  /**
-   * @param pausedMs the total time so far that counts towards no delay
-   */
-  public ClockTimer(ClockTime time, Scheduler scheduler, LongSupplier pausedMs) {
-    this.pausedMs = pausedMs;
     this.clock = time.clock();
     this.scheduler = scheduler.lane(Lane.TIMERS);
   }
@@ -65,10 +55,10 @@ public final class ClockTimer implements Timer {
     wakeForNext();
   }
 
-  /** The monotonic time without the pauses, in milliseconds from any origin. */
+  /** The monotonic time, in milliseconds from any origin. */
   public synchronized long nowMs() {
     latestMs = Math.max(latestMs, scheduler.elapsedMs(clock));
-    return latestMs - pausedMs.getAsLong();
+    return latestMs;
   }
 
   private void wakeForNext() {

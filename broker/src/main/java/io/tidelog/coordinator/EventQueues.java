@@ -1,5 +1,7 @@
 package io.tidelog.coordinator;
 
+import io.tidelog.protocol.CurrentLoop;
+import io.tidelog.protocol.EventLoop;
 import io.tidelog.store.Platform;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -20,8 +22,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs a coordinator's events, one at a time and in order for each partition. A pool of threads
- * runs them, except for those of {@link #runOnCaller} and {@link #commitOnCaller}. A request for a
- * partition that was handed over gets NOT_COORDINATOR. Thread-safe.
+ * runs them, except for those of the methods that end in OnCaller. A request for a partition that
+ * was handed over gets NOT_COORDINATOR. Thread-safe.
  */
 public final class EventQueues implements CoordinatorEventProcessor {
   private static final Logger LOG = LoggerFactory.getLogger(EventQueues.class);
@@ -84,6 +86,73 @@ public final class EventQueues implements CoordinatorEventProcessor {
       return result;
     } finally {
       queue.endTurn();
+    }
+  }
+
+  /** Like {@link #runOnCaller}, for events that write. A loop must be able to leave them behind. */
+  public <T> T writeOnCaller(int partition, BooleanSupplier isQuick, Supplier<T> call) {
+    EventLoop loop = CurrentLoop.get().orElse(null);
+    if (loop == null) {
+      return runOnCaller(partition, isQuick, call);
+    }
+    PartitionQueue queue = queueOf(partition);
+    if (!queue.tryClaim()) {
+      return call.get();
+    }
+    boolean isLent = false;
+    try {
+      boolean mayRun = isQuick.getAsBoolean();
+      T result = call.get();
+      if (mayRun) {
+        loop.write(new Turn(partition, queue));
+        isLent = true;
+      }
+      return result;
+    } finally {
+      if (!isLent) {
+        queue.endTurn();
+      }
+    }
+  }
+
+  /** The rest of a turn that an event loop has claimed. */
+  private final class Turn implements EventLoop.Writes, EventLoop.Write {
+    private final int partition;
+    private final PartitionQueue queue;
+    private boolean hasBegun;
+    private Runnable unmark;
+
+    Turn(int partition, PartitionQueue queue) {
+      this.partition = partition;
+      this.queue = queue;
+      queue.setCaller(null); // What the loop adds until the turn begins may not be quick.
+    }
+
+    @Override
+    public EventLoop.Write next() {
+      boolean isFirst = !hasBegun;
+      hasBegun = true;
+      return isFirst ? this : null;
+    }
+
+    @Override
+    public void run() {
+      queue.setCaller(Thread.currentThread());
+      try {
+        queue.runEvents(true, EVENTS_PER_TURN);
+      } finally {
+        queue.endTurn();
+      }
+    }
+
+    @Override
+    public void leftBehind() {
+      unmark = led.markBlocked(partition);
+    }
+
+    @Override
+    public void returned() {
+      unmark.run();
     }
   }
 
@@ -195,6 +264,10 @@ public final class EventQueues implements CoordinatorEventProcessor {
       isBusy = true;
       caller = Thread.currentThread();
       return true;
+    }
+
+    synchronized void setCaller(Thread thread) {
+      caller = thread;
     }
 
     private void takeTurn() {

@@ -97,6 +97,12 @@ public final class LedPartitions {
     return led != null && led.settled.isDone() && led.partition.canAppendAtOnce(maxBytes);
   }
 
+  /** See {@link io.tidelog.log.PartitionLog#markBlocked}. */
+  Runnable markBlocked(int index) {
+    Led led = byIndex.get(index);
+    return led == null ? () -> {} : led.partition.log().markBlocked();
+  }
+
   /**
    * Whether this partition was handed over. Its shard stays loaded until the disk takes the new
    * metadata, but does not know the producers, members and offsets that its successor has accepted.

@@ -127,7 +127,7 @@ public record Finding(
     public static final Kind LOOP_BLOCKED =
         Check.DISK.warning(
             "LOOP_BLOCKED",
-            "The usual cause is a write that waited for the disk. Check the disk's latency and the kernel's log. A plugin that blocks and a pause of the process have the same effect.");
+            "The usual cause is a read that waited for the disk. Check the disk's latency and the kernel's log. A plugin that blocks and a pause of the process have the same effect.");
     public static final Kind OFFSETS_UNAVAILABLE = Check.OFFSETS.failure("OFFSETS_UNAVAILABLE");
     public static final Kind CORRUPT_DATA = Check.OFFSETS.failure("CORRUPT_DATA");
     public static final Kind OFFSETS_LOST = Check.OFFSETS.warning("OFFSETS_LOST");

@@ -212,20 +212,21 @@ public final class Reporter {
         "The disk hangs or is saturated. Check the kernel's log and the limits of the volume. What waits for the disk continues when it responds. In a cluster, a broker whose disk hangs hands over what other in-sync replicas can serve. Stopping it moves the other replicated partitions too, but can lose records of acks=1.");
   }
 
-  /** The broker responds to health on a standby loop, so its metadata would look healthy. */
+  /** The metadata shows them as healthy. */
   private Optional<Problem> blockedLeaders() {
-    long led = replicas().filter(one -> one.isLeader() && !one.isDeposed()).count();
-    return node.stalls()
-        .recentLongRound()
-        .filter(round -> round.secondsAgo() == 0 && led > 0)
-        .map(
-            round ->
-                new Problem(
-                    Kind.OFFLINE_PARTITIONS,
-                    "",
-                    "it leads %s, but an event loop is blocked"
-                        .formatted(Plural.count((int) led, "partition")),
-                    "The producers and consumers of that loop wait. Check the disk that `sync-stalled` names."));
+    long led =
+        replicas()
+            .filter(one -> one.isLeader() && !one.isDeposed() && one.log().hasBlockedWrite())
+            .count();
+    return led == 0
+        ? Optional.empty()
+        : Optional.of(
+            new Problem(
+                Kind.OFFLINE_PARTITIONS,
+                "",
+                "it leads %s whose writes are blocked"
+                    .formatted(Plural.count((int) led, "partition")),
+                "Their producers wait. Check the disk that `sync-stalled` names."));
   }
 
   private static Optional<Problem> slowSyncs(Path directory, long usualMs) {

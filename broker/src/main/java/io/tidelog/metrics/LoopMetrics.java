@@ -2,6 +2,7 @@ package io.tidelog.metrics;
 
 import io.tidelog.net.NetEvents;
 import io.tidelog.net.RequestPhases;
+import io.tidelog.protocol.EventLoop;
 import io.tidelog.protocol.Peer;
 import io.tidelog.protocol.Request;
 import java.util.Map;
@@ -44,6 +45,7 @@ final class LoopMetrics implements NetEvents {
   private final RequestObserver observer;
   private final BooleanSupplier timesPhases;
   private final Map<RequestPhases.Kind, PhaseHistograms> phases = new ConcurrentHashMap<>();
+  private final Map<EventLoop.Write, Long> leftBehindNanos = new ConcurrentHashMap<>();
   private final long createdNanos;
   private final AtomicLongArray cells = new AtomicLongArray(CELLS);
   private final AtomicReferenceArray<ApiCounters> apis = new AtomicReferenceArray<>(API_KEYS);
@@ -81,6 +83,16 @@ final class LoopMetrics implements NetEvents {
     if (cells.get(BUSY_SINCE) == IDLE) {
       cells.lazySet(BUSY_SINCE, nanoClock.getAsLong() - createdNanos);
     }
+  }
+
+  @Override
+  public void leftBehind(EventLoop.Write write) {
+    leftBehindNanos.put(write, nanoClock.getAsLong());
+  }
+
+  @Override
+  public void returned(EventLoop.Write write) {
+    stalls.writeReturned(nanoClock.getAsLong() - leftBehindNanos.remove(write));
   }
 
   @Override
@@ -194,8 +206,11 @@ final class LoopMetrics implements NetEvents {
     long since = cells.get(BUSY_SINCE);
     long ageNanos = nanoClock.getAsLong() - createdNanos;
     long roundNanos = since == IDLE ? 0 : ageNanos - since;
+    long nowNanos = createdNanos + ageNanos;
+    long writeNanos =
+        leftBehindNanos.values().stream().mapToLong(left -> nowNanos - left).max().orElse(0);
     return new LoopStats(
-        number, busyNanos, Math.max(0, ageNanos - busyNanos - roundNanos), roundNanos);
+        number, busyNanos, Math.max(0, ageNanos - busyNanos - roundNanos), roundNanos, writeNanos);
   }
 
   void addApisTo(Map<ApiKeys, ApiStats> sums) {

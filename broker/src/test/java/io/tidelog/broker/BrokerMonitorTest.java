@@ -298,7 +298,7 @@ class BrokerMonitorTest {
 
   private long longestRoundNanos() {
     return monitor.listeners().get(0).loops().stream()
-        .mapToLong(loop -> loop.roundNanos())
+        .mapToLong(loop -> loop.blockedNanos())
         .max()
         .orElseThrow();
   }

@@ -13,6 +13,7 @@ import io.tidelog.log.FencedLogException;
 import io.tidelog.log.LogHealing;
 import io.tidelog.log.Offer;
 import io.tidelog.log.SourceId;
+import io.tidelog.net.Await;
 import io.tidelog.producer.TransactionGuard;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
@@ -24,6 +25,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
+import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
 import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsPartition;
 import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsTopic;
@@ -37,6 +39,8 @@ import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.EpochEnd
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.replica.RackAwareReplicaSelector;
 import org.apache.kafka.common.requests.DeleteRecordsRequest;
 import org.apache.kafka.common.requests.DeleteRecordsResponse;
@@ -110,6 +114,41 @@ class PartitionLeaderTest {
     assertThat(producer.wire().available()).isZero();
     fetch(third, 2);
     assertThat(result(producer).errorCode()).isZero();
+  }
+
+  /** Each pending request would be stored again by its retry. */
+  @Test
+  void without_idempotence_a_connection_has_one_request_waiting_for_the_followers()
+      throws Exception {
+    DataClient producer = cluster.client().timeoutMs(FOREVER_MS);
+    for (String value : List.of("a", "b", "c")) {
+      producer.wire().send(producer.produceRequest(topic, 0, Batches.of(value)));
+    }
+    second.waiting(FOREVER_MS, 1);
+    assertThat(Batches.values(fetch(second, 0))).containsExactly("a");
+    second.waiting(0, 1);
+    fetch(second, 1);
+    fetch(third, 1);
+    assertThat(result(producer).errorCode()).isZero();
+    assertThat(Batches.values(fetch(third.waiting(FOREVER_MS, 1), 1))).containsExactly("b");
+
+    cluster.publish(change(topic).setLeader(2));
+
+    assertThat(error(result(producer).errorCode())).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    assertThat(error(result(producer).errorCode())).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    assertThat(cluster.current(topic).offsets().end()).isEqualTo(2);
+  }
+
+  @Test
+  void an_idempotent_producer_keeps_its_pipelining() throws Exception {
+    DataClient producer = cluster.client().timeoutMs(FOREVER_MS);
+    for (int i = 0; i < 3; i++) {
+      var record = new SimpleRecord(0, new byte[1]);
+      var batch = MemoryRecords.withIdempotentRecords(Compression.NONE, 7, (short) 0, i, record);
+      producer.wire().send(producer.produceRequest(topic, 0, batch));
+    }
+    Await.await(() -> cluster.current(topic).offsets().end() == 3);
+    assertThat(producer.wire().available()).isZero();
   }
 
   @Test

@@ -66,6 +66,9 @@ abstract class WithHeldWork {
   /** Runs on the loop before each request. */
   volatile Consumer<Request> beforeRequest = request -> {};
 
+  /** Runs on a loop's thread before each of its writes. */
+  volatile Consumer<Path> beforeLoopWrite = path -> {};
+
   /** What the disk responds when it is asked whether the page cache holds a range. */
   volatile boolean isAllCached;
 
@@ -97,6 +100,11 @@ abstract class WithHeldWork {
       assertThat(threads.poll(20, TimeUnit.SECONDS)).as(call + " of " + pathPart).startsWith(pool);
     }
 
+    /** Those that {@link #awaitThreadOf} has not taken. */
+    List<String> heldThreads() {
+      return List.copyOf(threads);
+    }
+
     Hold exceptLoop() {
       holdsLoop = false;
       return this;
@@ -124,6 +132,9 @@ abstract class WithHeldWork {
     boolean isWorker = thread.startsWith(DISK_WORKER) || thread.startsWith(COMPUTE_WORKER);
     if (isWorker) {
       workerCalls.add(call + " " + path);
+    }
+    if (call.equals("write") && LoopGuard.isOnLoop()) {
+      beforeLoopWrite.accept(path);
     }
     for (Hold hold : holds) {
       if ((isWorker ? hold.holdsWorkers : hold.holdsLoop && LoopGuard.isOnLoop())

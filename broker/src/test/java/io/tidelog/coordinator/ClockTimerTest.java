@@ -33,20 +33,6 @@ class ClockTimerTest {
   }
 
   @Test
-  void a_pause_delays_a_task_by_its_length() {
-    long[] pausedMs = {40};
-    ClockTimer pausing =
-        new ClockTimer(new ClockTime(time, time.platform()), time, () -> pausedMs[0]);
-    pausing.add(new Noted("session", 100));
-    time.advanceMs(90);
-    pausedMs[0] += 70;
-    time.advanceMs(79);
-    assertThat(ran).isEmpty();
-    time.advanceMs(1);
-    assertThat(ran).containsExactly("session");
-  }
-
-  @Test
   void tasks_run_when_due_in_the_order_of_their_times() {
     add("late", 300);
     add("early", 100);

@@ -69,14 +69,14 @@ class CountersTest {
             3, nanos::get, new LoopStalls(nanos::get), RequestObserver.NONE, () -> false);
     loop.selecting(nanos.addAndGet(10));
     nanos.addAndGet(1_000);
-    assertThat(loop.read()).isEqualTo(new LoopStats(3, 10, 1_000, 0));
+    assertThat(loop.read()).isEqualTo(new LoopStats(3, 10, 1_000, 0, 0));
     loop.selected();
     nanos.addAndGet(30);
     loop.selected();
     nanos.addAndGet(40);
-    assertThat(loop.read()).isEqualTo(new LoopStats(3, 10, 1_000, 70));
+    assertThat(loop.read()).isEqualTo(new LoopStats(3, 10, 1_000, 70, 0));
     loop.selecting(nanos.get());
-    assertThat(loop.read()).isEqualTo(new LoopStats(3, 80, 1_000, 0));
+    assertThat(loop.read()).isEqualTo(new LoopStats(3, 80, 1_000, 0, 0));
   }
 
   @Test

@@ -32,39 +32,6 @@ class LoopStallsTest {
   }
 
   @Test
-  void idle_time_and_rounds_of_up_to_a_second_are_no_stall() {
-    pass(60_000);
-    runRound(first, 1000);
-    runRound(first, 1000);
-
-    assertThat(stalls.totalMs()).isZero();
-  }
-
-  @Test
-  void a_stall_counts_while_it_lasts_and_does_not_count_again_at_its_end() {
-    first.selected();
-    pass(3000);
-    assertThat(stalls.totalMs()).isEqualTo(2000);
-    pass(500);
-    first.selecting(nowNanos);
-    pass(60_000);
-
-    assertThat(stalls.totalMs()).isEqualTo(2500);
-  }
-
-  @Test
-  void stalls_of_two_loops_count_once_where_they_overlap() {
-    first.selected();
-    pass(5000);
-    runRound(second, 2000);
-    pass(3000);
-    first.selecting(nowNanos);
-    runRound(second, 2000);
-
-    assertThat(stalls.totalMs()).isEqualTo(9000 + 1000);
-  }
-
-  @Test
   void a_round_of_five_seconds_is_remembered_for_fifteen_minutes() {
     runRound(first, 4999);
     assertThat(stalls.recentLongRound()).isEmpty();

@@ -2,7 +2,6 @@ package io.tidelog.cli;
 
 import static io.tidelog.cli.HealthViews.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerHooks;
@@ -14,6 +13,7 @@ import io.tidelog.disk.DiskFile;
 import io.tidelog.disk.ForwardingDisk;
 import io.tidelog.disk.ForwardingFile;
 import io.tidelog.disk.NioDisk;
+import io.tidelog.metrics.LoopStats;
 import io.tidelog.store.Platform;
 import io.tidelog.store.Scheduler;
 import io.tidelog.store.Surroundings;
@@ -37,7 +37,6 @@ import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.compress.Compression;
-import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
@@ -51,7 +50,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The only event loop of broker 1 waits in a write to one of its two directories. */
+/** Broker 1 has one event loop, whose write to one of two directories is blocked. */
 class HungDiskHealthTest {
   @TempDir Path root;
 
@@ -79,28 +78,20 @@ class HungDiskHealthTest {
   }
 
   @Test
-  void health_names_the_directory_of_a_single_node_whose_other_clients_wait() throws Exception {
+  void health_names_the_directory_of_a_single_node() throws Exception {
     BrokerSettings settings = settings(1, Map.of(ConsoleSettings.ADDRESS, address(3)));
     Broker broker = startSick(settings);
     try (Console console = Console.start(broker.internals(), new ConsoleSettings(settings))) {
       HealthViews views = new HealthViews(console, address(1));
       blockLoopOf(broker);
 
-      try (RawClient bystander = RawClient.connect(address(1))) {
-        bystander.send(new ApiVersionsRequestData(), 0);
-        assertNamesTheDirectory(address(1));
-        views.show(ExitCode.FAILED, "offline-partitions", "sync-stalled", "loop-blocked");
-        try (RawClient withoutAcks = RawClient.connect(address(1))) {
-          withoutAcks.send(produce().setAcks((short) 0), 7);
-          assertThat(withoutAcks.isClosedByBroker()).as("as after any failed acks=0").isTrue();
-        }
+      assertNamesTheDirectory(address(1));
+      views.show(ExitCode.FAILED, "offline-partitions", "sync-stalled");
 
-        released.complete(null);
+      released.complete(null);
 
-        assertThat(producer.receive().errorCounts()).containsOnlyKeys(Errors.NONE);
-        assertThatThrownBy(bystander::receive).isInstanceOf(IOException.class);
-        views.show(ExitCode.OK, "loop-blocked");
-      }
+      assertThat(producer.receive().errorCounts()).containsOnlyKeys(Errors.NONE);
+      views.show(ExitCode.OK);
     }
   }
 
@@ -126,7 +117,7 @@ class HungDiskHealthTest {
               .as(run.err())
               .containsOnlyOnce("a write or sync in")
               .contains("broker 1: a write or sync in " + hungDirectory + " has been pending")
-              .contains("broker 1: it leads 1 partition, but an event loop is blocked")
+              .contains("broker 1: it leads 1 partition whose writes are blocked")
               .doesNotContain("0 offline");
           assertThat(run.exitCode()).isEqualTo(ExitCode.FAILED);
         });
@@ -144,6 +135,13 @@ class HungDiskHealthTest {
     hangs = true;
     producer.send(produce(), 7);
     held.get();
+    eventually(() -> assertThat(topic.partitions().get(0).log().hasBlockedWrite()).isTrue());
+    eventually(() -> assertThat(loopOf(broker).roundNanos()).isZero());
+  }
+
+  /** A step of the clock within a round would look like a blocked loop. */
+  private static LoopStats loopOf(Broker broker) {
+    return broker.internals().components().metrics().listeners().get(0).loops().get(0);
   }
 
   private static ProduceRequestData produce() {

@@ -86,7 +86,7 @@ final class Connection {
     if (!arrived.isEmpty()) {
       server.loop.execute(
           () -> {
-            while (!arrived.isEmpty() && (lastStarted == null || lastStarted.hasAppendOrder())) {
+            while (!arrived.isEmpty() && (lastStarted == null || lastStarted.admitsNext())) {
               lastStarted = arrived.remove();
               lastStarted.dispatch();
             }

@@ -159,8 +159,8 @@ final class Network {
       }
     }
 
-    boolean hasAppendOrder() {
-      return hasResponded || !decoded.holdsBuffer() || decoded.keepsPlace();
+    boolean admitsNext() {
+      return hasResponded || decoded.admitsNext();
     }
 
     private void released() {

@@ -79,6 +79,16 @@ final class BufferPool {
     ofLoops.add(own);
   }
 
+  /** Takes back what the calling thread has kept. */
+  void unregisterLoop() {
+    LoopBuffers own = ofLoop.get();
+    ofLoop.remove();
+    own.clear();
+    synchronized (this) {
+      ofLoops.remove(own);
+    }
+  }
+
   /**
    * A cleared buffer of this size or more, or null if the limit would be passed.
    *

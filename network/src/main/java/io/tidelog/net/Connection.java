@@ -63,6 +63,7 @@ final class Connection implements Loop.Selectable {
   private long lastMoveNanos;
   private int futileWrites;
   private boolean inTurn;
+  private int readsLeft;
 
   /** The loop's clock when this turn last read it. */
   private long nowNanos;
@@ -236,6 +237,11 @@ final class Connection implements Loop.Selectable {
     return waitsForClient() && nowNanos - lastMoveNanos > idleNanos;
   }
 
+  /** Whether a request that began before this time still has no response. */
+  boolean hasWaitedSince(long nanos) {
+    return responses.hasWaitedSince(nanos);
+  }
+
   private boolean waitsForClient() {
     return responses.isPeersTurn()
         && !isStarved
@@ -312,16 +318,33 @@ final class Connection implements Loop.Selectable {
     }
     nowNanos = loop.nanoTime();
     turnEndNanos = nowNanos + turnNanosLeft;
+    boolean mayHaveMore = isOpen && (isReadable || (transport.hasUnread() && !isStarved));
+    readsLeft = mayHaveMore ? READS_PER_TURN : 0;
+    runTurn(mayHaveMore);
+  }
+
+  /** The loop has made the writes for which this turn has paused. */
+  void resumeTurn() {
+    nowNanos = loop.nanoTime();
+    runTurn(false);
+  }
+
+  private void runTurn(boolean beginsWithRead) {
+    boolean pauses = false;
     try {
-      boolean mayHaveMore = isReadable || (transport.hasUnread() && !isStarved);
-      for (int reads = 0; isOpen && reads < READS_PER_TURN; reads++) {
-        mayHaveMore = mayHaveMore && receive();
+      for (boolean reads = beginsWithRead; isOpen; reads = true) {
+        if (reads) {
+          readsLeft = receive() ? readsLeft - 1 : 0;
+        }
         work();
-        if (!mayHaveMore) {
+        if (readsLeft == 0 || loop.hasWrites()) {
           break;
         }
       }
-      if (isOpen) {
+      pauses = loop.hasWrites();
+      if (pauses) {
+        loop.resumeAfterWrites(this);
+      } else if (isOpen) {
         reader.rest();
         declareInterest();
         settleAccount();
@@ -329,7 +352,7 @@ final class Connection implements Loop.Selectable {
     } catch (IOException e) {
       lost(e);
     } finally {
-      inTurn = false;
+      inTurn = pauses;
       turnNanosLeft = turnEndNanos - nowNanos;
     }
   }
@@ -390,12 +413,15 @@ final class Connection implements Loop.Selectable {
     }
   }
 
-  /** Dispatches requests and sends responses until neither can continue. */
+  /** Dispatches requests and sends responses until neither can continue, or a write is due. */
   private void work() throws IOException {
     do {
       while (!isTurnOver() && canStart()) {
         startNext();
         nowNanos = loop.nanoTime();
+        if (loop.hasWrites()) {
+          return;
+        }
       }
       send();
     } while (isOpen && !isTurnOver() && canStart());

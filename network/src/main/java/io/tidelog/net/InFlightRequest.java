@@ -108,9 +108,9 @@ final class InFlightRequest implements Responder, Runnable {
     return request.apiKey() == ApiKeys.PRODUCE;
   }
 
-  /** Whether the batches of this produce request can no longer be overtaken by later ones. */
-  boolean hasAppendOrder() {
-    return completed || !request.holdsBuffer() || request.keepsPlace();
+  /** Whether the produce request after this one may start. */
+  boolean admitsNext() {
+    return completed || request.admitsNext();
   }
 
   long startedNanos() {

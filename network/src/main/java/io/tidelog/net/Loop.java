@@ -1,5 +1,6 @@
 package io.tidelog.net;
 
+import io.tidelog.protocol.CurrentLoop;
 import io.tidelog.protocol.EventLoop;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -13,10 +14,12 @@ import java.util.List;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,8 +28,11 @@ import org.slf4j.LoggerFactory;
  * One event loop: a thread with a selector that owns some of the connections. Each round it serves
  * the sockets that are ready, then what other threads have queued, then what is due, then
  * connections with responses to send.
+ *
+ * <p>Writes run between those steps, where the loop's state is in its fields and none is on the
+ * stack. So another thread can {@linkplain LoopThreads continue} if one of them blocks.
  */
-final class Loop implements EventLoop, Runnable {
+final class Loop implements EventLoop {
   private static final Logger LOG = LoggerFactory.getLogger(Loop.class);
   private static final int SCRATCH_BYTES = 256 << 10;
   private static final int TASKS_PER_ROUND = 1024;
@@ -43,11 +49,19 @@ final class Loop implements EventLoop, Runnable {
     void failed(Throwable cause);
   }
 
+  /** Ends a thread whose loop has gone on without it. */
+  private static final class Replaced extends RuntimeException {}
+
   private final LoopGroup group;
   private final Service service;
   private final Selector selector;
   private final LongSupplier nanoClock;
-  private final Thread thread;
+  private final String name;
+  private final LoopThreads threads;
+  private final CountDownLatch finished = new CountDownLatch(1);
+  private final Deque<SelectionKey> ready = new ArrayDeque<>();
+  private final Consumer<SelectionKey> collectReady = ready::add;
+  private final Deque<Writes> writes = new ArrayDeque<>();
   private final Timers timers = new Timers();
   private final ByteBuffer scratch = ByteBuffer.allocateDirect(SCRATCH_BYTES);
   private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
@@ -62,6 +76,10 @@ final class Loop implements EventLoop, Runnable {
   private final RecentRequests tinyRequests = new RecentRequests(MAX_TINY_REQUEST_BYTES, 1024);
   private TlsBuffers tlsBuffers;
   private long round;
+
+  /** The connection whose turn continues after the writes. */
+  private Connection awaitsWrites;
+
   private boolean isDraining;
   private volatile boolean isPaused;
   private volatile boolean hasEnded;
@@ -74,7 +92,9 @@ final class Loop implements EventLoop, Runnable {
     this.starved = new StarvedConnections(this, group);
     this.coalescing =
         new Coalescing(TimeUnit.MICROSECONDS.toNanos(service.limits().maxCoalesceMicros()));
-    this.thread = new Thread(this, "tidelog-loop-" + number);
+    this.name = "tidelog-loop-" + number;
+    this.threads =
+        new LoopThreads(name, () -> run(this::watchIdle), write -> run(() -> leaveBehind(write)));
   }
 
   static Loop open(LoopGroup group, LongSupplier nanoClock, int number) throws IOException {
@@ -82,7 +102,11 @@ final class Loop implements EventLoop, Runnable {
   }
 
   void start() {
-    thread.start();
+    threads.latest().start();
+  }
+
+  LoopThreads threads() {
+    return threads;
   }
 
   Service service() {
@@ -137,10 +161,10 @@ final class Loop implements EventLoop, Runnable {
   public void execute(Runnable task) {
     tasks.add(task);
     if (hasEnded && tasks.remove(task)) {
-      throw new RejectedExecutionException(thread.getName() + " has ended");
+      throw new RejectedExecutionException(name + " has ended");
     }
     if (isPaused) {
-      LockSupport.unpark(thread);
+      LockSupport.unpark(threads.latest());
     } else if (!isCurrent() && isAsleep.getAndSet(false)) {
       selector.wakeup();
     }
@@ -149,14 +173,31 @@ final class Loop implements EventLoop, Runnable {
   @Override
   public Timeout schedule(Runnable task, long delayMs) {
     if (!isCurrent()) {
-      throw new IllegalStateException("schedule was called outside of " + thread.getName());
+      throw new IllegalStateException("schedule was called outside of " + name);
     }
     return timers.schedule(task, delayMs, nanoTime());
   }
 
   @Override
+  public void write(Writes more) {
+    if (!isCurrent()) {
+      throw new IllegalStateException("write was called outside of " + name);
+    }
+    writes.add(more);
+  }
+
+  /** Whether a turn must pause, so that the writes can be made. */
+  boolean hasWrites() {
+    return !writes.isEmpty();
+  }
+
+  void resumeAfterWrites(Connection connection) {
+    awaitsWrites = connection;
+  }
+
+  @Override
   public boolean isCurrent() {
-    return Thread.currentThread() == thread;
+    return threads.isCurrent();
   }
 
   @Override
@@ -167,26 +208,102 @@ final class Loop implements EventLoop, Runnable {
   /** The name of the thread. */
   @Override
   public String toString() {
-    return thread.getName();
+    return name;
   }
 
-  @Override
-  public void run() {
+  private void run(Runnable first) {
+    CurrentLoop.set(this);
     service.pool().registerLoop(group.size());
-    watchIdle();
-    while (!hasEnded) {
+    try {
+      runTask(first);
+      while (!hasEnded) {
+        runRound();
+      }
+      finish();
+    } catch (Replaced e) {
+      LOG.debug("A blocked write of {} has returned", name);
+    } finally {
+      service.pool().unregisterLoop();
+    }
+  }
+
+  private void runRound() {
+    try {
+      round++;
+      reportClosed();
+      select();
+      for (SelectionKey key = ready.poll(); key != null; key = ready.poll()) {
+        serve(key);
+        makeWrites();
+      }
+      runTasks();
+      timers.expire(nanoTime(), this::runTask);
+      takeTurns();
+    } catch (Replaced e) {
+      throw e;
+    } catch (Throwable e) {
+      report(e);
+    }
+  }
+
+  /** Makes the writes that the last step has asked for, and continues the turn that waits. */
+  private void makeWrites() {
+    while (hasWrites() || awaitsWrites != null) {
+      if (hasWrites()) {
+        nextWrite();
+        continue;
+      }
+      Connection connection = awaitsWrites;
+      awaitsWrites = null;
       try {
-        round++;
-        reportClosed();
-        select();
-        runTasks();
-        timers.expire(nanoTime(), this::guard);
-        takeTurns();
+        connection.resumeTurn();
       } catch (Throwable e) {
-        report(e);
+        connection.failed(e);
       }
     }
-    finish();
+  }
+
+  private void nextWrite() {
+    try {
+      Write write = writes.element().next();
+      if (write != null) {
+        make(write);
+        return;
+      }
+    } catch (Replaced e) {
+      throw e;
+    } catch (Throwable e) {
+      report(e);
+    }
+    writes.remove();
+  }
+
+  private void make(Write write) {
+    threads.giveUpFor(write);
+    try {
+      group.watcher().writeBegan();
+    } catch (OutOfMemoryError noThread) {
+      report(noThread);
+    }
+    guard(write);
+    if (!threads.tryTakeFrom(write)) {
+      try {
+        execute(() -> returned(write));
+      } catch (RejectedExecutionException e) {
+        LOG.debug("{} has already stopped", name);
+      }
+      throw new Replaced();
+    }
+  }
+
+  private void leaveBehind(Write write) {
+    write.leftBehind();
+    service.events().leftBehind(write);
+  }
+
+  private void returned(Write write) {
+    write.returned();
+    service.events().returned(write);
   }
 
   /** Takes a new connection on. */
@@ -238,11 +355,13 @@ final class Loop implements EventLoop, Runnable {
     return service.events().roundNanos(nanoTime()) >= BLOCKED_AFTER_NANOS;
   }
 
-  /** See {@link Server#disconnectIfBlocked}. The loop closes the connections when it continues. */
-  void disconnectIfBlocked() {
+  /** See {@link Server#disconnectWaiting}. Any thread may call this. */
+  void disconnectWaiting(long sinceNanos) {
     if (!isBlocked()) {
+      execute(() -> closeWaiting(sinceNanos));
       return;
     }
+    // On XFS, a read waits for a blocked write of its file. The loop closes these afterwards.
     for (SelectionKey key : selector.keys()) {
       if (key.channel() instanceof SocketChannel socket) {
         try {
@@ -250,6 +369,14 @@ final class Loop implements EventLoop, Runnable {
         } catch (IOException alreadyClosed) {
           // Its client no longer waits.
         }
+      }
+    }
+  }
+
+  private void closeWaiting(long sinceNanos) {
+    for (Connection connection : List.copyOf(connections)) {
+      if (connection.hasWaitedSince(sinceNanos)) {
+        connection.closeSilent("its request waits, and other brokers have taken over");
       }
     }
   }
@@ -272,17 +399,22 @@ final class Loop implements EventLoop, Runnable {
     endIfDrained();
   }
 
-  /** Waits for the thread to end, if it is not the caller's; returns whether it has. */
+  /** Waits for the loop to end, unless it is the caller's; returns whether it has. */
   boolean join(long timeoutMs) throws InterruptedException {
-    if (!isCurrent()) {
-      thread.join(timeoutMs);
+    if (isCurrent()) {
+      return true;
     }
-    return !thread.isAlive() || isCurrent();
+    if (!finished.await(timeoutMs, TimeUnit.MILLISECONDS)) {
+      return false;
+    }
+    threads.latest().join();
+    return true;
   }
 
   private void select() throws IOException {
     Thread.interrupted(); // an interrupt left by somebody's task would close every channel that is
     // touched next
+    ready.clear(); // The selector reports again what a replaced thread has left.
     long nowNanos = nanoTime();
     long waitNanos = queued.isEmpty() ? timers.delayNanos(nowNanos) : 0;
     service.events().selecting(nowNanos);
@@ -294,10 +426,10 @@ final class Loop implements EventLoop, Runnable {
     boolean mustNotWait = waitNanos == 0 || !tasks.isEmpty() || hasEnded;
     if (mustNotWait) {
       isAsleep.set(false);
-      selector.selectNow(this::serve);
+      selector.selectNow(collectReady);
     } else {
       long waitMs = waitNanos < 0 ? 0 : (waitNanos + NANOS_PER_MS - 1) / NANOS_PER_MS;
-      selector.select(this::serve, waitMs);
+      selector.select(collectReady, waitMs);
       isAsleep.set(false);
     }
     service.events().selected();
@@ -317,7 +449,6 @@ final class Loop implements EventLoop, Runnable {
   }
 
   private void serve(SelectionKey key) {
-    service.events().selected();
     if (!key.isValid()) {
       return;
     }
@@ -340,8 +471,13 @@ final class Loop implements EventLoop, Runnable {
   private void runTasks() {
     Runnable task;
     for (int run = 0; run < TASKS_PER_ROUND && (task = tasks.poll()) != null; run++) {
-      guard(task);
+      runTask(task);
     }
+  }
+
+  private void runTask(Runnable task) {
+    guard(task);
+    makeWrites();
   }
 
   private void takeTurns() {
@@ -352,6 +488,7 @@ final class Loop implements EventLoop, Runnable {
       } catch (Throwable e) {
         connection.failed(e);
       }
+      makeWrites();
     }
   }
 
@@ -365,7 +502,7 @@ final class Loop implements EventLoop, Runnable {
 
   private void report(Throwable error) {
     try {
-      LOG.error("{} continues after an internal error", thread.getName(), error);
+      LOG.error("{} continues after an internal error", name, error);
     } catch (Throwable unreportable) {
       // There is no memory even to say so. The loop must go on all the same.
     }
@@ -396,13 +533,14 @@ final class Loop implements EventLoop, Runnable {
     List.copyOf(connections).forEach(Connection::close);
     reportClosed();
     for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
-      guard(task);
+      runTask(task);
     }
     service.events().selecting(nanoTime()); // Otherwise its last round would count as a stall.
     try {
       selector.close();
     } catch (IOException e) {
-      LOG.warn("Closing the selector of {} failed", thread.getName(), e);
+      LOG.warn("Closing the selector of {} failed", name, e);
     }
+    finished.countDown();
   }
 }

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -20,7 +21,11 @@ final class LoopGroup {
   /** How much longer than draining the end of a loop may take: its current task has to return. */
   private static final long END_MS = 10_000;
 
+  /** A write is left behind after one or two of these. A usual one takes microseconds. */
+  private static final long WRITE_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
   private final Service service;
+  private final WriteWatcher watcher;
   private final List<Loop> loops = new CopyOnWriteArrayList<>();
   private final AtomicInteger openConnections = new AtomicInteger();
   private int lastChosen;
@@ -33,6 +38,7 @@ final class LoopGroup {
 
   private LoopGroup(Service service) {
     this.service = service;
+    this.watcher = new WriteWatcher(WRITE_CHECK_NANOS, this::checkWrites);
   }
 
   static LoopGroup open(Service service, int size, LongSupplier nanoClock) throws IOException {
@@ -53,6 +59,18 @@ final class LoopGroup {
 
   Service service() {
     return service;
+  }
+
+  WriteWatcher watcher() {
+    return watcher;
+  }
+
+  private boolean checkWrites() {
+    boolean isWriting = false;
+    for (Loop loop : loops) {
+      isWriting |= loop.threads().check();
+    }
+    return isWriting;
   }
 
   int size() {
@@ -130,11 +148,12 @@ final class LoopGroup {
             .toArray(CompletableFuture<?>[]::new));
   }
 
-  void disconnectIfBlocked() {
+  void disconnectWaiting(long waitedMs) {
+    long sinceNanos = first().nanoTime() - TimeUnit.MILLISECONDS.toNanos(waitedMs);
     for (Loop loop : loops) {
       try {
-        loop.disconnectIfBlocked();
-      } catch (ClosedSelectorException e) {
+        loop.disconnectWaiting(sinceNanos);
+      } catch (ClosedSelectorException | RejectedExecutionException e) {
         LOG.debug("{} has already stopped", loop);
       }
     }
@@ -156,6 +175,7 @@ final class LoopGroup {
         isInterrupted = true;
       }
     }
+    watcher.close();
     if (isInterrupted) {
       Thread.currentThread().interrupt();
     }

@@ -1,5 +1,6 @@
 package io.tidelog.net;
 
+import io.tidelog.protocol.EventLoop;
 import io.tidelog.protocol.Peer;
 import io.tidelog.protocol.Request;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -25,6 +26,12 @@ public interface NetEvents {
   default long roundNanos(long nowNanos) {
     return 0;
   }
+
+  /** The loop goes on without this write. */
+  default void leftBehind(EventLoop.Write write) {}
+
+  /** Follows {@link #leftBehind}. */
+  default void returned(EventLoop.Write write) {}
 
   default void connectionOpened() {}
 

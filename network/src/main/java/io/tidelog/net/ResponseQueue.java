@@ -43,9 +43,7 @@ final class ResponseQueue {
     }
     boolean onlyProducesWait = incomplete == incompleteProduces;
     return incomplete == 0
-        || (onlyProducesWait
-            && apiKey == ApiKeys.PRODUCE.id
-            && requests.getLast().hasAppendOrder());
+        || (onlyProducesWait && apiKey == ApiKeys.PRODUCE.id && requests.getLast().admitsNext());
   }
 
   void add(InFlightRequest inFlight) {
@@ -68,6 +66,11 @@ final class ResponseQueue {
   /** Whether responses are outstanding, and wait only for appends. */
   boolean awaitsOnlyAppends() {
     return !requests.isEmpty() && outbox.isEmpty() && incomplete == incompleteProduces;
+  }
+
+  /** Whether a request that began before this time still has no response. */
+  boolean hasWaitedSince(long nanos) {
+    return requests.stream().anyMatch(one -> !one.isCompleted() && one.startedNanos() - nanos < 0);
   }
 
   /** Whether a response closes the connection, so that no later request may start. */

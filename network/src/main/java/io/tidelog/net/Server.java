@@ -1,6 +1,5 @@
 package io.tidelog.net;
 
-import io.tidelog.disk.GuardedBy;
 import io.tidelog.protocol.Dispatcher;
 import io.tidelog.protocol.EventLoop;
 import java.io.IOException;
@@ -8,7 +7,6 @@ import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -24,11 +22,6 @@ public final class Server implements AutoCloseable {
   private final NetSettings settings;
   private final ConnectionGate gate;
   private final Acceptor acceptor;
-
-  @GuardedBy("this")
-  private Optional<Standby> standby = Optional.empty();
-
-  private record Standby(LoopGroup group, Acceptor acceptor) {}
 
   private Server(
       ServerSocketChannel channel, NetSettings settings, LoopGroup group, ConnectionGate gate)
@@ -113,46 +106,11 @@ public final class Server implements AutoCloseable {
   }
 
   /**
-   * Disconnects the clients of each blocked loop. Any thread may call this, and it waits for no
-   * loop.
+   * Disconnects the clients whose requests have waited so long, and all clients of a loop that is
+   * blocked. Any thread may call this, and it waits for no loop.
    */
-  public void disconnectIfBlocked() {
-    group.disconnectIfBlocked();
-  }
-
-  /** Whether new connections wait, because the loop that accepts them is blocked. */
-  public boolean isAcceptorBlocked() {
-    return group.first().isBlocked();
-  }
-
-  /**
-   * Starts one more loop that accepts connections, unless it runs already. It passes their requests
-   * to this dispatcher, and counts in no metric.
-   */
-  public synchronized void openStandby(Dispatcher dispatcher) throws IOException {
-    if (standby.isPresent() || !channel.isOpen()) {
-      return;
-    }
-    LoopGroup one =
-        LoopGroup.open(group.service().forStandby(dispatcher), 1, group.first()::nanoTime);
-    Acceptor accepting = new Acceptor(settings, channel, one, gate);
-    standby = Optional.of(new Standby(one, accepting));
-    try {
-      accepting.open();
-    } finally {
-      one.start(); // Its thread closes its selector.
-    }
-  }
-
-  /** Ends the standby loop, if there is one, and closes its connections. */
-  public synchronized void closeStandby() {
-    standby.ifPresent(
-        open -> {
-          CompletableFuture<Void> unused = open.group.closeConnections();
-          open.group.close();
-          open.acceptor.close();
-        });
-    standby = Optional.empty();
+  public void disconnectWaiting(long waitedMs) {
+    group.disconnectWaiting(waitedMs);
   }
 
   /** Bytes in receive buffers that are in use now. */
@@ -176,7 +134,6 @@ public final class Server implements AutoCloseable {
     } catch (IOException e) {
       LOG.warn("Failed to close the listener on {}", address, e);
     }
-    closeStandby();
     group.close();
     acceptor.close();
     gate.close();

@@ -21,7 +21,6 @@ record Service(
     ListenerSecurity security,
     PeerFaults closings) {
   private static final int MAX_CLOSING_LINES = 100;
-  private static final long STANDBY_MEMORY_BYTES = 4 << 20;
 
   static Service of(
       Dispatcher dispatcher, NetSettings settings, NetEvents events, LongSupplier nanoClock) {
@@ -35,14 +34,6 @@ record Service(
         settings.security(),
         new PeerFaults(
             LoggerFactory.getLogger(Connection.class)::warn, nanoClock, MAX_CLOSING_LINES));
-  }
-
-  /**
-   * For a standby loop. It has its own memory, because the blocked loops may hold all of theirs.
-   */
-  Service forStandby(Dispatcher standby) {
-    BufferPool own = new BufferPool(STANDBY_MEMORY_BYTES);
-    return new Service(standby, decoder, own, limits, NetEvents.NONE, security, closings);
   }
 
   /** The same with the events of one loop. */

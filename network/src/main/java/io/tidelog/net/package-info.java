@@ -9,12 +9,12 @@
  * <p>Uses: disk, limit, protocol, Kafka's {@code ApiMessage}, {@code ApiKeys} and {@code
  * SslTransportLayer}, slf4j.
  *
- * <p>Threads: each loop is one thread that owns its selector, connections and timers. It never
- * hands a request to another thread, and a connection stays on the loop that had the least {@code
- * LoopLoad} when it was accepted. Any thread may respond or release a buffer; a response from
- * another thread is queued, and wakes the loop only if it sleeps. All loops share the buffer pool,
- * but each reuses its last buffers without the pool's lock. TLS handshakes and SASL steps run on
- * the workers of a {@link io.tidelog.net.ListenerSecurity}, one at a time per connection.
+ * <p>Threads: one thread at a time owns a loop's selector, connections and timers. It never hands a
+ * request to another thread, and a connection stays on the loop that had the least {@code LoopLoad}
+ * when it was accepted. Any thread may respond or release a buffer; a response from another thread
+ * is queued, and wakes the loop only if it sleeps. All loops share the buffer pool, but each reuses
+ * its last buffers without the pool's lock. TLS handshakes and SASL steps run on the workers of a
+ * {@link io.tidelog.net.ListenerSecurity}, one at a time per connection.
  *
  * <h2>Authentication</h2>
  *
@@ -27,8 +27,9 @@
  * Produce is the exception: it also starts while only produce requests are in flight, so that they
  * share a write and an fsync. It still waits until the previous one has its place in the append
  * order, because a batch that starts a transaction is written after verification and must not be
- * overtaken. Kafka starts a request only after it has sent the previous response; clients cannot
- * observe the difference.
+ * overtaken. Kafka starts a request only after it has sent the previous response. A handler asks
+ * for the same with {@link io.tidelog.protocol.Request#holdBackNext} where clients could observe
+ * the difference.
  *
  * <h2>Turns</h2>
  *

@@ -2,7 +2,10 @@ package io.tidelog.protocol;
 
 import java.util.concurrent.Executor;
 
-/** The thread that reads, dispatches and responds for a set of connections, as handlers see it. */
+/**
+ * Reads, dispatches and responds for a set of connections, as handlers see it. One thread owns a
+ * loop at a time, and is called the loop's thread.
+ */
 public interface EventLoop extends Executor {
   /** A write of more can take milliseconds when the kernel has to find pages for it. */
   int MAX_SMALL_REQUEST_BYTES = 256 << 10;
@@ -25,6 +28,24 @@ public interface EventLoop extends Executor {
    */
   Timeout schedule(Runnable task, long delayMs);
 
+  /**
+   * Makes writes that are usually quick on the calling thread, which saves two hand-offs. They
+   * begin when the caller's task or handler has returned, if not earlier, and the loop starts no
+   * other request or task before each has returned or was left behind. Only from the loop's thread.
+   */
+  default void write(Writes writes) {
+    Write write = writes.next();
+    try {
+      for (; write != null; write = writes.next()) {
+        write.run();
+      }
+    } finally {
+      while (write != null) {
+        write = writes.next();
+      }
+    }
+  }
+
   /** Whether the caller is on the loop's thread. */
   boolean isCurrent();
 
@@ -41,6 +62,25 @@ public interface EventLoop extends Executor {
   /** The same for tiny requests, which it remembers longer. Only from the loop's thread. */
   default boolean servesTinyRequests() {
     return true;
+  }
+
+  /** Writes that are made one after the other. */
+  interface Writes {
+    /** Runs on the loop. After it has returned null, it is not called again. */
+    Write next();
+  }
+
+  /** A call that can block in the kernel. If it does, the loop goes on with another thread. */
+  interface Write extends Runnable {
+    /** Does not own the loop, so it may do only what a worker may do. */
+    @Override
+    void run();
+
+    /** Runs on the loop before anything else, if the loop goes on without the write's thread. */
+    void leftBehind();
+
+    /** Runs on the loop when a write that was left behind has returned. */
+    void returned();
   }
 
   /** A task that waits for its time. */

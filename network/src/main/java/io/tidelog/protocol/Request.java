@@ -29,6 +29,7 @@ public final class Request implements AuthorizableRequestContext {
   private final EventLoop loop;
   private final AtomicReference<FrameBuffer> buffer;
   private boolean keepsPlace;
+  private boolean holdsBackNext;
   private RequestQuota quota;
   private Map<?, Boolean> decisions = Map.of();
 
@@ -115,9 +116,17 @@ public final class Request implements AuthorizableRequestContext {
     keepsPlace = true;
   }
 
-  /** Whether {@link #keepPlace} was called. */
-  public boolean keepsPlace() {
-    return keepsPlace;
+  /** Lets no later request start before this one has its response. Only from the loop's thread. */
+  public void holdBackNext() {
+    holdsBackNext = true;
+  }
+
+  /**
+   * Whether the next produce request may start while this one has no response. It must not overtake
+   * the batches of this one.
+   */
+  public boolean admitsNext() {
+    return !holdsBackNext && (keepsPlace || !holdsBuffer());
   }
 
   /** The quota that applies to this request; null if there is none. */

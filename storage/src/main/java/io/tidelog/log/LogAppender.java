@@ -77,7 +77,7 @@ final class LogAppender {
     if (next == to) {
       return;
     }
-    if (!state.lockAppends(mayBlock)) {
+    if ((!mayBlock && isDirectoryBlocked()) || !state.lockAppends(mayBlock)) {
       offers[next].reject(new WouldBlockException());
       return;
     }
@@ -263,8 +263,16 @@ final class LogAppender {
     return appended;
   }
 
+  boolean isDirectoryBlocked() {
+    return state.host().isBlocked(state.directory());
+  }
+
+  boolean hasBlockedWrite() {
+    return isDirectoryBlocked() && lock.isLocked();
+  }
+
   boolean canAppendAtOnce(int maxBytes) {
-    if (!lock.tryLock()) {
+    if (isDirectoryBlocked() || !lock.tryLock()) {
       return false;
     }
     NonBlocking scope = NonBlocking.begin();

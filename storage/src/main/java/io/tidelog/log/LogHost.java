@@ -41,6 +41,18 @@ public interface LogHost {
    */
   boolean takeKnownRoom(Path folder, int batchBytes);
 
+  /** Marks the data directory of a log as blocked, until the result is run. */
+  @Internal
+  default Runnable markBlocked(Path folder) {
+    return () -> {};
+  }
+
+  /** Whether a write in the data directory of a log is known to be blocked. */
+  @Internal
+  default boolean isBlocked(Path folder) {
+    return false;
+  }
+
   /** Called before a log is truncated to an end offset. */
   void cutting(PartitionLog log, long end) throws IOException;
 

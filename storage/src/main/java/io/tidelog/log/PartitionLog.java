@@ -316,6 +316,26 @@ public final class PartitionLog implements Appender {
   }
 
   /**
+   * Reports that an append is blocked. Until the result is run, {@link #tryAppendAll} writes to no
+   * log of this data directory.
+   */
+  @Internal
+  public Runnable markBlocked() {
+    return state.host().markBlocked(state.directory());
+  }
+
+  @Internal
+  public boolean isInBlockedDirectory() {
+    return appender.isDirectoryBlocked();
+  }
+
+  /** Whether it is being written while its data directory is marked as blocked. */
+  @Internal
+  public boolean hasBlockedWrite() {
+    return appender.hasBlockedWrite();
+  }
+
+  /**
    * Ensures that a power cut loses only the log's last records. Recovery cannot tell the lost end
    * of a segment from compaction, so a compacted log then syncs each segment before it rolls.
    */
@@ -365,6 +385,9 @@ public final class PartitionLog implements Appender {
    */
   @Internal
   public LogSlice tryRead(long offset, int maxBytes, ReadUpTo upTo) throws IOException {
+    if (hasBlockedWrite() && offset < view().end()) {
+      throw new WouldBlockException(); // On XFS, a read waits for the writes of its file.
+    }
     NonBlocking scope = NonBlocking.begin();
     try {
       return query(now -> read(now, new LogReader.Request(offset, maxBytes, upTo, cached)));

@@ -105,7 +105,15 @@ public final class LogStore implements Closeable {
             around.clock(),
             around.random(),
             validations,
-            new StoreHost(around, placing, space, logs, cleanOffsets, fileCache, settings));
+            new StoreHost(
+                around,
+                placing,
+                space,
+                health.pendingWrites(),
+                logs,
+                cleanOffsets,
+                fileCache,
+                settings));
     this.moves = new LogMoves(around, logSurroundings, placing, cleanOffsets);
     this.compactor =
         new Compactor(

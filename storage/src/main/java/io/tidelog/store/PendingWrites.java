@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.NullMarked;
@@ -20,6 +21,9 @@ public final class PendingWrites {
   private final LongSupplier elapsedMs;
   private final Map<Path, Calls> byDirectory = new LinkedHashMap<>();
   private final Calls elsewhere = new Calls();
+
+  /** One entry for each mark. */
+  private final List<Calls> blocked = new CopyOnWriteArrayList<>();
 
   /** The calls to one data directory. */
   @Internal
@@ -63,6 +67,17 @@ public final class PendingWrites {
       }
     }
     return elsewhere;
+  }
+
+  /** Marks the data directory that has this path as blocked, until the result is run. */
+  Runnable markBlocked(Path path) {
+    Calls calls = in(path);
+    blocked.add(calls);
+    return () -> blocked.remove(calls);
+  }
+
+  boolean isBlocked(Path path) {
+    return !blocked.isEmpty() && blocked.contains(in(path));
   }
 
   /** How long the oldest call to each directory has waited since the first sample that found it. */

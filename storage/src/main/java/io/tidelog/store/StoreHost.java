@@ -26,6 +26,7 @@ final class StoreHost implements LogHost {
   private final Surroundings around;
   private final Placing placing;
   private final DiskSpace space;
+  private final PendingWrites writes;
   private final Map<TopicPartition, PartitionLog> served;
   private final CleanOffsets cleanOffsets;
   private final SyncService syncService;
@@ -42,6 +43,7 @@ final class StoreHost implements LogHost {
       Surroundings around,
       Placing placing,
       DiskSpace space,
+      PendingWrites writes,
       Map<TopicPartition, PartitionLog> served,
       CleanOffsets cleanOffsets,
       FileCache fileCache,
@@ -54,6 +56,7 @@ final class StoreHost implements LogHost {
     this.around = around;
     this.placing = placing;
     this.space = space;
+    this.writes = writes;
     this.served = served;
     this.cleanOffsets = cleanOffsets;
     this.syncService =
@@ -98,6 +101,16 @@ final class StoreHost implements LogHost {
   @Override
   public boolean takeKnownRoom(Path folder, int batchBytes) {
     return space.takeKnown(folder, batchBytes);
+  }
+
+  @Override
+  public Runnable markBlocked(Path folder) {
+    return writes.markBlocked(folder);
+  }
+
+  @Override
+  public boolean isBlocked(Path folder) {
+    return writes.isBlocked(folder);
   }
 
   @Override

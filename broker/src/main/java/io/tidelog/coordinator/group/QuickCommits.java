@@ -46,7 +46,7 @@ final class QuickCommits {
       return commit.get();
     }
     int partition = LazyCoordinator.partitionFor(request.groupId(), partitionCount);
-    return events.runOnCaller(
+    return events.writeOnCaller(
         partition, () -> led.canAppendAtOnce(partition, (int) sizeBytes), commit);
   }
 

@@ -82,8 +82,7 @@ final class RunningGroups implements GroupGauges, LazyCoordinator.Hosted {
     missed = topics.settings().isCluster() ? null : new MissedDeletions();
     GroupCoordinatorConfig config = settings.config();
     ClockTime time = new ClockTime(around.clock(), around.platform());
-    // A member's heartbeats may be waiting on any loop.
-    timer = new ClockTimer(time, around.scheduler(), node.stalls()::totalMs);
+    timer = new ClockTimer(time, around.scheduler());
     limits = new GroupLimits(topics.limits(), led, partitionCount, timer::nowMs);
     events = new EventQueues(led, around.platform(), "tidelog-group-events-", config.numThreads());
     commits = new QuickCommits(events, led, partitionCount, config);

@@ -285,7 +285,7 @@ final class RunningShareState implements LazyCoordinator.Hosted {
       return coordinator.writeState(null, request);
     }
     int partition = partitionFor(request.groupId(), topic.topicId(), first.partition());
-    return events.runOnCaller(
+    return events.writeOnCaller(
         partition,
         () -> led.canAppendAtOnce(partition, QUICK_BATCH_BYTES),
         () -> coordinator.writeState(null, request));

@@ -27,7 +27,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.CoordinatorLoadInProgressException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
@@ -89,7 +88,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
     time = new ClockTime(around.clock(), around.platform());
     timer = new ClockTimer(time, around.scheduler());
     events = new EventQueues(led, time.platform(), THREAD, settings.threads());
-    runtime = runtime(settings.loadBufferBytes(), node.stalls()::totalMs);
+    runtime = runtime(settings.loadBufferBytes());
   }
 
   private TransactionCompleter newCompleter(TopicPartition name) {
@@ -115,8 +114,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
         report);
   }
 
-  private CoordinatorRuntime<TransactionShard, TransactionRecord> runtime(
-      int loadBufferBytes, LongSupplier stalledMs) {
+  private CoordinatorRuntime<TransactionShard, TransactionRecord> runtime(int loadBufferBytes) {
     TransactionRecordFormat format = new TransactionRecordFormat(this::transactionVersion);
     NoRuntimeMetrics runtimeMetrics = new NoRuntimeMetrics();
     LogContext context = new LogContext("[transactions] ");
@@ -139,7 +137,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
         .withCoordinatorShardBuilderSupplier(
             () ->
                 new TransactionShard.Builder(
-                    topics.limits(), timer::nowMs, stalledMs, this::newCompleter, this::resume))
+                    topics.limits(), timer::nowMs, this::newCompleter, this::resume))
         .withCoordinatorRuntimeMetrics(runtimeMetrics)
         .withCoordinatorMetrics(new NoShardMetrics())
         .withSerializer(format)

@@ -47,8 +47,6 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
   private final TransactionCompleter completer;
   private final Limits limits;
   private final LongSupplier elapsedMs;
-  private final LongSupplier stalledMs;
-  private final long stalledBeforeLoadMs;
 
   /** The monotonic start times of the open transactions that began since the shard was loaded. */
   private final Map<String, Long> beganMs = new HashMap<>();
@@ -73,21 +71,17 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
   /**
    * @param whenLoaded called after all records are replayed
    * @param elapsedMs a monotonic clock
-   * @param stalledMs the total time in which the broker could not read requests
    */
   TransactionShard(
       SnapshotRegistry snapshots,
       Limits limits,
       LongSupplier elapsedMs,
-      LongSupplier stalledMs,
       TransactionCompleter completer,
       Runnable whenLoaded) {
     this.completer = completer;
     this.limits = limits;
     this.changes = new TimelineLong(snapshots);
-    this.elapsedMs = () -> elapsedMs.getAsLong() - stalledMs.getAsLong();
-    this.stalledMs = stalledMs;
-    this.stalledBeforeLoadMs = stalledMs.getAsLong();
+    this.elapsedMs = elapsedMs;
     this.active = new TimelineHashMap<>(snapshots, FIRST_CAPACITY);
     this.idle = new TimelineHashMap<>(snapshots, FIRST_CAPACITY);
     this.whenLoaded = whenLoaded;
@@ -169,15 +163,10 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
     return state != null && state.state() == TransactionState.ONGOING;
   }
 
-  /**
-   * How long a transaction has been open, without the time in which its producer could not end it.
-   * Only one from before a restart needs the wall clock.
-   */
+  /** How long a transaction has been open. Only one from before a restart needs the wall clock. */
   long ageMs(TransactionMetadata open, long nowMs) {
     Long began = beganMs.get(open.transactionalId());
-    return began == null
-        ? nowMs - open.txnStartTimestamp() - (stalledMs.getAsLong() - stalledBeforeLoadMs)
-        : elapsedMs.getAsLong() - began;
+    return began == null ? nowMs - open.txnStartTimestamp() : elapsedMs.getAsLong() - began;
   }
 
   TransactionCompleter completer() {
@@ -261,7 +250,6 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
     private final Function<TopicPartition, TransactionCompleter> completers;
     private final Limits limits;
     private final LongSupplier elapsedMs;
-    private final LongSupplier stalledMs;
     private SnapshotRegistry snapshots;
     private TopicPartition partition;
 
@@ -272,13 +260,11 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
     Builder(
         Limits limits,
         LongSupplier elapsedMs,
-        LongSupplier stalledMs,
         Function<TopicPartition, TransactionCompleter> completers,
         Consumer<TopicPartition> whenLoaded) {
       this.completers = completers;
       this.limits = limits;
       this.elapsedMs = elapsedMs;
-      this.stalledMs = stalledMs;
       this.whenLoaded = whenLoaded;
     }
 
@@ -323,12 +309,7 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
     public TransactionShard build() {
       TopicPartition loaded = partition;
       return new TransactionShard(
-          snapshots,
-          limits,
-          elapsedMs,
-          stalledMs,
-          completers.apply(loaded),
-          () -> whenLoaded.accept(loaded));
+          snapshots, limits, elapsedMs, completers.apply(loaded), () -> whenLoaded.accept(loaded));
     }
   }
 }

@@ -1,32 +1,40 @@
 package io.tidelog.handler.produce;
 
-import io.tidelog.log.Appender;
 import io.tidelog.log.Offer;
+import io.tidelog.log.PartitionLog;
 import io.tidelog.log.WorkBudget;
 import io.tidelog.protocol.EventLoop;
 import io.tidelog.protocol.WorkerPool;
 import io.tidelog.protocol.Workers;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * The deferred offers of one connection, which workers append in order. A job starts on the disk
- * pool, and moves to the compute pool for good when an offer exceeds its {@link WorkBudget}. The
- * loop and the workers take turns with a job, so it needs no lock.
+ * The deferred offers of one connection, which workers append in order. A job starts in the pool of
+ * each log's directory, and moves to the compute pool for good when an offer exceeds its {@link
+ * WorkBudget}. The loop and the workers take turns with a job, so it needs no lock.
  */
 final class AppendJob {
   /** Consecutive offers for one log. */
-  private record Step(Appender log, List<Offer> offers) {}
+  private record Step(PartitionLog log, List<Offer> offers) {
+    Path dataDirectory() {
+      return log.directory().getParent();
+    }
+  }
 
   private final EventLoop loop;
   private final Workers workers;
   private final Consumer<AppendJob> onDone;
   private final List<AppendQueue.Entry> requests = new ArrayList<>();
+  private final List<AppendQueue.Entry> withBudget = new ArrayList<>();
+  private final List<CompletableFuture<Void>> blockedWrites = new ArrayList<>(0);
   private final Deque<Step> steps = new ArrayDeque<>();
   private boolean needsCompute;
   private long longestDiskStepNanos;
@@ -50,9 +58,14 @@ final class AppendJob {
    */
   void add(AppendQueue.Entry request, boolean isLarge) {
     requests.add(request);
-    for (PartitionAppend append : request.appends()) {
-      needsCompute |= !isLarge && append.isDeferred() && append.offer().isOverBudget();
+    if (!isLarge) {
+      withBudget.add(request);
     }
+  }
+
+  /** Some offers belong to a write that was left behind. It completes on the loop. */
+  void await(CompletableFuture<Void> blockedWrite) {
+    blockedWrites.add(blockedWrite);
   }
 
   long longestDiskStepNanos() {
@@ -70,35 +83,52 @@ final class AppendJob {
   }
 
   void start() {
-    Map<Appender, List<Offer>> byLog = new LinkedHashMap<>();
+    blockedWrites.removeIf(CompletableFuture::isDone);
+    if (!blockedWrites.isEmpty()) {
+      CompletableFuture<?> unused = blockedWrites.get(0).thenRun(() -> loop.execute(this::start));
+      return;
+    }
+    for (AppendQueue.Entry request : withBudget) {
+      for (PartitionAppend append : request.appends()) {
+        needsCompute |= append.isDeferred() && append.offer().isOverBudget();
+      }
+    }
+    Map<PartitionLog, List<Offer>> byLog = new LinkedHashMap<>();
     for (AppendQueue.Entry request : requests) {
       for (PartitionAppend append : request.appends()) {
         if (append.isDeferred()) {
           byLog
-              .computeIfAbsent(append.partition().appender(), log -> new ArrayList<>())
+              .computeIfAbsent(append.partition().log(), log -> new ArrayList<>())
               .add(append.offer());
         }
       }
     }
     byLog.forEach((log, offers) -> steps.add(new Step(log, offers)));
-    submit();
+    returned(null);
   }
 
   private void submit() {
-    WorkerPool pool = needsCompute ? workers.compute() : workers.disk();
+    WorkerPool pool = poolForNext();
     pool.submitAndReturn(requests.get(0).request(), () -> work(pool), this::returned);
   }
 
-  /** Appends until the job is done, needs the other pool, or should let other connections in. */
+  /** The few compute threads must not wait for a directory that is known to be blocked. */
+  private WorkerPool poolForNext() {
+    Step next = steps.element();
+    return needsCompute && !next.log.isInBlockedDirectory()
+        ? workers.compute()
+        : workers.appends(next.dataDirectory());
+  }
+
+  /** Appends until the job is done, needs another pool, or should let other connections in. */
   private void work(WorkerPool pool) {
-    boolean isCompute = needsCompute;
     do {
-      if (isCompute) {
+      if (needsCompute) {
         appendOne(steps.remove());
       } else {
         appendWithinBudget(steps.remove());
       }
-    } while (!steps.isEmpty() && needsCompute == isCompute && !pool.shouldYield());
+    } while (!steps.isEmpty() && pool.equals(poolForNext()) && !pool.shouldYield());
   }
 
   /** One offer may take a second, so each is a step of its own. */
@@ -120,7 +150,7 @@ final class AppendJob {
     keep(step.log, step.offers.stream().filter(Offer::isDeferred).toList());
   }
 
-  private void keep(Appender log, List<Offer> left) {
+  private void keep(PartitionLog log, List<Offer> left) {
     if (!left.isEmpty()) {
       steps.addFirst(new Step(log, left));
     }

@@ -7,13 +7,16 @@ import io.tidelog.protocol.EventLoop;
 import io.tidelog.protocol.Peer;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.Workers;
+import io.tidelog.replica.Partition;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -23,9 +26,10 @@ import java.util.concurrent.atomic.AtomicInteger;
  *
  * <p>The loop appends only what is quick. When a log defers an offer, it also defers the later ones
  * of the round, and each connection's deferred offers become an {@link AppendJob}. A connection's
- * later requests wait for that job, so nothing overtakes a deferred batch.
+ * later requests wait for that job, so nothing overtakes a deferred batch. The same holds for the
+ * offers of a write that has blocked and was left behind. The other logs of its flush go on.
  */
-final class AppendQueue {
+final class AppendQueue implements EventLoop.Writes {
   /** Larger writes are no cheaper, and their bytes would have left the CPU cache. */
   private static final int MAX_RECORD_BYTES = 1_000_000;
 
@@ -55,7 +59,9 @@ final class AppendQueue {
   }
 
   private final EventLoop loop;
-  private final Map<Appender, List<Offer>> offers = new LinkedHashMap<>();
+  private final Map<Appender, LogWrite> writes = new LinkedHashMap<>();
+  private final Queue<LogWrite> unwritten = new ArrayDeque<>();
+  private final Queue<Runnable> afterFlush = new ArrayDeque<>();
   private final Queue<Entry> requests = new ArrayDeque<>();
   private final Workers workers;
   private final Map<Peer, AppendJob> jobs = new IdentityHashMap<>();
@@ -68,6 +74,8 @@ final class AppendQueue {
   private long recordBytes;
   private long fieldBytes;
   private boolean isInRound;
+  private boolean isFlushing;
+  private long flushBeganNanos;
 
   /** The requests of one turn share a budget, since the flush runs outside of that turn. */
   private WorkBudget budget;
@@ -100,8 +108,8 @@ final class AppendQueue {
   }
 
   /**
-   * Queues the offers of a request whose connection has no job. If that reaches a limit, flushes
-   * before it returns.
+   * Queues the offers of a request whose connection has no job. If that reaches a limit, they are
+   * flushed before the loop starts another request.
    */
   void add(Entry request) {
     if (!isInRound) {
@@ -141,12 +149,22 @@ final class AppendQueue {
       Offer offer = append.offer();
       if (offer != null) {
         offer.setBudget(allowed);
-        offers.computeIfAbsent(append.partition().appender(), log -> new ArrayList<>()).add(offer);
+        writeFor(append.partition()).add(offer);
         compressedOfOwner += append.batch().isCompressed() ? 1 : 0;
         recordBytes += offer.sizeBytes();
         fieldBytes -= offer.sizeBytes();
       }
     }
+  }
+
+  private LogWrite writeFor(Partition partition) {
+    LogWrite write = writes.get(partition.appender());
+    if (write == null) {
+      write = new LogWrite(partition);
+      writes.put(partition.appender(), write);
+      unwritten.add(write);
+    }
+    return write;
   }
 
   /** Whether its size alone sends it to a worker, if the loop has smaller ones to serve. */
@@ -166,42 +184,75 @@ final class AppendQueue {
     flush();
   }
 
+  boolean isEmpty() {
+    return requests.isEmpty();
+  }
+
+  /** Flushes a queue that is not empty, and runs the task before the loop does anything else. */
+  void flushThen(Runnable task) {
+    afterFlush.add(task);
+    flush();
+  }
+
   /** Appends or defers all queued offers. Every request gets a response, whatever is thrown. */
-  void flush() {
-    if (requests.isEmpty()) {
-      return;
-    }
-    long beganNanos = loop.nanoTime();
-    try {
-      offers.forEach(Appender::tryAppendAll);
-    } finally {
-      long nowNanos = loop.nanoTime();
-      long sizeBytes = recordBytes;
-      offers.clear();
-      recordBytes = 0;
-      budgetOwner = null;
-      List<AppendJob> newJobs = List.of();
-      for (Entry request = requests.poll(); request != null; request = requests.poll()) {
-        if (isDeferred(request)) {
-          newJobs = newJobs.isEmpty() ? new ArrayList<>() : newJobs;
-          jobFor(request.request().peer(), newJobs).add(request, isLarge(request));
-        } else {
-          finish(request);
-        }
-      }
-      // Not earlier, because a job must judge a request's size as enqueue did.
-      stalls.appendedOnLoop(sizeBytes, nowNanos - beganNanos, nowNanos);
-      newJobs.forEach(AppendJob::start);
+  private void flush() {
+    if (!requests.isEmpty() && !isFlushing) {
+      isFlushing = true;
+      flushBeganNanos = loop.nanoTime();
+      loop.write(this);
     }
   }
 
-  private static boolean isDeferred(Entry request) {
+  @Override
+  public EventLoop.Write next() {
+    LogWrite write = unwritten.poll();
+    if (write == null) {
+      endFlush();
+    }
+    return write;
+  }
+
+  private void endFlush() {
+    long nowNanos = loop.nanoTime();
+    long sizeBytes = recordBytes;
+    isFlushing = false;
+    recordBytes = 0;
+    budgetOwner = null;
+    List<AppendJob> newJobs = List.of();
+    for (Entry request = requests.poll(); request != null; request = requests.poll()) {
+      if (isWritten(request)) {
+        finish(request);
+        continue;
+      }
+      newJobs = newJobs.isEmpty() ? new ArrayList<>() : newJobs;
+      AppendJob job = jobFor(request.request().peer(), newJobs);
+      job.add(request, isLarge(request));
+      request.appends().stream()
+          .map(this::blockedWrite)
+          .filter(Objects::nonNull)
+          .forEach(job::await);
+    }
+    writes.clear();
+    // Not earlier, because a job must judge a request's size as enqueue did.
+    stalls.appendedOnLoop(sizeBytes, nowNanos - flushBeganNanos, nowNanos);
+    newJobs.forEach(AppendJob::start);
+    for (int left = afterFlush.size(); left > 0 && !afterFlush.isEmpty(); left--) {
+      afterFlush.remove().run();
+    }
+  }
+
+  private boolean isWritten(Entry request) {
     for (PartitionAppend append : request.appends()) {
-      if (append.isDeferred()) {
-        return true;
+      if (blockedWrite(append) != null || append.isDeferred()) {
+        return false;
       }
     }
-    return false;
+    return true;
+  }
+
+  /** The write that was left behind with this batch; null if there is none. */
+  private CompletableFuture<Void> blockedWrite(PartitionAppend append) {
+    return append.offer() == null ? null : writes.get(append.partition().appender()).pending();
   }
 
   private AppendJob jobFor(Peer peer, List<AppendJob> newJobs) {

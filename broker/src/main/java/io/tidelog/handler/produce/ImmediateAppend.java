@@ -2,6 +2,7 @@ package io.tidelog.handler.produce;
 
 import io.tidelog.disk.WouldBlockException;
 import io.tidelog.protocol.Request;
+import java.nio.file.Path;
 import org.apache.kafka.common.requests.ProduceRequest;
 
 /** Prepares and appends batches that cannot wait for the end of the loop's round. */
@@ -13,32 +14,35 @@ final class ImmediateAppend {
    * takes the guards. The connection starts no other request meanwhile.
    */
   static void start(AppendQueue.Entry entry, AppendQueue queue) {
-    try {
-      prepare(entry, false);
-    } catch (WouldBlockException locked) {
-      queue
-          .workers()
-          .disk()
-          .submitAndReturn(
-              entry.request(),
-              () -> prepare(entry, true),
-              failure -> {
-                if (failure == null) {
-                  queue.addAndFlush(entry);
-                } else {
-                  entry.fail(failure);
-                }
-              });
-      return;
+    for (PartitionAppend append : entry.appends()) {
+      try {
+        prepare(entry, append, false);
+      } catch (WouldBlockException locked) {
+        prepareOnWorker(entry, queue, append.partition().directory().getParent());
+        return;
+      }
     }
     queue.addAndFlush(entry);
   }
 
-  private static void prepare(AppendQueue.Entry entry, boolean mayWait) {
+  private static void prepareOnWorker(AppendQueue.Entry entry, AppendQueue queue, Path directory) {
+    queue
+        .workers()
+        .appends(directory)
+        .submitAndReturn(
+            entry.request(),
+            () -> entry.appends().forEach(append -> prepare(entry, append, true)),
+            failure -> {
+              if (failure == null) {
+                queue.addAndFlush(entry);
+              } else {
+                entry.fail(failure);
+              }
+            });
+  }
+
+  private static void prepare(AppendQueue.Entry entry, PartitionAppend append, boolean mayWait) {
     Request request = entry.request();
-    short acks = request.body(ProduceRequest.class).acks();
-    for (PartitionAppend append : entry.appends()) {
-      append.prepare(acks, request.version(), mayWait);
-    }
+    append.prepare(request.body(ProduceRequest.class).acks(), request.version(), mayWait);
   }
 }

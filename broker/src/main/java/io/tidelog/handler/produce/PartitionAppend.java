@@ -19,6 +19,7 @@ import io.tidelog.record.Compression;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.replica.Features;
+import io.tidelog.replica.LeaderReplica;
 import io.tidelog.replica.Partition;
 import java.io.IOException;
 import java.util.List;
@@ -191,6 +192,18 @@ final class PartitionAppend implements Pipeline {
     return acks == -1 || partition().settings().durability() == Durability.FSYNC
         ? Promise.COMMITTED
         : Promise.ON_LEADER;
+  }
+
+  boolean needsCommit(short acks) {
+    return promiseOf(acks) == Promise.COMMITTED;
+  }
+
+  /** Whether other replicas take part in its commit, and a retry would store it again. */
+  boolean isRepeatedByRetry() {
+    return found.isUsable()
+        && !batch.isIdempotent()
+        && partition() instanceof LeaderReplica led
+        && led.state().replicas.length > 1;
   }
 
   private void createOffer(TransactionGuard verifiedGuard) {

@@ -40,6 +40,9 @@ import org.apache.kafka.metadata.PartitionRegistration;
  * <p>acks=0 gets no response, and a failure closes the connection. With acks=all the response waits
  * until the high watermark has passed each batch, which on a single node is immediate. If the topic
  * requires an fsync, acks=1 waits in the same way.
+ *
+ * <p>A batch that waits for other replicas can fail and still stay in the log. Without idempotence
+ * its retry is then a duplicate, so a connection has only one such request at a time, as in Kafka.
  */
 final class ProduceOperation implements AppendQueue.Entry {
   private static final short FIRST_VERSION_WITH_TOPIC_IDS = 13;
@@ -97,8 +100,9 @@ final class ProduceOperation implements AppendQueue.Entry {
   }
 
   private void append() {
-    if (isImmediate()) {
-      queue.flush(); // A transaction guard must reflect every earlier append.
+    if (isImmediate() && !queue.isEmpty()) {
+      queue.flushThen(this::appendOrFail); // A transaction guard must reflect every earlier append.
+      return;
     }
     AppendJob earlier = queue.jobOf(request.peer());
     if (earlier != null) {
@@ -185,6 +189,9 @@ final class ProduceOperation implements AppendQueue.Entry {
         PartitionAppend append =
             new PartitionAppend(found, topic, partition, queue.postponed, errors, client, features);
         appends.add(append);
+        if (append.isRepeatedByRetry() && append.needsCommit(acks)) {
+          request.holdBackNext();
+        }
         topicResponse.partitionResponses().add(append.response());
       }
     }
@@ -262,7 +269,12 @@ final class ProduceOperation implements AppendQueue.Entry {
             Errors.forCode(result.errorCode()).name(),
             () -> "Rejected " + request + " for " + append.name() + ": " + result.errorMessage());
       }
-      mustWait = mustWait || append.awaitsCommit();
+      if (append.awaitsCommit()) {
+        mustWait = true;
+        if (append.isRepeatedByRetry()) {
+          request.holdBackNext();
+        }
+      }
     }
     if (mustWait) {
       request.releaseBuffer();

@@ -59,13 +59,14 @@ public record Health(boolean isOk, String message) {
     return TimeUnit.NANOSECONDS.toSeconds(
         listeners.stream()
             .flatMap(listener -> listener.loops().stream())
-            .mapToLong(LoopStats::roundNanos)
+            .mapToLong(LoopStats::blockedNanos)
             .max()
             .orElse(0));
   }
 
   private static Health blocked(long seconds) {
-    return new Health(false, "An event loop has been blocked for " + seconds + " seconds.");
+    return new Health(
+        false, "An event loop or its write has been blocked for " + seconds + " seconds.");
   }
 
   private static Health offline(List<DirectoryStats> directories) {

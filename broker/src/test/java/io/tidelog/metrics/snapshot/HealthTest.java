@@ -23,7 +23,8 @@ class HealthTest {
   private static List<ListenerStats> blockedFor(long seconds) {
     List<LoopStats> loops =
         List.of(
-            new LoopStats(0, 0, 0, 0), new LoopStats(1, 0, 0, TimeUnit.SECONDS.toNanos(seconds)));
+            new LoopStats(0, 0, 0, 0, 0),
+            new LoopStats(1, 0, 0, TimeUnit.SECONDS.toNanos(seconds), 0));
     return List.of(new ListenerStats("A", 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, loops));
   }
 

@@ -23,6 +23,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
 import org.apache.kafka.common.message.BrokerHeartbeatResponseData;
 import org.apache.kafka.server.common.TopicIdPartition;
@@ -48,6 +49,9 @@ final class DiskHandOver {
   /** A little less than a sample, whose timer is not exact. */
   private static final long SLOW_MS = 200;
 
+  /** By then, the requests that wait for no disk have their responses, as do most long polls. */
+  private static final long SETTLE_MS = 700;
+
   /** In timeouts: the longest wait before a return, and the quiet time that resets that wait. */
   private static final int MAX_HOLD = 32;
 
@@ -62,7 +66,7 @@ final class DiskHandOver {
   private final List<DiskWatch> disks;
   private final long timeoutMs;
 
-  private volatile Runnable whileHandedOver = () -> {};
+  private volatile LongConsumer whileHandedOver = sinceMs -> {};
 
   // These four are written under this.
   private volatile Stage stage = Stage.SERVING;
@@ -75,6 +79,10 @@ final class DiskHandOver {
 
   @GuardedBy("this")
   private long lastHungMs;
+
+  /** When the last partition was handed over. */
+  @GuardedBy("this")
+  private long handedOverMs;
 
   /** How long the broker stays away after its disk has responded. */
   @GuardedBy("this")
@@ -118,7 +126,7 @@ final class DiskHandOver {
     return isStalled || stage != Stage.SERVING;
   }
 
-  void whileHandedOver(Runnable action) {
+  void whileHandedOver(LongConsumer action) {
     whileHandedOver = action;
   }
 
@@ -146,8 +154,8 @@ final class DiskHandOver {
         leave(worst.directory(), nowMs);
       }
       lastHungMs = nowMs;
-      if (!handedOver.isEmpty()) {
-        whileHandedOver.run();
+      if (!handedOver.isEmpty() && nowMs - handedOverMs >= SETTLE_MS) {
+        whileHandedOver.accept(nowMs - handedOverMs);
       }
     } else if (stage == Stage.LEAVING) {
       stage = Stage.AWAY;
@@ -238,6 +246,7 @@ final class DiskHandOver {
     } else if (reported.staysOut() && stage.staysOut()) {
       Set<TopicIdPartition> left = new HashSet<>(replicas.keySet());
       left.removeAll(decision.map(Decision::kept).orElse(replicas.keySet()));
+      handedOverMs = handedOver.containsAll(left) ? handedOverMs : context.time().hiResClockMs();
       handedOver = left;
       for (TopicIdPartition id : left) {
         if (replicas.get(id) instanceof LeaderReplica led) {

@@ -31,6 +31,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AccessControlEntryFilter;
@@ -302,7 +303,7 @@ public final class KraftControl implements ClusterControl {
   }
 
   @Override
-  public void whileHandedOver(Runnable action) {
+  public void whileHandedOver(LongConsumer action) {
     lifecycle.disks().orElseThrow().whileHandedOver(action);
   }
 

@@ -72,9 +72,9 @@ final class NetworkFamilies {
         loop -> loop.busyNanos() / Exposition.NANOS_PER_SECOND);
     out.gauge(
         "tidelog_loop_round_seconds",
-        "How long the current round of an event loop has taken; 0 while it is idle.",
+        "How long the current round of an event loop, or a blocked write that it has left behind, has taken; 0 while it is idle.",
         loops,
-        loop -> loop.roundNanos() / Exposition.NANOS_PER_SECOND);
+        loop -> loop.blockedNanos() / Exposition.NANOS_PER_SECOND);
     double idleShare = idle.update(loops.stream().map(Row::value).toList());
     out.gauge(
         "kafka_network_socketserver_networkprocessoravgidle_percent",

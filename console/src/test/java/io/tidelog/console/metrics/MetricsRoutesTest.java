@@ -356,8 +356,8 @@ class MetricsRoutesTest {
   void the_idle_share_covers_a_recent_window_however_often_it_is_scraped() {
     IdleWindow window = new IdleWindow();
     long second = 1_000_000_000;
-    assertThat(window.update(List.of(new LoopStats(0, 0, 100 * second, 0)))).isEqualTo(1);
-    List<LoopStats> later = List.of(new LoopStats(0, 10 * second, 105 * second, 5 * second));
+    assertThat(window.update(List.of(new LoopStats(0, 0, 100 * second, 0, 0)))).isEqualTo(1);
+    List<LoopStats> later = List.of(new LoopStats(0, 10 * second, 105 * second, 5 * second, 0));
     assertThat(window.update(later)).isEqualTo(0.25);
     assertThat(window.update(later)).isEqualTo(0.25);
   }

@@ -28,6 +28,7 @@ public final class SlowDevice implements Closeable {
   private static final int SPEED = 1;
   private static final int WRITTEN_BYTES = 4;
 
+  private final String directory;
   private final Path log;
   private final LongBuffer control;
   private final Process process;
@@ -59,7 +60,7 @@ public final class SlowDevice implements Closeable {
     if (!isPermitted()) {
       throw new IOException("A slow device needs root, and Linux with FUSE and loop devices");
     }
-    String directory = Files.createDirectories(mountPoint).toAbsolutePath().toString();
+    directory = Files.createDirectories(mountPoint).toAbsolutePath().toString();
     Path helpers = Files.createDirectory(Path.of(directory + ".device"));
     log = helpers.resolve("log");
     Files.writeString(helpers.resolve("image.c"), resource("image.c"));
@@ -100,6 +101,22 @@ public final class SlowDevice implements Closeable {
 
   public void resume() {
     control.put(HANGS, 0);
+  }
+
+  /** Blocks every write to the file system until {@link #thaw}. Reads go on. */
+  public void freeze() throws IOException {
+    fsfreeze("--freeze");
+  }
+
+  public void thaw() throws IOException {
+    fsfreeze("--unfreeze");
+  }
+
+  private void fsfreeze(String option) throws IOException {
+    if (new ProcessBuilder("fsfreeze", option, directory).start().onExit().join().exitValue()
+        != 0) {
+      throw new IOException("fsfreeze " + option + " failed for " + directory);
+    }
   }
 
   /** Ends a hang and all delays, so that the device's users can be killed at once. */
