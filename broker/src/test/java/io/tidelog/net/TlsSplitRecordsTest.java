@@ -99,6 +99,62 @@ class TlsSplitRecordsTest {
     }
   }
 
+  /** At a key's limit, the JDK asks for an update after each record that was in flight. */
+  @Test
+  void a_key_update_for_each_record_in_flight_leaves_the_connection_open() throws Exception {
+    try (ScriptedConnection connection = connect()) {
+      handshake(connection, "TLSv1.3", toBroker.capacity());
+      for (int i = 0; i < 200; i++) {
+        wrapRequest("before");
+      }
+      for (int i = 0; i < 200; i++) {
+        wrapKeyUpdate();
+      }
+      wrapRequest("after");
+      deliver(connection, toBroker.capacity());
+      for (int turns = 0; turns < 400 && connection.isOpen() && dispatched.size() <= 200; turns++) {
+        connection.advanceMs(0);
+      }
+
+      assertThat(connection.isOpen()).isTrue();
+      assertThat(dispatched).hasSize(201);
+    }
+  }
+
+  /** A producer with acks=0 gets no response that could take the update along. */
+  @Test
+  void a_key_update_is_sent_without_waiting_for_a_response() throws Exception {
+    try (ScriptedConnection connection = connect()) {
+      handshake(connection, "TLSv1.3", toBroker.capacity());
+      deliver(connection, toBroker.capacity());
+      unwrapSent(connection);
+
+      wrapKeyUpdate();
+      deliver(connection, toBroker.capacity());
+
+      assertThat(unwrapSent(connection)).isEqualTo(1);
+      wrapRequest("after");
+      deliver(connection, toBroker.capacity());
+      assertThat(unwrapSent(connection)).as("the response, with the new key").isEqualTo(1);
+    }
+  }
+
+  private void wrapKeyUpdate() throws IOException {
+    client.beginHandshake();
+    assertThat(client.wrap(ByteBuffer.allocate(0), toBroker).bytesProduced()).isPositive();
+  }
+
+  /** Returns the number of records. */
+  private int unwrapSent(ScriptedConnection connection) throws IOException {
+    int records = 0;
+    for (fromBroker.put(connection.takeSent()).flip(); fromBroker.hasRemaining(); records++) {
+      assertThat(client.unwrap(fromBroker, ByteBuffer.allocate(32 << 10)).getStatus())
+          .isEqualTo(Status.OK);
+    }
+    fromBroker.clear();
+    return records;
+  }
+
   private ScriptedConnection connect() throws IOException {
     return new ScriptedConnection(server.security(), same -> same, dispatched::add);
   }

@@ -168,19 +168,19 @@ class TlsTransportTest {
   }
 
   @Test
-  void key_updates_without_any_response_between_them_are_limited() throws Exception {
+  void key_updates_that_the_client_never_reads_are_limited() throws Exception {
     try (SecureServer server = new SecureServer(SSL, Map.of());
         CapturedLog log = CapturedLog.start();
-        RawClient client = server.connectWithoutTls(0).startTls(anonymous(), "TLSv1.3")) {
+        RawClient client = server.connectWithoutTls(4 << 10).startTls(anonymous(), "TLSv1.3")) {
+      assertThat(principalOf(client)).isEqualTo("User:ANONYMOUS");
       client.sendBytes(ByteBuffer.allocate(4).putInt(1 << 20).array());
 
       assertThatThrownBy(
               () -> {
-                for (int i = 0; i < 100; i++) {
-                  client.sendBytes(new byte[2048]);
+                for (int i = 0; i < 1 << 19; i++) {
+                  client.sendBytes(new byte[1]);
                   client.tls().startHandshake();
                 }
-                client.receiveFrame();
               })
           .isInstanceOf(IOException.class);
       assertThat(log.linesAbout(client.localPort()))

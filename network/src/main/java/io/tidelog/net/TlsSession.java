@@ -27,13 +27,9 @@ final class TlsSession {
   private static final int LENGTH_AT = 3;
   private static final byte HANDSHAKE_RECORD = 0x16;
 
-  /** A key update costs the loop far more than its sender, so data has to pay for it. */
-  private static final int CREDIT_PER_EMPTY_RECORD = 1 << 10;
+  private static final int MAX_RECORD_DATA_BYTES = 16 << 10;
 
-  private static final int MAX_CREDIT = 32 * CREDIT_PER_EMPTY_RECORD;
-
-  /** The engine keeps its replies to key updates until the next response is encrypted. */
-  private static final int MAX_QUEUED_REPLIES = 64;
+  private static final int FREE_EMPTY_RECORDS = 32;
 
   private final SSLEngine engine;
   private final MemoryChannel channel;
@@ -42,8 +38,13 @@ final class TlsSession {
   /** What the layer has not yet got of the current record; 0 between records. */
   private int recordBytesLeft;
 
-  private int credit = MAX_CREDIT;
-  private int queuedReplies;
+  /**
+   * Each record with data, in either direction, allows one without. At a key's limit, the JDK asks
+   * for an update after every record that it reads, until the first reply arrives. So there can be
+   * as many updates in a row as there were records in flight.
+   */
+  private long emptyRecordsLeft = FREE_EMPTY_RECORDS;
+
   private boolean isEstablished;
   private boolean hasPlaintext;
   private boolean hadOversizedRecord;
@@ -118,9 +119,11 @@ final class TlsSession {
   /**
    * Consumes at most one record. The layer must hold no plaintext, and the target must have space.
    *
+   * @return whether the record had no data or caused a key update. Call {@link #takeKeyUpdates}
+   *     then.
    * @throws EOFException if the client has closed the session
    */
-  void decrypt(ByteBuffer records, ByteBuffer target) throws IOException {
+  boolean decrypt(ByteBuffer records, ByteBuffer target) throws IOException {
     // Kafka's layer rejects this too, but logs an error of its own. TLS 1.3 encrypts the type.
     if (recordBytesLeft == 0 && records.get(records.position()) == HANDSHAKE_RECORD) {
       throw failure(new SSLException("renegotiation is not supported"));
@@ -133,9 +136,39 @@ final class TlsSession {
     } finally {
       withdraw(records, start, limit);
     }
-    if (dataBytes == 0 && recordBytesLeft == 0) {
-      countEmptyRecord();
+    if (recordBytesLeft > 0) {
+      return false;
     }
+    emptyRecordsLeft += dataBytes > 0 ? 1 : -1;
+    if (emptyRecordsLeft < 0) {
+      throw failure(
+          new SSLException("the client sent too many records without data, such as key updates"));
+    }
+    HandshakeStatus status = engine.getHandshakeStatus();
+    if (status == HandshakeStatus.NEED_TASK) {
+      // Kafka's layer runs no task after the handshake, and would spin on the next record.
+      throw failure(new SSLException("authentication after the handshake is not supported"));
+    }
+    return dataBytes == 0 || status == HandshakeStatus.NEED_WRAP;
+  }
+
+  /**
+   * Returns the key updates that the engine wants to send. Kafka's layer leaves them on the heap
+   * until the next response, which a producer with acks=0 never gets.
+   */
+  ByteBuffer takeKeyUpdates() throws IOException {
+    try {
+      while (engine.getHandshakeStatus() == HandshakeStatus.NEED_WRAP) {
+        ByteBuffer record = ByteBuffer.allocate(engine.getSession().getPacketBufferSize());
+        if (engine.wrap(ByteBuffer.allocate(0), record).bytesProduced() == 0) {
+          break;
+        }
+        channel.write(record.flip());
+      }
+    } catch (SSLException e) {
+      throw failure(e);
+    }
+    return channel.takeOutput();
   }
 
   /**
@@ -145,6 +178,7 @@ final class TlsSession {
    * @return the records
    */
   ByteBuffer encrypt(ByteBuffer plaintext, ByteBuffer space) throws IOException {
+    emptyRecordsLeft += 1 + plaintext.remaining() / MAX_RECORD_DATA_BYTES;
     channel.writeTo(space);
     try {
       layer.write(plaintext);
@@ -158,7 +192,6 @@ final class TlsSession {
     if (plaintext.hasRemaining()) {
       throw new IOException("Broken pipe: the TLS session is closed");
     }
-    queuedReplies = 0;
     return records;
   }
 
@@ -180,7 +213,6 @@ final class TlsSession {
       throw failure(e);
     }
     hasPlaintext = !target.hasRemaining() && layer.hasBytesBuffered();
-    credit = Math.min(MAX_CREDIT, credit + read);
     return read;
   }
 
@@ -199,23 +231,6 @@ final class TlsSession {
     channel.endInput();
     recordBytesLeft -= records.position() - start;
     records.limit(limit);
-  }
-
-  private void countEmptyRecord() throws IOException {
-    credit -= CREDIT_PER_EMPTY_RECORD;
-    HandshakeStatus status = engine.getHandshakeStatus();
-    String problem = null;
-    if (credit < 0) {
-      problem = "the client sent too many records without data, such as key updates";
-    } else if (status == HandshakeStatus.NEED_TASK) {
-      // Kafka's layer runs no task after the handshake, and would spin on the next record.
-      problem = "authentication after the handshake is not supported";
-    } else if (status == HandshakeStatus.NEED_WRAP && ++queuedReplies > MAX_QUEUED_REPLIES) {
-      problem = "the client requests key updates but does not read them";
-    }
-    if (problem != null) {
-      throw failure(new SSLException(problem));
-    }
   }
 
   private IOException failure(Exception thrown) {

@@ -26,6 +26,9 @@ final class TlsTransport implements Transport {
   /** Kafka's buffers grow by this much, for good, when a client announces an oversized record. */
   private static final int OVERSIZED_BYTES = 50 << 10;
 
+  /** A chunk of a response, and over 10,000 key updates behind it. */
+  private static final int MAX_UNSENT_BYTES = 512 << 10;
+
   private final SocketChannel socket;
   private final TlsBuffers buffers;
   private final Login login;
@@ -155,7 +158,10 @@ final class TlsTransport implements Transport {
         readsLeft = records.hasRemaining() ? 0 : readsLeft - 1;
         records.flip();
       } else if (session != null && session.isEstablished()) {
-        session.decrypt(records, target);
+        if (session.decrypt(records, target)) {
+          queueKeyUpdates();
+          break; // An update costs far more than its few bytes, so the turn's time is checked.
+        }
       } else {
         handshake(TlsBuffers.copyOf(records));
         return;
@@ -163,6 +169,13 @@ final class TlsTransport implements Transport {
     }
     if (records != null && records.hasRemaining()) {
       unread = records.isDirect() ? TlsBuffers.copyOf(records) : records;
+    }
+  }
+
+  private void queueKeyUpdates() throws IOException {
+    queue(session.takeKeyUpdates());
+    if (unsent != null && unsent.remaining() > MAX_UNSENT_BYTES) {
+      throw new IOException("TLS failed: the client causes key updates but does not read them");
     }
   }
 
@@ -232,7 +245,7 @@ final class TlsTransport implements Transport {
     }
   }
 
-  /** Adds handshake messages or an alert to what the next {@link #send} writes. */
+  /** Adds handshake messages, key updates or an alert to what the next {@link #send} writes. */
   private void queue(ByteBuffer records) {
     if (unsent == null) {
       unsent = records.hasRemaining() ? records : null;
