@@ -8,7 +8,6 @@ import java.net.URI;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -72,13 +71,9 @@ final class S3Store implements ObjectStore {
     String[] parts = settings.location().substring("s3://".length()).split("/", 2);
     this.bucket = parts[0];
     this.root = parts.length == 1 ? "" : parts[1] + "/";
-    Duration timeout = Duration.ofMillis(settings.timeoutMs());
     this.http =
         new StallTimeouts(
-            UrlConnectionHttpClient.builder()
-                .connectionTimeout(timeout)
-                .socketTimeout(timeout)
-                .build(),
+            UrlConnectionHttpClient.create(new HttpConnections(settings.timeoutMs())),
             settings.timeoutMs());
     try {
       this.client = builder(settings).httpClient(http).build();

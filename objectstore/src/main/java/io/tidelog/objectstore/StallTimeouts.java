@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import software.amazon.awssdk.http.ExecutableHttpRequest;
@@ -21,6 +22,8 @@ final class StallTimeouts implements SdkHttpClient {
   private final SdkHttpClient client;
   private final long timeoutMs;
   private final ScheduledThreadPoolExecutor timer;
+  private final ThreadFactory aborters =
+      new ThreadFactoryBuilder().threadNamePrefix("tidelog-store-abort").build();
 
   StallTimeouts(SdkHttpClient client, long timeoutMs) {
     this.client = client;
@@ -87,7 +90,8 @@ final class StallTimeouts implements SdkHttpClient {
       if (!hasStalled
           && System.nanoTime() - advancedNs >= TimeUnit.MILLISECONDS.toNanos(timeoutMs)) {
         hasStalled = true;
-        abort();
+        // Closing a TLS socket writes an alert, which can block. The timer serves all uploads.
+        aborters.newThread(this::abort).start();
       }
     }
 

@@ -6,7 +6,8 @@
  *
  * <p>Uses: disk.
  *
- * <p>Threads: every call blocks its caller. The AWS SDK has timer threads of its own.
+ * <p>Threads: every call blocks its caller. A timer finds stalled uploads, and a temporary thread
+ * aborts each. The AWS SDK has timer threads of its own.
  */
 @Internal
 package io.tidelog.objectstore;

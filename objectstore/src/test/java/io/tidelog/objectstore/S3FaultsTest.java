@@ -8,36 +8,67 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsServer;
 import io.tidelog.disk.NioDisk;
+import io.tidelog.testkit.security.TestAuthority;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
+import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Responses that the real test server does not give. */
+/** Responses that the real test server does not give. They use TLS, as real stores do. */
 class S3FaultsTest {
+  private static SSLContext serverTls;
+  private static Path trustStore;
+
+  private final Map<String, String> properties = new HashMap<>();
   private HttpServer server;
   private ObjectStore store;
 
+  @BeforeAll
+  static void issueCertificate(@TempDir Path directory) throws Exception {
+    TestAuthority authority = new TestAuthority("CN=Test CA");
+    serverTls = authority.clientContext(authority.issue("CN=localhost"));
+    trustStore = authority.writeTrustStore(directory.resolve("trust.jks"), "JKS");
+  }
+
   private void serve(int timeoutMs, HttpHandler handler, String... more) throws IOException {
-    System.setProperty("aws.disableEc2Metadata", "true");
-    server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    HttpsServer https = HttpsServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    https.setHttpsConfigurator(new HttpsConfigurator(serverTls));
+    start(https, handler);
+    properties.put("javax.net.ssl.trustStore", trustStore.toString());
+    open("https://127.0.0.1:" + server.getAddress().getPort(), timeoutMs, more);
+  }
+
+  private void start(HttpServer created, HttpHandler handler) {
+    server = created;
     server.createContext("/", handler);
     server.start();
+  }
+
+  private void open(String endpoint, int timeoutMs, String... more) throws IOException {
+    System.setProperty("aws.disableEc2Metadata", "true");
+    properties.replaceAll(System::setProperty); // Keeps the old values.
     Map<String, String> settings =
         Map.of(
             "location", "s3://bucket",
-            "s3.endpoint", "http://127.0.0.1:" + server.getAddress().getPort(),
+            "s3.endpoint", endpoint,
             "s3.region", "us-east-1",
             "s3.access.key.id", "the-key-id",
             "s3.secret.access.key", "the-secret",
@@ -57,8 +88,36 @@ class S3FaultsTest {
 
   @AfterEach
   void stop() throws IOException {
+    properties.keySet().forEach(System::clearProperty);
+    properties.forEach(
+        (name, old) ->
+            Optional.ofNullable(old).ifPresent(value -> System.setProperty(name, value)));
     store.close();
     server.stop(0);
+  }
+
+  @Test
+  void requests_go_through_the_proxy_of_the_system_properties() throws IOException {
+    List<String> seen = new CopyOnWriteArrayList<>();
+    start(
+        HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0),
+        exchange -> {
+          seen.add(exchange.getRequestURI().getAuthority());
+          seen.add(exchange.getRequestHeaders().getFirst("Proxy-Authorization"));
+          respond(exchange, 200, "<ListBucketResult/>");
+        });
+    String address = "127.0.0.1:" + server.getAddress().getPort();
+    properties.put("http.proxyHost", "127.0.0.1");
+    properties.put("http.proxyPort", "" + server.getAddress().getPort());
+    properties.put("http.proxyUser", "user");
+    properties.put("http.proxyPassword", "secret");
+    properties.put("http.nonProxyHosts", "localhost");
+    open("http://" + address, 30_000);
+
+    store.check();
+
+    // Only a request to a proxy names the server in its first line.
+    assertThat(seen).containsExactly(address, "Basic dXNlcjpzZWNyZXQ=");
   }
 
   @Test
