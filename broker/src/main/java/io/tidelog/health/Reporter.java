@@ -349,7 +349,10 @@ public final class Reporter {
                     one.path().toAbsolutePath().toString(),
                     one.totalBytes(),
                     one.freeBytes(),
-                    one.isFull() || Survey.isFull(one.totalBytes(), one.freeBytes(), reserve),
+                    one.isFull()
+                        || (Survey.isFull(one.totalBytes(), one.freeBytes(), reserve)
+                            // The store frees preallocated space when it needs it.
+                            && !around.disk().preallocates(one.path())),
                     one.failure()))
         .toList();
   }

@@ -136,6 +136,22 @@ public interface Disk {
     return () -> 0;
   }
 
+  /**
+   * Whether the file system allocates space beyond the end of growing files, as XFS does. {@link
+   * #usableBytes} does not include that space, although a write could use it.
+   */
+  @Internal
+  default boolean preallocates(Path directory) {
+    return false;
+  }
+
+  /**
+   * Frees the space beyond the end of a file, which may wait for its write-back. Until this
+   * returns, <b>nobody may write, truncate, rename or delete the file</b>.
+   */
+  @Internal
+  default void releasePreallocated(Path file) throws IOException {}
+
   /** Bytes that may still be written on the file system that holds this path. */
   long usableBytes(Path path) throws IOException;
 

@@ -134,6 +134,18 @@ public abstract class ForwardingDisk implements Disk {
     return disk.completedWrites(directory);
   }
 
+  @Internal
+  @Override
+  public boolean preallocates(Path directory) {
+    return disk.preallocates(directory);
+  }
+
+  @Internal
+  @Override
+  public void releasePreallocated(Path file) throws IOException {
+    disk.releasePreallocated(file);
+  }
+
   @Override
   public long usableBytes(Path path) throws IOException {
     return disk.usableBytes(path);

@@ -4,6 +4,7 @@ import java.io.File;
 import java.io.FileInputStream;
 import java.io.FileNotFoundException;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.channels.AsynchronousFileChannel;
 import java.nio.file.AccessDeniedException;
@@ -250,6 +251,27 @@ public final class NioDisk implements Disk {
   @Override
   public LongSupplier completedWrites(Path directory) {
     return DeviceCounters.completedWrites(directory);
+  }
+
+  @Internal
+  @Override
+  public boolean preallocates(Path directory) {
+    try {
+      return fileStore(directory).type().equals("xfs");
+    } catch (IOException unknown) {
+      return false;
+    }
+  }
+
+  /** Truncates the file to its own length. A channel would skip that call. */
+  @Internal
+  @Override
+  public void releasePreallocated(Path file) throws IOException {
+    FileTime modified = NioFile.requireFile(file).lastModifiedTime();
+    try (RandomAccessFile opened = new RandomAccessFile(file.toFile(), "rw")) {
+      opened.setLength(opened.length());
+    }
+    Files.setLastModifiedTime(file, modified); // Retention may count from it.
   }
 
   @Override

@@ -57,6 +57,12 @@ public final class ReadOnlyDisk extends ForwardingDisk {
     throw refusal(directory);
   }
 
+  @Override
+  @Internal
+  public void releasePreallocated(Path file) {
+    throw refusal(file);
+  }
+
   private static IllegalStateException refusal(Path path) {
     return new IllegalStateException("Cannot modify " + path + ": the disk was opened read-only");
   }

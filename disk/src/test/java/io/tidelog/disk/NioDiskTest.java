@@ -186,6 +186,19 @@ class NioDiskTest {
   }
 
   @Test
+  void releasing_preallocated_space_changes_no_file_and_creates_none() throws IOException {
+    Path file = Files.writeString(root.resolve("log"), "records");
+    disk.setModifiedMs(file, 1_000_000);
+
+    disk.releasePreallocated(file);
+
+    assertThat(file).hasContent("records");
+    assertThat(disk.modifiedMs(file)).isEqualTo(1_000_000);
+    assertThatThrownBy(() -> disk.releasePreallocated(root.resolve("missing")))
+        .isInstanceOf(NoSuchFileException.class);
+  }
+
+  @Test
   void a_full_disk_is_its_own_exception() throws IOException {
     Path full = Path.of("/dev/full");
     Assumptions.assumeTrue(Files.exists(full));

@@ -30,6 +30,7 @@ public enum Prerequisite {
   PID_NAMESPACES,
   NETWORK_NAMESPACES,
   SLOW_DEVICES,
+  XFS,
   NODE;
 
   /** Skips the calling test, with the command that installs what is missing. */
@@ -43,6 +44,11 @@ public enum Prerequisite {
           assumeTrue(canShapeTraffic(), "needs permission to run unshare --net");
       case SLOW_DEVICES ->
           assumeTrue(SlowDevice.isPermitted(), "needs root, FUSE and loop devices");
+      case XFS ->
+          assumeTrue(
+              Files.isWritable(Path.of("/dev/loop-control"))
+                  && succeeds(List.of("grep", "-qw", "xfs", "/proc/filesystems")),
+              "needs root, loop devices and XFS in the kernel");
       case NODE ->
           assumeTrue(
               Files.exists(NodeClients.DIRECTORY.resolve("installed.json")),

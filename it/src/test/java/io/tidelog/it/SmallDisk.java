@@ -57,6 +57,20 @@ public final class SmallDisk {
     return Optional.of(withBallast(Files.createTempDirectory(SHARED, "tidelog"), false));
   }
 
+  /** A new XFS on a loop device, whose image is beside the mount point. */
+  static SmallDisk xfs(Path mountPoint, int megabytes) throws IOException, InterruptedException {
+    String image = mountPoint + ".image";
+    Optional<String> refusal =
+        refusal("/sbin/mkfs.xfs", "-q", "-d", "file,name=%s,size=%dm".formatted(image, megabytes));
+    if (refusal.isEmpty()) {
+      refusal = refusal("mount", "-o", "loop", image, mountPoint.toString());
+    }
+    if (refusal.isPresent()) {
+      throw new IOException("Cannot create an XFS: " + refusal.get());
+    }
+    return new SmallDisk(mountPoint, true);
+  }
+
   /** The first 8 MiB are taken, so that there is something to give back. */
   private static SmallDisk withBallast(Path root, boolean isMounted) throws IOException {
     SmallDisk disk = new SmallDisk(root, isMounted);

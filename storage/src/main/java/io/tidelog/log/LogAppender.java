@@ -290,6 +290,23 @@ final class LogAppender {
     }
   }
 
+  boolean tryReleasePreallocated() {
+    if (state.view().segmentList().stream().noneMatch(Segment::mayHavePreallocated)) {
+      return true;
+    }
+    if (!state.lockAppends(false)) {
+      return false;
+    }
+    try {
+      if (!state.isClosed()) {
+        state.view().segmentList().forEach(Segment::releasePreallocated);
+      }
+      return true;
+    } finally {
+      lock.unlock();
+    }
+  }
+
   private boolean wouldNeedFlush(Offer[] offers, int from, int to) {
     long end = state.view().end();
     for (int i = from; i < to; i++) {

@@ -379,6 +379,17 @@ public final class PartitionLog implements Appender {
   }
 
   /**
+   * Frees the space that the file system has preallocated for the segments. It does not wait for
+   * another thread, so the caller may hold the lock of any log.
+   *
+   * @return false if another thread has the log; try again
+   */
+  @Internal
+  public boolean tryReleasePreallocated() {
+    return appender.tryReleasePreallocated();
+  }
+
+  /**
    * Like {@link #read}, for data that is known to be in the page cache.
    *
    * @throws WouldBlockException the read, or sending its result, could wait for the disk

@@ -38,6 +38,10 @@ public final class Segment implements TimedSegment {
   private final SegmentBatches batches;
   private final AtomicLong lostFrom = new AtomicLong(-1);
   private volatile int sizeBytes;
+
+  /** The size at which the file last had no preallocated space. */
+  private volatile int releasedAtBytes;
+
   private volatile SegmentIndexes indexes;
   private volatile boolean isActive;
   private volatile boolean isRetired;
@@ -76,6 +80,7 @@ public final class Segment implements TimedSegment {
     this.checked = new CheckedBytes(sizeBytes, setting.repairs(), this);
     this.batches = new SegmentBatches(this, checked);
     this.sizeBytes = sizeBytes;
+    this.releasedAtBytes = sizeBytes;
   }
 
   /** Creates the empty files of a new segment, which is active. */
@@ -120,6 +125,7 @@ public final class Segment implements TimedSegment {
   public static Segment openActive(Setting setting, long baseOffset) throws IOException {
     Segment segment = open(setting, baseOffset);
     segment.isActive = true;
+    segment.releasedAtBytes = 0; // Preallocated space outlasts the process.
     return segment;
   }
 
@@ -285,6 +291,28 @@ public final class Segment implements TimedSegment {
   /** Truncates the bytes that a failed append may have left past the end. */
   public void cutExcess() throws IOException {
     file().truncate(sizeBytes);
+  }
+
+  /** Whether the file has grown since {@link #releasePreallocated}. */
+  @Internal
+  public boolean mayHavePreallocated() {
+    return releasedAtBytes != sizeBytes;
+  }
+
+  /**
+   * Frees the space that the file system keeps beyond the file's end. The caller must exclude
+   * appends and truncations. The monitor excludes {@link #retire}, so the file keeps its name.
+   */
+  @Internal
+  public synchronized void releasePreallocated() {
+    try {
+      if (mayHavePreallocated() && !isRetired) {
+        setting.disk().releasePreallocated(path(SegmentFiles.LOG));
+      }
+    } catch (IOException stillCountsAsUsed) {
+      // The next write or sync reports a failed disk.
+    }
+    releasedAtBytes = sizeBytes;
   }
 
   /** Nothing may follow the bytes of a failed write, so this retries a failed truncation. */

@@ -1,8 +1,13 @@
 package io.tidelog.store;
 
+import io.tidelog.disk.NonBlocking;
 import io.tidelog.log.NoRoomException;
+import io.tidelog.log.PartitionLog;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -13,6 +18,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * since the last query, and when half of the spare space has been used. After a rejection, batches
  * of that size or more resume only with a quarter of the reserve to spare, so that the state does
  * not flap. A smaller batch is accepted if it fits.
+ *
+ * <p>XFS counts the space that it has preallocated for growing files as used, which can be half of
+ * the disk. There the logs release that space before a shortage begins, and while it lasts.
  */
 final class DiskReserve {
   /** Derive the reserve from the size of the disk. */
@@ -29,8 +37,13 @@ final class DiskReserve {
   /** After this time, a smaller batch can end the shortage that a large one began. */
   private static final long LARGE_BATCH_MS = 30_000;
 
+  /** A log whose lock stays taken for this long keeps its preallocated space for now. */
+  private static final long RELEASE_PATIENCE_MS = 5_000;
+
   private final Surroundings around;
   private final Path directory;
+  private final Collection<PartitionLog> logs;
+  private final boolean preallocates;
 
   /** Consecutive batches usually go to one partition. A stale value only costs a comparison. */
   private Path lastHeld;
@@ -41,6 +54,7 @@ final class DiskReserve {
   private long reservedBytes;
   private long askedMs;
   private long unaskedMs;
+  private long decisions;
 
   /** Null unless produce is being rejected. */
   private volatile Shortage shortage;
@@ -67,11 +81,15 @@ final class DiskReserve {
   }
 
   /**
+   * @param logs a live view of the logs of all data directories
    * @param reservedBytes to keep free, or {@link #BY_SIZE}
    */
-  DiskReserve(Surroundings around, Path directory, long reservedBytes) {
+  DiskReserve(
+      Surroundings around, Path directory, Collection<PartitionLog> logs, long reservedBytes) {
     this.around = around;
     this.directory = directory;
+    this.logs = logs;
+    this.preallocates = around.disk().preallocates(directory);
     this.setReserveBytes = reservedBytes;
   }
 
@@ -106,9 +124,12 @@ final class DiskReserve {
    * @throws NoRoomException if it would use the reserve
    */
   void take(int batchBytes) throws NoRoomException {
-    Shortage before = shortage;
-    if (before == null ? unaskedBytes.addAndGet(-batchBytes) < 0 : batchBytes < before.batchBytes) {
-      ask(batchBytes);
+    boolean isDecided = false;
+    while (!isDecided) {
+      Shortage before = shortage;
+      boolean mustAsk =
+          before == null ? unaskedBytes.addAndGet(-batchBytes) < 0 : batchBytes < before.batchBytes;
+      isDecided = !mustAsk || ask(batchBytes);
     }
     Shortage now = shortage;
     if (now != null && batchBytes >= now.batchBytes) {
@@ -122,24 +143,59 @@ final class DiskReserve {
   }
 
   /** Queries the file system if that is due. Called every second. */
-  synchronized void askIfDue() {
-    if (shortage != null || Math.abs(around.clock().millis() - askedMs) >= unaskedMs) {
+  void askIfDue() {
+    synchronized (this) {
+      if (shortage == null && Math.abs(around.clock().millis() - askedMs) < unaskedMs) {
+        return;
+      }
       try {
         reservedBytes = reservedBytes();
       } catch (IOException asBefore) {
         // Keep the previous value until the next query.
       }
-      ask(0);
+    }
+    ask(0);
+  }
+
+  /** Returns false if another thread has decided meanwhile, and appends may have resumed. */
+  private boolean ask(int batchBytes) {
+    try {
+      long decisionsBefore;
+      synchronized (this) {
+        long freeBytes = around.disk().usableBytes(directory);
+        if (!preallocates || (shortage == null && freeBytes - batchBytes >= reservedBytes)) {
+          decide(freeBytes, batchBytes);
+          return true;
+        }
+        unaskedBytes.set(0); // An append would preallocate again before the space is measured.
+        decisionsBefore = decisions;
+      }
+      NonBlocking.check();
+      releasePreallocated();
+      synchronized (this) {
+        if (decisions != decisionsBefore) {
+          return false;
+        }
+        decide(around.disk().usableBytes(directory), batchBytes);
+        return true;
+      }
+    } catch (IOException askedAgainSoon) {
+      return true;
     }
   }
 
-  private synchronized void ask(int batchBytes) {
-    long freeBytes;
-    try {
-      freeBytes = around.disk().usableBytes(directory);
-    } catch (IOException askedAgainSoon) {
-      return;
+  /** A thread that holds a log's lock either lets it go soon, or comes here and releases for it. */
+  private void releasePreallocated() {
+    List<PartitionLog> left = new ArrayList<>(logs);
+    left.removeIf(log -> !holds(log.directory()) || log.tryReleasePreallocated());
+    long sinceMs = around.elapsedMs();
+    while (!left.isEmpty() && around.elapsedMs() - sinceMs < RELEASE_PATIENCE_MS) {
+      left.removeIf(PartitionLog::tryReleasePreallocated);
     }
+  }
+
+  private void decide(long freeBytes, int batchBytes) {
+    decisions++;
     Shortage before = shortage;
     boolean fits = freeBytes - batchBytes >= reservedBytes;
     if (before == null) {

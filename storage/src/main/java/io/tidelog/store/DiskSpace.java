@@ -3,8 +3,10 @@ package io.tidelog.store;
 import io.tidelog.disk.DiskFullException;
 import io.tidelog.disk.Internal;
 import io.tidelog.log.NoRoomException;
+import io.tidelog.log.PartitionLog;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
@@ -26,12 +28,16 @@ public final class DiskSpace {
   }
 
   /** Checks the file systems now, and then periodically in the background. */
-  static DiskSpace watch(Surroundings around, List<Path> directories, long reservedBytes) {
+  static DiskSpace watch(
+      Surroundings around,
+      List<Path> directories,
+      Collection<PartitionLog> logs,
+      long reservedBytes) {
     DiskSpace space =
         new DiskSpace(
             around.events(),
             directories.stream()
-                .map(path -> new DiskReserve(around, path, reservedBytes))
+                .map(path -> new DiskReserve(around, path, logs, reservedBytes))
                 .toList());
     space.look();
     return space;
