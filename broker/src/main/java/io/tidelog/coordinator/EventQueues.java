@@ -58,7 +58,9 @@ public final class EventQueues implements CoordinatorEventProcessor {
 
   @Override
   public void enqueueLast(CoordinatorEvent event) {
-    queueOf(event.key().partition()).add(event, false);
+    if (!rejectIfDeposed(event)) { // A blocked write may hold the queue.
+      queueOf(event.key().partition()).add(event, false);
+    }
   }
 
   @Override
@@ -214,15 +216,21 @@ public final class EventQueues implements CoordinatorEventProcessor {
           // Clients retry NOT_COORDINATOR, but not UNKNOWN_SERVER_ERROR.
           event.complete(new NotCoordinatorException("The coordinator is shutting down."));
         }
-      } else if (led.isDeposed(event.key().partition()) && !isInternal(event)) {
-        event.complete(new NotCoordinatorException("This broker has handed over " + event.key()));
-      } else {
+      } else if (!rejectIfDeposed(event)) {
         event.run();
       }
     } catch (Throwable thrown) {
       LOG.error("{} of a coordinator failed", event, thrown);
       event.complete(thrown);
     }
+  }
+
+  private boolean rejectIfDeposed(CoordinatorEvent event) {
+    boolean isRejected = led.isDeposed(event.key().partition()) && !isInternal(event);
+    if (isRejected) {
+      event.complete(new NotCoordinatorException("This broker has handed over " + event.key()));
+    }
+    return isRejected;
   }
 
   private static boolean isInternal(CoordinatorEvent event) {

@@ -98,7 +98,7 @@ final class SlowRequests {
           request -> workers.compute();
       case CONSUMER_GROUP_HEARTBEAT -> request -> hasPattern(request) ? workers.compute() : null;
       // These take the append lock of a log.
-      case DESCRIBE_PRODUCERS, WRITE_TXN_MARKERS, TXN_OFFSET_COMMIT -> request -> workers.disk();
+      case DESCRIBE_PRODUCERS, WRITE_TXN_MARKERS, TXN_OFFSET_COMMIT -> request -> workers.markers();
       default -> null;
     };
   }

@@ -15,10 +15,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
+import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.ProduceRequest;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -100,7 +103,9 @@ class BlockedWritesTest extends WithHeldWork {
       assertThat(produced(client).baseOffset()).isEqualTo(offset);
     }
     assertThat(stored(sick.get(0))).containsExactly("blocked", "next");
-    await(() -> !broker.log(topic, sick.get(0)).isInBlockedDirectory());
+    workerCalls.clear();
+    client.produce(topic, sick.get(1), Batches.of("on the loop again"));
+    assertThat(workerCalls).isEmpty();
     await(() -> blockedWriteNanos() == 0);
   }
 
@@ -150,6 +155,21 @@ class BlockedWritesTest extends WithHeldWork {
     for (DataClient one : waiting) {
       assertThat(produced(one).baseOffset()).isOne();
     }
+  }
+
+  @Test
+  void appends_that_need_much_cpu_block_only_the_workers_of_their_directory() throws Exception {
+    Hold hold = hold("write", sickDirectory + "/");
+    var large =
+        MemoryRecords.withRecords(Compression.gzip().build(), new SimpleRecord(new byte[900_000]));
+    for (int partition : sick) {
+      DataClient producer = connect();
+      producer.wire().send(producer.produceRequest(topic, partition, large));
+    }
+    hold.awaitThreadOf(COMPUTE_WORKER);
+    hold.awaitThreadOf(COMPUTE_WORKER);
+
+    assertThat(connect().produce(topic, healthy.get(0), large).errorCode()).isZero();
   }
 
   @Test

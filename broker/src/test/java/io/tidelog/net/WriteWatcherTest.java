@@ -31,6 +31,7 @@ class WriteWatcherTest {
   /** Without a period it tries to fall asleep at once, so the writes meet it at every step. */
   @Test
   void it_finds_every_write_twice_and_sleeps_after_the_last() throws Exception {
+    watcher.start();
     for (int write = 0; write < 2000; write++) {
       sightings.drainPermits();
       isWriting.set(true);

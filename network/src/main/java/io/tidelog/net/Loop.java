@@ -280,11 +280,7 @@ final class Loop implements EventLoop {
 
   private void make(Write write) {
     threads.giveUpFor(write);
-    try {
-      group.watcher().writeBegan();
-    } catch (OutOfMemoryError noThread) {
-      report(noThread);
-    }
+    group.watcher().writeBegan();
     guard(write);
     if (!threads.tryTakeFrom(write)) {
       try {

@@ -115,6 +115,7 @@ final class LoopGroup {
 
   /** Starts the threads. */
   void start() {
+    watcher.start();
     loops.forEach(Loop::start);
   }
 

@@ -6,8 +6,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Checks the writes of a listener's loops once in each period. It sleeps while nothing is written,
- * and its thread starts with the first write. Thread-safe.
+ * Checks the writes of a listener's loops once in each period. It sleeps while nothing is written.
+ * Thread-safe.
  *
  * <p>Its invariant: <b>it does not sleep while a write runs.</b> It needs two quiet checks in a row
  * to fall asleep, so a write either is seen by the second or has changed the state.
@@ -15,7 +15,6 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class WriteWatcher {
   private enum State {
-    UNSTARTED,
     ASLEEP,
     QUIET,
     ACTIVE
@@ -23,7 +22,7 @@ final class WriteWatcher {
 
   private final long periodNanos;
   private final BooleanSupplier check;
-  private final AtomicReference<State> state = new AtomicReference<>(State.UNSTARTED);
+  private final AtomicReference<State> state = new AtomicReference<>(State.ASLEEP);
   private final Thread thread = new Thread(this::run, "tidelog-write-watcher");
   private volatile boolean isClosed;
 
@@ -36,15 +35,13 @@ final class WriteWatcher {
     thread.setDaemon(true);
   }
 
+  void start() {
+    thread.start();
+  }
+
   /** Call it when a check can find the write. */
   void writeBegan() {
-    if (state.get() == State.ACTIVE) {
-      return;
-    }
-    State before = state.getAndSet(State.ACTIVE);
-    if (before == State.UNSTARTED) {
-      thread.start();
-    } else if (before == State.ASLEEP) {
+    if (state.get() != State.ACTIVE && state.getAndSet(State.ACTIVE) == State.ASLEEP) {
       LockSupport.unpark(thread);
     }
   }

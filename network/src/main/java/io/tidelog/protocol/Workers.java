@@ -19,14 +19,19 @@ public final class Workers implements Closeable {
   /** Yielding costs two hand-offs, which is more than a step that finds its data cached. */
   private static final long DISK_SLICE_NANOS = 2_000_000;
 
+  /** The pools for the appends to one data directory. They divide the work as the others do. */
+  public record Appends(WorkerPool disk, WorkerPool compute) {}
+
   private final Platform platform;
-  private final Map<Path, WorkerPool> appends = new ConcurrentHashMap<>();
+  private final Map<Path, Appends> appends = new ConcurrentHashMap<>();
+  private final WorkerPool markers;
   private final WorkerPool disk;
   private final WorkerPool compute;
 
   public Workers(Platform platform) {
     this.platform = platform;
     disk = new WorkerPool(platform, "tidelog-disk-", LEAST_IO_THREADS, DISK_SLICE_NANOS);
+    markers = new WorkerPool(platform, "tidelog-disk-marker-", LEAST_IO_THREADS, DISK_SLICE_NANOS);
     compute = new WorkerPool(platform, "tidelog-compute-", computeThreads(LEAST_IO_THREADS), 0);
   }
 
@@ -34,7 +39,11 @@ public final class Workers implements Closeable {
   public synchronized void resize(int ioThreads) {
     int threads = Math.max(LEAST_IO_THREADS, ioThreads);
     disk.resize(threads);
-    appends.values().forEach(pool -> pool.resize(threads));
+    markers.resize(threads);
+    for (Appends pools : appends.values()) {
+      pools.disk.resize(threads);
+      pools.compute.resize(computeThreads(threads));
+    }
     compute.resize(computeThreads(threads));
   }
 
@@ -43,16 +52,23 @@ public final class Workers implements Closeable {
     return Math.max(2, Math.min(ioThreads, Runtime.getRuntime().availableProcessors() / 2));
   }
 
-  /** For other work that waits: for the disk, or for a partition's lock. */
+  /** For reads and other work that waits for the disk. */
   public WorkerPool disk() {
     return disk;
   }
 
-  /** For the appends to the logs in this data directory, and their locks. */
-  public synchronized WorkerPool appends(Path dataDirectory) {
+  public synchronized Appends appends(Path dataDirectory) {
     return appends.computeIfAbsent(
         dataDirectory,
-        key -> new WorkerPool(platform, "tidelog-disk-append-", disk.threads(), DISK_SLICE_NANOS));
+        key ->
+            new Appends(
+                new WorkerPool(platform, "tidelog-disk-append-", disk.threads(), DISK_SLICE_NANOS),
+                new WorkerPool(platform, "tidelog-compute-append-", compute.threads(), 0)));
+  }
+
+  /** For the requests of transactions that wait for the locks of logs in any directory. */
+  public WorkerPool markers() {
+    return markers;
   }
 
   /** For work that needs much processor time or memory. */
@@ -71,7 +87,9 @@ public final class Workers implements Closeable {
   }
 
   private Stream<WorkerPool> all() {
-    return Stream.concat(appends.values().stream(), Stream.of(disk, compute));
+    return Stream.concat(
+        appends.values().stream().flatMap(pools -> Stream.of(pools.disk, pools.compute)),
+        Stream.of(markers, disk, compute));
   }
 
   @Override

@@ -263,7 +263,7 @@ final class LogAppender {
     return appended;
   }
 
-  boolean isDirectoryBlocked() {
+  private boolean isDirectoryBlocked() {
     return state.host().isBlocked(state.directory());
   }
 

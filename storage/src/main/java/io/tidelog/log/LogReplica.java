@@ -243,6 +243,9 @@ public final class LogReplica extends Replication {
     return hasServed;
   }
 
+  /** A blocked write holds the lock for long, and other logs need the same few threads. */
+  private static final long DEFERRED_WAIT_MICROS = 10_000;
+
   /** A high watermark that waits for the lock. */
   private record Raise(int leaderEpoch, long offset) {
     static Raise later(Raise old, Raise next) {
@@ -256,12 +259,16 @@ public final class LogReplica extends Replication {
   }
 
   private void raiseDeferred() {
-    betweenAppends(
+    Runnable change =
         () -> {
           Raise raise = deferredRaise.getAndSet(null);
           raise(raise.leaderEpoch, raise.offset);
-        });
-    log.notifyListeners();
+        };
+    if (log.state().tryBetweenAppends(change, DEFERRED_WAIT_MICROS)) {
+      log.notifyListeners();
+    } else {
+      host.execute(this::raiseDeferred);
+    }
   }
 
   // ---- Follower

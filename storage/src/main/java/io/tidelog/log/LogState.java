@@ -183,7 +183,11 @@ final class LogState {
 
   /** The same, but returns false instead of waiting long for the lock. */
   boolean tryBetweenAppends(Runnable change) {
-    if (!lockAppends(false)) {
+    return tryBetweenAppends(change, MAX_LOCK_WAIT_MICROS);
+  }
+
+  boolean tryBetweenAppends(Runnable change, long waitMicros) {
+    if (!tryLockAppends(waitMicros)) {
       return false;
     }
     try {
@@ -261,8 +265,12 @@ final class LogState {
       lock.lock();
       return true;
     }
+    return tryLockAppends(MAX_LOCK_WAIT_MICROS);
+  }
+
+  private boolean tryLockAppends(long waitMicros) {
     try {
-      return lock.tryLock() || lock.tryLock(MAX_LOCK_WAIT_MICROS, TimeUnit.MICROSECONDS);
+      return lock.tryLock() || lock.tryLock(waitMicros, TimeUnit.MICROSECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;

@@ -324,11 +324,6 @@ public final class PartitionLog implements Appender {
     return state.host().markBlocked(state.directory());
   }
 
-  @Internal
-  public boolean isInBlockedDirectory() {
-    return appender.isDirectoryBlocked();
-  }
-
   /** Whether it is being written while its data directory is marked as blocked. */
   @Internal
   public boolean hasBlockedWrite() {

@@ -6,7 +6,6 @@ import io.tidelog.log.WorkBudget;
 import io.tidelog.protocol.EventLoop;
 import io.tidelog.protocol.WorkerPool;
 import io.tidelog.protocol.Workers;
-import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -17,17 +16,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * The deferred offers of one connection, which workers append in order. A job starts in the pool of
- * each log's directory, and moves to the compute pool for good when an offer exceeds its {@link
- * WorkBudget}. The loop and the workers take turns with a job, so it needs no lock.
+ * The deferred offers of one connection, which the workers of each log's data directory append in
+ * order. A job starts on a disk pool, and moves to a compute pool for good when an offer exceeds
+ * its {@link WorkBudget}. The loop and the workers take turns with a job, so it needs no lock.
  */
 final class AppendJob {
   /** Consecutive offers for one log. */
-  private record Step(PartitionLog log, List<Offer> offers) {
-    Path dataDirectory() {
-      return log.directory().getParent();
-    }
-  }
+  private record Step(PartitionLog log, List<Offer> offers) {}
 
   private final EventLoop loop;
   private final Workers workers;
@@ -112,12 +107,9 @@ final class AppendJob {
     pool.submitAndReturn(requests.get(0).request(), () -> work(pool), this::returned);
   }
 
-  /** The few compute threads must not wait for a directory that is known to be blocked. */
   private WorkerPool poolForNext() {
-    Step next = steps.element();
-    return needsCompute && !next.log.isInBlockedDirectory()
-        ? workers.compute()
-        : workers.appends(next.dataDirectory());
+    Workers.Appends pools = workers.appends(steps.element().log.directory().getParent());
+    return needsCompute ? pools.compute() : pools.disk();
   }
 
   /** Appends until the job is done, needs another pool, or should let other connections in. */

@@ -29,6 +29,7 @@ final class ImmediateAppend {
     queue
         .workers()
         .appends(directory)
+        .disk()
         .submitAndReturn(
             entry.request(),
             () -> entry.appends().forEach(append -> prepare(entry, append, true)),
