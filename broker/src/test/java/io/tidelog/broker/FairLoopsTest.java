@@ -3,6 +3,7 @@ package io.tidelog.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.log.PartitionLog;
+import io.tidelog.protocol.WorkerPool;
 import io.tidelog.protocol.Workers;
 import io.tidelog.replica.Topic;
 import io.tidelog.store.Platform;
@@ -11,7 +12,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.compress.Compression;
@@ -444,15 +447,22 @@ class FairLoopsTest extends WithHeldWork {
   @Test
   void a_large_metadata_response_waits_for_a_worker_and_a_small_one_does_not() throws Exception {
     broker.create("wide", 501, Map.of());
-    Hold hold = hold("write", "/busy");
-    occupyComputeWorkers(hold);
+    WorkerPool compute = broker.broker().internals().components().metrics().workers().compute();
+    CompletableFuture<Void> hold = new CompletableFuture<Void>().orTimeout(1, TimeUnit.MINUTES);
+    beforeRequest =
+        request -> {
+          beforeRequest = later -> {};
+          for (int i = 0; i < compute.threads(); i++) {
+            compute.submit(request, hold::join, failure -> {});
+          }
+        };
     client.wire().send(MetadataRequest.Builder.allTopics().build());
 
     requireBystanderIsServed();
     MetadataRequest small = new MetadataRequest.Builder(List.of("bystander"), false).build();
     assertThat(connect().wire().call(small, MetadataResponse.class).topicMetadata()).hasSize(1);
     assertThat(client.wire().available()).isZero();
-    hold.release();
+    hold.complete(null);
 
     MetadataResponse large = (MetadataResponse) client.wire().receive();
     assertThat(large.data().topics().find("wide").partitions()).hasSize(501);
