@@ -3,6 +3,8 @@ package io.tidelog.broker;
 import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.StateFile;
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.clock.ClockWatch;
+import io.tidelog.clock.PeerClocks;
 import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.controller.Policies;
@@ -30,6 +32,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.apache.kafka.image.MetadataImage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -228,17 +231,23 @@ abstract class NodeStartup {
       List<Path> usable =
           settings.dataDirectories().stream().filter(path -> !unusable.containsKey(path)).toList();
       StartupValidator validator = new StartupValidator(around.disk(), usable, settings.server());
+      MetadataImage image = member.awaitMetadata();
+      PeerClocks clocks =
+          new PeerClocks(
+              identity.nodeId(),
+              image.cluster().brokers().keySet(),
+              image.provenance().lastContainedLogTimeMs(),
+              around.platform()::nanoTime);
       StoreSettings storeSettings =
           settings
-              .store(
-                  validator.admitReplicas(identity, member.awaitMetadata()),
-                  validator.currentSettings())
+              .store(validator.admitReplicas(identity, image), validator.currentSettings())
               .withTopicIds(validator.topicIds())
               .inCluster(
                   new ReplicaSettings(
                       settings.server().number("replica.high.watermark.checkpoint.interval.ms"),
                       settings.server().text("tidelog.durability").equalsIgnoreCase("fsync"),
-                      unusable));
+                      unusable,
+                      clocks));
 
       LogStore store = openStore(storeSettings, features);
       parts.add(member); // Again, so that the metadata log is closed while the store has the locks.
@@ -246,6 +255,9 @@ abstract class NodeStartup {
       watchDirectories(store.health(), member.metadataDirectory(), why -> host.fail(why, null));
       node.takeCertificatesFrom(host::certificates);
       node.control().checkBrokerConfigsWith(host::validateListeners);
+      ClockWatch watch = new ClockWatch(node, clocks, around);
+      node.features().add(watch);
+      watch.start();
       return node;
     }
 

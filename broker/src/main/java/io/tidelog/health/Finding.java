@@ -102,6 +102,10 @@ public record Finding(
   public static final class Kind {
     public static final Kind NO_BROKER = Check.BROKERS.failure("NO_BROKER");
     public static final Kind BROKER_DOWN = Check.BROKERS.warning("BROKER_DOWN");
+    public static final Kind CLOCK_DISAGREES =
+        Check.BROKERS.warning(
+            "CLOCK_DISAGREES",
+            "Compare the time on the brokers' machines, and repair the time synchronization of the wrong one. Until then only retention.bytes limits this broker's disk usage.");
     public static final Kind NO_CONTROLLER = Check.QUORUM.failure("NO_CONTROLLER");
     public static final Kind VOTER_DOWN = Check.QUORUM.warning("VOTER_DOWN");
     public static final Kind QUORUM_AT_RISK = Check.QUORUM.warning("QUORUM_AT_RISK");

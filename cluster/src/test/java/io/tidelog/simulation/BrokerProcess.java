@@ -1,9 +1,11 @@
 package io.tidelog.simulation;
 
+import io.tidelog.clock.ClockWatch;
 import io.tidelog.protocol.EventLoop;
 import io.tidelog.store.Platform;
 import io.tidelog.store.Scheduler;
 import io.tidelog.testkit.PowerCut;
+import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
@@ -66,7 +68,7 @@ final class BrokerProcess implements Scheduler, Platform, Time {
         throw e;
       }
     }
-    if (!hasEnded) {
+    if (!hasEnded && !events.isAside()) {
       machine.afterEvent();
     }
   }
@@ -85,7 +87,21 @@ final class BrokerProcess implements Scheduler, Platform, Time {
 
   @Override
   public void after(long delayMs, Runnable work) {
-    afterExactly(delayMs + threadDelayMs(), work);
+    inStreamOf(work, () -> afterExactly(delayMs + threadDelayMs(), work));
+  }
+
+  /** The exchange of clocks runs aside, so that it does not change the course of a seed. */
+  private void inStreamOf(Runnable work, Runnable scheduling) {
+    if (work.getClass().getNestHost() == ClockWatch.class) {
+      events.aside(scheduling);
+    } else {
+      scheduling.run();
+    }
+  }
+
+  @Override
+  public long elapsedMs(InstantSource wallClock) {
+    return events.clock.millis();
   }
 
   private Events.Event afterExactly(long delayMs, Runnable work) {
@@ -101,12 +117,12 @@ final class BrokerProcess implements Scheduler, Platform, Time {
 
   @Override
   public void every(long periodMs, Runnable work) {
-    after(
-        periodMs,
+    Runnable round =
         () -> {
           work.run();
           every(periodMs, work);
-        });
+        };
+    inStreamOf(work, () -> after(periodMs, round));
   }
 
   @Override
@@ -196,7 +212,7 @@ final class BrokerProcess implements Scheduler, Platform, Time {
 
   @Override
   public long milliseconds() {
-    return events.clock.millis();
+    return events.clock.millis() + machine.clockShiftMs;
   }
 
   @Override

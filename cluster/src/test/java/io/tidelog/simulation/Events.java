@@ -14,7 +14,12 @@ final class Events {
   private static final int MAX_EVENTS_AT_ONE_TIME = 100_000;
 
   final SimClock clock = new SimClock();
-  final SplittableRandom random;
+
+  /** The stream of the current event. */
+  SplittableRandom random;
+
+  private final SplittableRandom usual;
+  private final SplittableRandom aside;
 
   /** While false, no message is lost or late, and no thread is slow. */
   boolean hasFaults;
@@ -45,6 +50,7 @@ final class Events {
     private long dueMs;
     private Runnable work;
     private Needs needs = Needs.WRITES;
+    private boolean isAside;
 
     private Event(BrokerProcess owner, long dueMs, long number, Runnable work) {
       this.owner = owner;
@@ -71,7 +77,9 @@ final class Events {
   }
 
   Events(long seed) {
-    this.random = new SplittableRandom(seed);
+    this.usual = new SplittableRandom(seed);
+    this.aside = new SplittableRandom(Long.reverse(seed) - 1);
+    this.random = usual;
   }
 
   long nowMs() {
@@ -86,8 +94,21 @@ final class Events {
   Event after(BrokerProcess owner, long delayMs, Runnable work) {
     long bounded = Math.max(0, Math.min(delayMs, Integer.MAX_VALUE));
     Event event = new Event(owner, nowMs + bounded, scheduled++, work);
+    event.isAside = isAside();
     queue.add(event);
     return event;
+  }
+
+  /** Runs work, and all events that follow from it, without a draw from the usual stream. */
+  void aside(Runnable work) {
+    SplittableRandom outer = random;
+    random = aside;
+    work.run();
+    random = outer;
+  }
+
+  boolean isAside() {
+    return random.equals(aside);
   }
 
   /** Runs the next event. A broker that blocks in its startup or shutdown calls this too. */
@@ -108,7 +129,9 @@ final class Events {
     }
     digest = 31 * digest + nowMs + next.number;
     BrokerProcess outer = current;
+    SplittableRandom outerRandom = random;
     current = next.owner;
+    random = next.isAside ? aside : usual;
     try {
       if (next.owner == null) {
         next.work.run();
@@ -119,6 +142,7 @@ final class Events {
       fail("Uncaught: " + e, e);
     } finally {
       current = outer;
+      random = outerRandom;
     }
     throwIfViolated();
   }

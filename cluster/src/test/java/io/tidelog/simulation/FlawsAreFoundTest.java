@@ -93,7 +93,7 @@ class FlawsAreFoundTest {
   }
 
   /** A failure counts only if it is no exception, and if the same seed passes without the flaw. */
-  private static void requireFound(
+  static void requireFound(
       Object name, Flaw flaw, LongFunction<Scenario> scenarios, Predicate<String> isSymptom) {
     for (long seed = 0; seed < MAX_SEEDS; seed++) {
       Scenario scenario = scenarios.apply(seed);

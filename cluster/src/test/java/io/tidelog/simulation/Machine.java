@@ -16,6 +16,8 @@ import io.tidelog.store.Surroundings;
 import io.tidelog.testkit.DiskCall;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -51,6 +53,9 @@ final class Machine {
 
   /** No metadata arrives until then. */
   long deafUntilMs;
+
+  /** How far the wall clock of its brokers is ahead of the true time. */
+  long clockShiftMs;
 
   /** The last order to give up a range. */
   CompletableFuture<?> order = CompletableFuture.completedFuture(null);
@@ -149,7 +154,7 @@ final class Machine {
     Surroundings around =
         new Surroundings(
             disks,
-            events.clock,
+            () -> Instant.ofEpochMilli(events.clock.millis() + clockShiftMs),
             events.random.split(),
             starting,
             (kind, sentence) -> {
@@ -223,6 +228,11 @@ final class Machine {
     } else if (components != null) {
       sim.observe(this);
     }
+  }
+
+  void shiftClock(Duration ahead) {
+    note("has its clock set to the true time plus " + ahead.toDays() + " days");
+    clockShiftMs = ahead.toMillis();
   }
 
   /** The controlled shutdown. */

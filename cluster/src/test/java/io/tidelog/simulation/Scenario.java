@@ -49,6 +49,8 @@ record Scenario(
     GROWTH,
     /** A {@link Tuning}. */
     TUNED,
+    /** A {@link WrongClock}. */
+    WRONG_CLOCK,
     /** {@link Hangs}. */
     HANGS,
     /** The controller ignores what heartbeats report about disks, as Kafka and 0.6 do. */
@@ -282,6 +284,23 @@ record Scenario(
     return with(faults, more);
   }
 
+  Scenario withWrongClock() {
+    Set<Extra> more = EnumSet.of(Extra.WRONG_CLOCK);
+    more.addAll(extras);
+    long retainedMs = retentionMs < 0 ? WrongClock.RETENTION_MS : retentionMs;
+    return new Scenario(
+        seed,
+        brokers,
+        isFsync,
+        fetchBytes,
+        hasCompaction,
+        hasTransactions,
+        retainedMs,
+        faultGapMs,
+        faults,
+        more);
+  }
+
   boolean has(Extra extra) {
     return extras.contains(extra);
   }
@@ -360,6 +379,10 @@ record Scenario(
     values.put("log.cleaner.dedupe.buffer.size", "16384");
     values.put("log.cleaner.io.buffer.size", "8192");
     values.put("transaction.abort.timed.out.transaction.cleanup.interval.ms", "1000");
+    if (has(Extra.WRONG_CLOCK)) {
+      // A leader whose clock is behind would reject all records, as Kafka's does.
+      values.put("log.message.timestamp.after.max.ms", Long.toString(Long.MAX_VALUE));
+    }
     if (has(Extra.DEFAULT_INTERVALS)) {
       values.keySet().removeIf(name -> name.matches("(replica|log|transaction)\\..*\\.ms"));
     }

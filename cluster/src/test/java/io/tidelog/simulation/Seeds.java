@@ -111,7 +111,13 @@ public final class Seeds {
     return filtered(seed % 3 == 2 || IS_ORDINARY ? Scenario.ordinaryDay(seed) : Scenario.of(seed));
   }
 
-  private static Scenario filtered(Scenario all) {
+  /** Adds what the seed draws from another stream, and removes what {@code sim.without} names. */
+  private static Scenario filtered(Scenario plain) {
+    boolean hasWrongClock =
+        plain.brokers() >= 3
+            && !plain.has(Scenario.Extra.HANGS)
+            && WrongClock.isDrawnBy(plain.seed());
+    Scenario all = hasWrongClock ? plain.withWrongClock() : plain;
     Set<Fault> faults = EnumSet.noneOf(Fault.class);
     List<String> without = List.of(System.getProperty("sim.without", "").split(",", -1));
     all.faults().stream().filter(fault -> !without.contains(fault.name())).forEach(faults::add);

@@ -255,7 +255,9 @@ final class SimController {
     MetadataImage before = image();
     MetadataDelta delta = new MetadataDelta.Builder().setImage(before).build();
     records.forEach(delta::replay);
-    last = new Change(delta, delta.apply(new MetadataProvenance(lastOffset, 1, 0, true)));
+    last =
+        new Change(
+            delta, delta.apply(new MetadataProvenance(lastOffset, 1, events.clock.millis(), true)));
     describe(delta);
     sources.removeIf(source -> !source.process.isAlive());
     sources.forEach(source -> source.send(last));

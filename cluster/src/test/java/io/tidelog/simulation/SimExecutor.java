@@ -36,6 +36,10 @@ final class SimExecutor extends AbstractExecutorService
     if (isShutdown) {
       throw new RejectedExecutionException("The pool is shut down");
     }
+    if (events.isAside()) {
+      events.after(process, process.threadDelayMs(), task).needs(needs);
+      return;
+    }
     handOffs++;
     queue.add(task);
     events.after(process, process.threadDelayMs(), this::runFirst).needs(needs);

@@ -121,6 +121,9 @@ final class Simulation {
       }
       workload.awaitPause();
       await(workload::awaited, () -> workload.awaited() == null);
+      if (scenario.has(Scenario.Extra.WRONG_CLOCK)) {
+        new WrongClock(this).requireNamedAndRepair();
+      }
       long recoveredMs = events.nowMs();
       checkAllReplicas();
       if (scenario.isOrdinaryDay()) {
@@ -202,6 +205,9 @@ final class Simulation {
     if (scenario.has(Scenario.Extra.HANGS)) {
       faultsMs = Hangs.FAULTS_MS;
       hangs.start();
+    }
+    if (scenario.has(Scenario.Extra.WRONG_CLOCK)) {
+      new WrongClock(this).start();
     }
     if (scenario.has(Scenario.Extra.TUNED)) {
       new Tuning(this).run();

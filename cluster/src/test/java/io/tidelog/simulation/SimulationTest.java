@@ -70,6 +70,8 @@ class SimulationTest {
             "five batches in flight",
             "epoch bump",
             "late sync",
+            "clock ahead of the others",
+            "clock behind the others",
             "lost tail",
             "power cut of all brokers",
             "lost tail of a replicated partition",

@@ -60,6 +60,7 @@ final class TierWorkload implements Workload {
     this.flaw = sim.flaw;
     this.store = new SimStore(events);
     SplittableRandom random = new SplittableRandom(sim.scenario.seed() * 31);
+    long retentionMs = sim.scenario.retentionMs();
     this.topic =
         new Scenario.TopicPlan(
             "tiered",
@@ -69,7 +70,7 @@ final class TierWorkload implements Workload {
                 "remote.storage.enable",
                 "true",
                 "retention.ms",
-                sim.scenario.retentionMs() < 0 ? "-1" : "6000",
+                Long.toString(retentionMs < 0 || retentionMs > 6000 ? retentionMs : 6000),
                 "local.retention.ms",
                 Integer.toString(random.nextInt(200, 2000)),
                 "local.retention.bytes",
@@ -102,7 +103,8 @@ final class TierWorkload implements Workload {
             seed.retentionMs(),
             seed.faultGapMs(),
             faults);
-    Simulation sim = new Simulation(scenario, flaw);
+    boolean hasWrongClock = seed.has(Scenario.Extra.WRONG_CLOCK);
+    Simulation sim = new Simulation(hasWrongClock ? scenario.withWrongClock() : scenario, flaw);
     sim.workload = new TierWorkload(sim);
     return sim;
   }

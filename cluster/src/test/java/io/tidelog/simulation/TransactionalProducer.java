@@ -377,7 +377,7 @@ final class TransactionalProducer extends Producer {
   /**
    * A real application loses its transaction here. Only its timeout may cause that, or, as in
    * Kafka, a replaced coordinator that verifies a write by its old state, or a coordinator that has
-   * lost its tail.
+   * lost its tail. So may a start time from a clock that is behind.
    */
   private void restartAfter(String request, Errors error, boolean isExplained) {
     events.check(
@@ -385,7 +385,8 @@ final class TransactionalProducer extends Producer {
             || coordinator.lostTails > 0
             || (ABORTED.contains(error)
                 && (events.nowMs() - beganMs >= TRANSACTION_TIMEOUT_MS
-                    || coordinator.staleLeaderMs >= beganMs)),
+                    || coordinator.staleLeaderMs >= beganMs
+                    || sim.machines.stream().anyMatch(one -> one.clockShiftMs < 0))),
         "%s of producer %s (%s, id %d, epoch %d) got %s in %s",
         request,
         id,

@@ -51,7 +51,7 @@ class ArrowsTest {
           Set.of("handler.common", "metrics.snapshot"),
           Set.of("health"),
           Set.of("feature"),
-          Set.of("share", "activity"),
+          Set.of("share", "activity", "clock"),
           Set.of("lag"),
           Set.of(
               "handler.produce",

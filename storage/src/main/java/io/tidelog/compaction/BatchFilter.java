@@ -2,6 +2,7 @@ package io.tidelog.compaction;
 
 import io.tidelog.checkpoint.StoredOptions;
 import io.tidelog.disk.Disk;
+import io.tidelog.log.ClockCheck;
 import io.tidelog.log.LastBatch;
 import io.tidelog.log.LogSettings;
 import io.tidelog.record.BatchRemains;
@@ -47,6 +48,8 @@ final class BatchFilter {
    * @param first the first offset that the key scan covered
    * @param latest the last offset that the key scan covered
    * @param nowMs when the run began
+   * @param isConfirmed whether {@link ClockCheck} has confirmed that time. Otherwise no horizon
+   *     passes, and no batch gets its first one, which a clock that is behind would set too early.
    * @param deleteRetentionMs how far from now a new delete horizon is
    * @param isReplica whether the log may have copied batches that another replica has compacted
    * @param keepsKeyless whether the log has the library's options. They delete only superseded
@@ -57,6 +60,7 @@ final class BatchFilter {
       long first,
       long latest,
       long nowMs,
+      boolean isConfirmed,
       long deleteRetentionMs,
       boolean isReplica,
       boolean keepsKeyless) {
@@ -69,6 +73,7 @@ final class BatchFilter {
         KeyScan scan,
         LogSettings settings,
         long nowMs,
+        ClockCheck clock,
         boolean isReplica) {
       long retentionMs = settings.compaction().deleteRetentionMs();
       return new Rules(
@@ -76,6 +81,7 @@ final class BatchFilter {
           plan.firstDirtyOffset(),
           scan.latest(),
           nowMs,
+          clock.confirms(nowMs),
           retentionMs,
           isReplica,
           disk.exists(directory.resolve(StoredOptions.FILE_NAME)));
@@ -90,7 +96,7 @@ final class BatchFilter {
     }
 
     boolean isPast(RecordBatch batch) {
-      return hasHorizon(batch) && batch.baseTimestamp() <= nowMs;
+      return isConfirmed && hasHorizon(batch) && batch.baseTimestamp() <= nowMs;
     }
 
     /** Negative if the sum overflows, which means never. */
@@ -199,7 +205,7 @@ final class BatchFilter {
   private void write(OpenSegment source, SegmentDraft target) throws IOException {
     RecordBatch batch = source.batch();
     boolean needsHorizon =
-        (!tombstones.isEmpty() || isOfNothing || batch.hasDeleteHorizon())
+        ((rules.isConfirmed && (!tombstones.isEmpty() || isOfNothing)) || batch.hasDeleteHorizon())
             && !rules.hasHorizon(batch)
             && rules.newHorizonMs() >= 0;
     long offset = Math.max(batch.baseOffset(), rules.start);

@@ -2,6 +2,7 @@ package io.tidelog.compaction;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.Internal;
+import io.tidelog.log.ClockCheck;
 import io.tidelog.log.LogSettings;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.segment.AbortedTransaction;
@@ -123,7 +124,15 @@ public final class CompactionDryRun {
               tools,
               transactions,
               BatchFilter.Rules.of(
-                  disk, directory, startOffset, plan, scan, settings, nowMs, false));
+                  disk,
+                  directory,
+                  startOffset,
+                  plan,
+                  scan,
+                  settings,
+                  nowMs,
+                  ClockCheck.NONE,
+                  false));
       for (int i = 0; i < sources.size(); i++) {
         long end = i + 1 < sources.size() ? sources.get(i + 1).baseOffset() : upTo;
         counts.add(count(sources.get(i), end, filter, scan.covers(sources.get(i).baseOffset())));

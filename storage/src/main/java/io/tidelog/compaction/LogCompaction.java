@@ -159,6 +159,7 @@ public final class LogCompaction implements Closeable {
                   scan,
                   settings,
                   around.clock().millis(),
+                  around.host().clockCheck(),
                   log.isReplica() || log.healing().hasCopy()));
     }
 

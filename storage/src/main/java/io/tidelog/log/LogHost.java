@@ -65,6 +65,12 @@ public interface LogHost {
     return wallClock.millis();
   }
 
+  /** Decides whether anything may expire by the wall clock. */
+  @Internal
+  default ClockCheck clockCheck() {
+    return ClockCheck.NONE;
+  }
+
   /** Reports that corrupt data on disk was repaired. */
   void repaired(String sentence);
 

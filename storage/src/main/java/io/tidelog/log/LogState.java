@@ -490,8 +490,9 @@ final class LogState {
     return environment.segmentSetting(directory, settings, segmentReports);
   }
 
+  /** For a reload of the producers. */
   long producerCutoffMs() {
-    return settings.producerCutoffMs(nowMs());
+    return settings.producerCutoffMs(host().clockCheck().loadMs(nowMs()));
   }
 
   Segment createSegment(long baseOffset) throws IOException {

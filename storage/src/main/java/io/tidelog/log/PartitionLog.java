@@ -590,7 +590,11 @@ public final class PartitionLog implements Appender {
 
   /** Removes producers that have been idle for longer than producer.id.expiration.ms. */
   public void expireProducers() {
-    state.betweenAppends(() -> state.producers.states().removeExpired(state.producerCutoffMs()));
+    long nowMs = state.nowMs();
+    if (state.host().clockCheck().confirms(nowMs)) {
+      long cutoffMs = settings().producerCutoffMs(nowMs);
+      state.betweenAppends(() -> state.producers.states().removeExpired(cutoffMs));
+    }
   }
 
   /**

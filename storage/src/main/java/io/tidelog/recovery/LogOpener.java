@@ -116,7 +116,9 @@ public final class LogOpener {
             partition,
             ProducerSnapshots.among(listing.names(), around.disk(), identity.directory()));
     producers.setTiered(isTiered(settings, listing));
-    producers.beginRecovery(settings.producerCutoffMs(around.clock().millis()));
+    long cutoffMs =
+        settings.producerCutoffMs(around.host().clockCheck().loadMs(around.clock().millis()));
+    producers.beginRecovery(cutoffMs);
     RecoveryReplay replay =
         new RecoveryReplay(producers, lost.isReplica() ? known.highWatermark() : Long.MAX_VALUE);
     TxnIndexRecovery aborted = new TxnIndexRecovery(producers, replay, warnings);
@@ -157,8 +159,7 @@ public final class LogOpener {
         highWatermark = Math.max(logStart, Math.min(known.highWatermark(), end));
         producers.commitTo(highWatermark);
       }
-      producers.restoreAfter(
-          replay, segments, offsets, settings.producerCutoffMs(around.clock().millis()), warnings);
+      producers.restoreAfter(replay, segments, offsets, cutoffMs, warnings);
       if (lost.restores()) {
         MissingRanges.findGaps(segments, start, indexed, lost, losses);
       }

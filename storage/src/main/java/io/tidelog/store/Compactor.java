@@ -233,7 +233,7 @@ public final class Compactor implements Closeable {
         view.offsets(),
         log.settings(),
         offsets.of(log.topicPartition()),
-        around.clock().millis());
+        logSurroundings.host().clockCheck().expiryMs(around.clock().millis()));
   }
 
   private synchronized void startDue() {

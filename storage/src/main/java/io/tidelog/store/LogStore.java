@@ -6,6 +6,7 @@ import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFullException;
 import io.tidelog.disk.Internal;
 import io.tidelog.disk.NioDisk;
+import io.tidelog.log.ClockCheck;
 import io.tidelog.log.Decisions;
 import io.tidelog.log.DoubtedTransaction;
 import io.tidelog.log.FinalFlush;
@@ -131,7 +132,7 @@ public final class LogStore implements Closeable {
             this::partitions,
             changes,
             failures,
-            new RetentionPass(around, space, failures, compactor::isRunning),
+            new RetentionPass(this::expiryMs, around, space, failures, compactor::isRunning),
             this::saveMarkedCheckpoints);
   }
 
@@ -160,6 +161,18 @@ public final class LogStore implements Closeable {
       scheduler.close();
       throw e;
     }
+  }
+
+  /** Decides whether anything of this node may expire by the wall clock. */
+  @Internal
+  public ClockCheck clockCheck() {
+    return logSurroundings.host().clockCheck();
+  }
+
+  /** The time by which records and other state of this node expire now. */
+  @Internal
+  public long expiryMs() {
+    return clockCheck().expiryMs(around.clock().millis());
   }
 
   /** Keeps the directories locked even if other code in this process copies them. */

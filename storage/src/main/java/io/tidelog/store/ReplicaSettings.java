@@ -1,6 +1,7 @@
 package io.tidelog.store;
 
 import io.tidelog.disk.Internal;
+import io.tidelog.log.ClockCheck;
 import java.nio.file.Path;
 import java.util.Map;
 
@@ -11,13 +12,14 @@ import java.util.Map;
  * @param isFsync whether every log uses fsync durability, so that the node loses no replicated
  *     record in a power failure
  * @param unusable the data directories that stay offline and unread, each with the reason
+ * @param clockCheck compares the wall clock with those of the other brokers
  */
 @Internal
 public record ReplicaSettings(
-    long checkpointIntervalMs, boolean isFsync, Map<Path, String> unusable) {
+    long checkpointIntervalMs, boolean isFsync, Map<Path, String> unusable, ClockCheck clockCheck) {
   public static final ReplicaSettings DEFAULTS = new ReplicaSettings(5_000, false);
 
   public ReplicaSettings(long checkpointIntervalMs, boolean isFsync) {
-    this(checkpointIntervalMs, isFsync, Map.of());
+    this(checkpointIntervalMs, isFsync, Map.of(), ClockCheck.NONE);
   }
 }

@@ -12,6 +12,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
@@ -26,6 +27,7 @@ final class RetentionPass {
   /** An active segment with deleted records is worth a roll from this size on. */
   private static final int MIN_ROLLED_BYTES = 4 << 20;
 
+  private final LongSupplier expiryMs;
   private final Surroundings around;
   private final DiskSpace space;
   private final TaskFailures failures;
@@ -35,7 +37,12 @@ final class RetentionPass {
    * @param isBusy whether a log is being compacted, so that retention has to wait
    */
   RetentionPass(
-      Surroundings around, DiskSpace space, TaskFailures failures, Predicate<PartitionLog> isBusy) {
+      LongSupplier expiryMs,
+      Surroundings around,
+      DiskSpace space,
+      TaskFailures failures,
+      Predicate<PartitionLog> isBusy) {
+    this.expiryMs = expiryMs;
     this.around = around;
     this.space = space;
     this.failures = failures;
@@ -68,7 +75,7 @@ final class RetentionPass {
     long sizeBytes = log.sizeBytes();
     List<Verdict> condemned =
         Retention.deletable(
-            segments, sizeBytes, view.offsets(), log.settings(), around.clock().millis());
+            segments, sizeBytes, view.offsets(), log.settings(), expiryMs.getAsLong());
     int count = condemned.size();
     // The owner of the remote log applies retention, by raising the log start offset.
     while (count > 0

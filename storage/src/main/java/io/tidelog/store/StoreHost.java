@@ -1,6 +1,7 @@
 package io.tidelog.store;
 
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.log.ClockCheck;
 import io.tidelog.log.Commitment;
 import io.tidelog.log.DoubtedTransaction;
 import io.tidelog.log.Durability;
@@ -31,6 +32,7 @@ final class StoreHost implements LogHost {
   private final CleanOffsets cleanOffsets;
   private final SyncService syncService;
   private final FileCache fileCache;
+  private final ClockCheck clockCheck;
   private final Optional<ReplicaHost> replicaHost;
   private final BiPredicate<TopicPartition, LogSettings> hasCopy;
   private volatile Consumer<DoubtedTransaction> resolver;
@@ -52,6 +54,7 @@ final class StoreHost implements LogHost {
     this.hasCopy = settings.hasCopy();
     this.replicaHost =
         replicas.isEmpty() ? Optional.empty() : Optional.of(new Replicas(replicas.get()));
+    this.clockCheck = replicas.map(ReplicaSettings::clockCheck).orElse(ClockCheck.NONE);
     this.fileCache = fileCache;
     this.around = around;
     this.placing = placing;
@@ -123,6 +126,11 @@ final class StoreHost implements LogHost {
   @Override
   public long elapsedMs(InstantSource wallClock) {
     return around.elapsedMs();
+  }
+
+  @Override
+  public ClockCheck clockCheck() {
+    return clockCheck;
   }
 
   @Override

@@ -35,6 +35,7 @@ import org.apache.kafka.server.util.timer.Timer;
 record GroupServices(
     int nodeId,
     GroupSettings settings,
+    GroupCoordinatorConfig config,
     Map<String, String> pluginSettings,
     Time time,
     Timer timer,
@@ -46,7 +47,6 @@ record GroupServices(
       CoordinatorEventProcessor events,
       PartitionWriter writer,
       CoordinatorLoader<CoordinatorRecord> loader) {
-    GroupCoordinatorConfig config = settings.config();
     String name = "GroupCoordinator id=" + nodeId;
     LogContext logging = new LogContext("[" + name + "] ");
     GroupConfigManager groupConfigs = new GroupConfigManager(config, settings.shares().groups());

@@ -10,6 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef.ConfigKey;
 import org.apache.kafka.common.config.ConfigException;
@@ -128,15 +129,24 @@ public final class GroupSettings {
 
   synchronized GroupCoordinatorConfig config() {
     if (config == null) {
-      config =
-          new GroupCoordinatorConfig(values()) {
-            @Override
-            public int cachedBufferMaxBytes() {
-              return StateWriter.cachedBufferBytes(super.cachedBufferMaxBytes());
-            }
-          };
+      config = config(() -> true);
     }
     return config;
+  }
+
+  /** For one coordinator, which reads the retention of offsets each time that it expires them. */
+  GroupCoordinatorConfig config(BooleanSupplier mayExpire) {
+    return new GroupCoordinatorConfig(values()) {
+      @Override
+      public int cachedBufferMaxBytes() {
+        return StateWriter.cachedBufferBytes(super.cachedBufferMaxBytes());
+      }
+
+      @Override
+      public long offsetsRetentionMs() {
+        return mayExpire.getAsBoolean() ? super.offsetsRetentionMs() : Long.MAX_VALUE;
+      }
+    };
   }
 
   synchronized ShareSettings shares() {

@@ -80,7 +80,8 @@ final class RunningGroups implements GroupGauges, LazyCoordinator.Hosted {
     topics = node.cache();
     AccessControl access = node.access();
     missed = topics.settings().isCluster() ? null : new MissedDeletions();
-    GroupCoordinatorConfig config = settings.config();
+    GroupCoordinatorConfig config =
+        settings.config(() -> node.store().clockCheck().confirms(around.clock().millis()));
     ClockTime time = new ClockTime(around.clock(), around.platform());
     timer = new ClockTimer(time, around.scheduler());
     limits = new GroupLimits(topics.limits(), led, partitionCount, timer::nowMs);
@@ -90,6 +91,7 @@ final class RunningGroups implements GroupGauges, LazyCoordinator.Hosted {
         new GroupServices(
                 topics.node().nodeId(),
                 settings,
+                config,
                 topics.settings().explicit(),
                 time,
                 timer,

@@ -27,6 +27,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.CoordinatorLoadInProgressException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
@@ -57,6 +58,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
   private final TransactionExpiry expiry;
   private final ClockTime time;
   private final ClockTimer timer;
+  private final LongSupplier expiryMs;
   private final LedPartitions led = new LedPartitions();
   private final EventQueues events;
 
@@ -84,6 +86,7 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
     this.settings = settings;
     this.executor = executor;
     this.topics = node.cache();
+    this.expiryMs = node.store()::expiryMs;
     expiry = new TransactionExpiry(this::transactionVersion, ids::take, settings.idExpirationMs());
     time = new ClockTime(around.clock(), around.platform());
     timer = new ClockTimer(time, around.scheduler());
@@ -404,7 +407,8 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
   private void abortTimedOut() {
 
     runtime
-        .scheduleWriteAllOperation("abort", shard -> expiry.abort(shard, nowMs()))
+        .scheduleWriteAllOperation(
+            "abort", shard -> expiry.abort(shard, nowMs(), expiryMs.getAsLong()))
         .forEach(
             aborted -> {
               CompletableFuture<?> unused = aborted.thenAccept(TransactionExpiry::log);
@@ -414,7 +418,8 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
 
   private void forgetExpired() {
 
-    runtime.scheduleWriteAllOperation("forget", shard -> expiry.forget(shard, nowMs()));
+    runtime.scheduleWriteAllOperation(
+        "forget", shard -> expiry.forget(shard, expiryMs.getAsLong()));
   }
 
   @Override

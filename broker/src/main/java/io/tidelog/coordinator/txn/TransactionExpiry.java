@@ -30,10 +30,11 @@ final class TransactionExpiry {
 
   /** Aborts the transactions that have timed out and returns them. */
   CoordinatorResult<List<TransactionMetadata>, TransactionRecord> abort(
-      TransactionShard shard, long nowMs) {
+      TransactionShard shard, long nowMs, long expiryMs) {
     Abort abort = new Abort(version.get(), newIds, nowMs);
     List<TransactionMetadata> aborted = new ArrayList<>();
-    for (TransactionMetadata late : shard.selectActive(state -> isTimedOut(shard, state, nowMs))) {
+    for (TransactionMetadata late :
+        shard.selectActive(state -> isTimedOut(shard, state, expiryMs))) {
       try {
         aborted.add(abort.of(late));
       } catch (ApiException noIdAvailable) {

@@ -47,6 +47,7 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
   private final TransactionCompleter completer;
   private final Limits limits;
   private final LongSupplier elapsedMs;
+  private final long loadedAtMs;
 
   /** The monotonic start times of the open transactions that began since the shard was loaded. */
   private final Map<String, Long> beganMs = new HashMap<>();
@@ -82,6 +83,7 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
     this.limits = limits;
     this.changes = new TimelineLong(snapshots);
     this.elapsedMs = elapsedMs;
+    this.loadedAtMs = elapsedMs.getAsLong();
     this.active = new TimelineHashMap<>(snapshots, FIRST_CAPACITY);
     this.idle = new TimelineHashMap<>(snapshots, FIRST_CAPACITY);
     this.whenLoaded = whenLoaded;
@@ -163,10 +165,15 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
     return state != null && state.state() == TransactionState.ONGOING;
   }
 
-  /** How long a transaction has been open. Only one from before a restart needs the wall clock. */
+  /**
+   * How long a transaction has been open. Only one from before the load needs the wall clock. It is
+   * at least as old as the load, whatever the clocks of the two coordinators say.
+   */
   long ageMs(TransactionMetadata open, long nowMs) {
     Long began = beganMs.get(open.transactionalId());
-    return began == null ? nowMs - open.txnStartTimestamp() : elapsedMs.getAsLong() - began;
+    return began == null
+        ? Math.max(elapsedMs.getAsLong() - loadedAtMs, nowMs - open.txnStartTimestamp())
+        : elapsedMs.getAsLong() - began;
   }
 
   TransactionCompleter completer() {

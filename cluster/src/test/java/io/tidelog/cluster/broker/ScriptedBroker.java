@@ -3,6 +3,7 @@ package io.tidelog.cluster.broker;
 import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.controller.ClusterControl;
+import io.tidelog.log.ClockCheck;
 import io.tidelog.log.LogSettings;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.replica.CombinedNode;
@@ -94,7 +95,7 @@ final class ScriptedBroker implements DirectoryHost, AutoCloseable {
     StoreSettings storeSettings =
         new StoreSettings(partition -> LogSettings.DEFAULTS, 3_000, 300_000, 60_000, 1)
             .withReservedBytes(1 << 20)
-            .inCluster(new ReplicaSettings(5000, false, unusable));
+            .inCluster(new ReplicaSettings(5000, false, unusable, ClockCheck.NONE));
     disk.limitSpace(2 << 20); // With little space, the store checks it on every run of its timer.
     store = LogStore.open(directories, storeSettings, around);
     ServerSettings settings = new ServerSettings(Map.of("tidelog.cluster.enable", "true"));

@@ -26,6 +26,7 @@ final class DeletedTopics {
   private final Deleter deleter;
   private final Job job;
   private final long startedMs;
+  private final long startedElapsedMs;
 
   /** The topics whose deletion this broker has seen. */
   private final Set<Uuid> seen = ConcurrentHashMap.newKeySet();
@@ -37,6 +38,7 @@ final class DeletedTopics {
     this.deleter = deleter;
     this.job = new Job(services, MetadataRecords.TOPIC, "deleting the segments of deleted topics");
     this.startedMs = services.nowMs();
+    this.startedElapsedMs = services.elapsedMs();
   }
 
   void deleted(Uuid topicId) {
@@ -94,6 +96,11 @@ final class DeletedTopics {
         && segments.all().stream().anyMatch(Deleter::isMarked);
   }
 
+  /** The clock may have been ahead at startup, and may still be. */
+  private long confirmedStartMs() {
+    return Math.min(startedMs, services.expiryMs() - (services.elapsedMs() - startedElapsedMs));
+  }
+
   /**
    * A topic that is not in the image may be newer than the image, unless it had segments before
    * this broker started. A log that is still on disk shows that only the metadata was lost.
@@ -101,7 +108,7 @@ final class DeletedTopics {
   private boolean isDeleted(RemoteSegments segments) {
     Uuid id = segments.partition().topicId();
     return services.cache.image().topics().getTopic(id) == null
-        && (seen.contains(id) || segments.isOlderThan(startedMs))
+        && (seen.contains(id) || segments.isOlderThan(confirmedStartMs()))
         && services.node.store().partitions().stream()
             .noneMatch(log -> log.topicId().equals(Ids.topicId(id)));
   }

@@ -83,7 +83,7 @@ final class Deleter {
   }
 
   private boolean isDue(RemoteSegment segment) {
-    return isMarked(segment) && services.nowMs() - segment.eventTimestampMs() >= delayMs;
+    return isMarked(segment) && services.expiryMs() - segment.eventTimestampMs() >= delayMs;
   }
 
   private RemoteSegment remove(RemoteSegment segment) throws IOException {

@@ -161,6 +161,11 @@ final class Services implements Closeable {
     return around.clock().millis();
   }
 
+  /** The time by which segments expire. */
+  long expiryMs() {
+    return node.store().expiryMs();
+  }
+
   /** Work may start until it is a second ahead of its quota. */
   static boolean isExceeded(Throttle rate) {
     return rate.delayMs() > 1000;

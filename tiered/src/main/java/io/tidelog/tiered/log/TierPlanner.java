@@ -34,6 +34,7 @@ final class TierPlanner {
    * @param lost the ranges that another replica may still supply
    * @param isLost whether an offset is lost, also for good
    * @param uploading the segment whose upload is in progress, or null
+   * @param expiryMs the time by which segments expire, which is earlier if the clock is in doubt
    */
   record Facts(
       Offsets offsets,
@@ -47,7 +48,8 @@ final class TierPlanner {
       List<OffsetRange> lost,
       LongPredicate isLost,
       Uuid uploading,
-      long nowMs) {}
+      long nowMs,
+      long expiryMs) {}
 
   /** The sealed segments that are due for upload, from the one with the index {@code first} on. */
   record Backlog(int first, int segments, long bytes) {}
@@ -173,7 +175,7 @@ final class TierPlanner {
       }
     }
     all.addAll(segments);
-    List<Verdict> expired = Retention.deletable(all, offsets, facts.settings, facts.nowMs);
+    List<Verdict> expired = Retention.deletable(all, offsets, facts.settings, facts.expiryMs);
     int count = expired.size();
     while (count > 0 && facts.isLost.test(expired.get(count - 1).endOffset() - 1)) {
       count--;
@@ -216,7 +218,8 @@ final class TierPlanner {
           }
         };
     List<Verdict> expired =
-        Retention.deletable(aging, facts.sizeBytes, offsets, LogSettings.of(values), facts.nowMs);
+        Retention.deletable(
+            aging, facts.sizeBytes, offsets, LogSettings.of(values), facts.expiryMs);
     if (expired.isEmpty()) {
       return Optional.empty();
     }
@@ -294,7 +297,7 @@ final class TierPlanner {
           > Math.min(segment.endOffset(), offsets.end() - 1);
     }
     return policy.retentionMs() >= 0
-        && facts.nowMs - Math.max(segment.maxTimestampMs(), segment.eventTimestampMs())
+        && facts.expiryMs - Math.max(segment.maxTimestampMs(), segment.eventTimestampMs())
             > policy.retentionMs()
         && lineage.isReplaced(segment);
   }

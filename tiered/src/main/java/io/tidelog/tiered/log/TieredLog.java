@@ -248,7 +248,8 @@ final class TieredLog {
             awaited,
             log::isLost,
             uploader.current(),
-            services.nowMs()));
+            services.nowMs(),
+            services.expiryMs()));
   }
 
   /** A damaged segment is left out, and so uploaded again, if the local log has all its records. */

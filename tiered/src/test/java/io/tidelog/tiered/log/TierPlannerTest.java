@@ -44,6 +44,8 @@ class TierPlannerTest {
       long baseOffset, int sizeBytes, long firstTimestamp, long maxTimestamp, long modifiedMs)
       implements TimedSegment {}
 
+  private long expiryMs = NOW_MS;
+
   private TierPlanner plan() {
     List<Local> segments =
         LongStream.of(0, 10, 20, 30)
@@ -64,7 +66,8 @@ class TierPlannerTest {
             offset ->
                 lost.stream().anyMatch(range -> range.start() <= offset && offset < range.end()),
             uploading,
-            NOW_MS));
+            NOW_MS,
+            expiryMs));
   }
 
   private RemoteSegment listed(long from, long to, boolean isFinished) {
@@ -95,6 +98,17 @@ class TierPlannerTest {
     assertThat(plan().offload()).contains(new Offload(35, 20));
     lost = List.of(new OffsetRange(12, 13));
     assertThat(plan().offload()).contains(new Offload(35, 12));
+  }
+
+  @Test
+  void nothing_expires_locally_or_remotely_by_a_clock_that_is_in_doubt() throws IOException {
+    listed(0, 30, true);
+    retentionMs = 1000;
+    assertThat(plan().offload()).isPresent();
+    assertThat(plan().expired()).isPresent();
+    expiryMs = 0;
+    assertThat(plan().offload()).isEmpty();
+    assertThat(plan().expired()).isEmpty();
   }
 
   @Test

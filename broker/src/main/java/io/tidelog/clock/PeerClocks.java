@@ -1,0 +1,145 @@
+package io.tidelog.clock;
+
+import io.tidelog.disk.GuardedBy;
+import io.tidelog.log.ClockCheck;
+import io.tidelog.text.Plural;
+import io.tidelog.text.Span;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * What a broker knows of the other brokers' clocks. The invariants:
+ *
+ * <ol>
+ *   <li><b>A time is confirmed only if more than half of the counted clocks agree with it,</b>
+ *       including this broker's own.
+ *   <li>A reported clock runs on with the monotonic clock. So a step of this broker's clock counts
+ *       at once, and a broker that stops or is cut off changes no verdict.
+ *   <li>A broker that has not responded since startup counts as disagreeing, but only for {@link
+ *       #PATIENCE_MS}. A broker that cannot report its clock does not count.
+ * </ol>
+ *
+ * Thread-safe.
+ */
+@NullMarked
+public final class PeerClocks implements ClockCheck {
+  /** Far more than a response takes, and far less than a wrong time zone. */
+  static final long TOLERANCE_MS = TimeUnit.MINUTES.toMillis(5);
+
+  /** After a power cut, the other brokers may still be recovering their logs. */
+  static final long PATIENCE_MS = TimeUnit.MINUTES.toMillis(15);
+
+  private final int self;
+  private final LongSupplier nanoTime;
+  private final long metadataMs;
+
+  @GuardedBy("this")
+  private final Set<Integer> peers = new HashSet<>();
+
+  @GuardedBy("this")
+  private final Set<Integer> unheard = new HashSet<>();
+
+  /** Each reported clock, minus the monotonic clock. */
+  @GuardedBy("this")
+  private final Map<Integer, Long> originsMs = new TreeMap<>();
+
+  @GuardedBy("this")
+  private long patientUntilMs = Long.MAX_VALUE;
+
+  /**
+   * @param brokers the registered ones
+   * @param metadataMs the active controller's time in the newest metadata at startup
+   */
+  public PeerClocks(int self, Set<Integer> brokers, long metadataMs, LongSupplier nanoTime) {
+    this.self = self;
+    this.nanoTime = nanoTime;
+    this.metadataMs = metadataMs;
+    setBrokers(brokers);
+  }
+
+  synchronized void setBrokers(Set<Integer> registered) {
+    for (int id : registered) {
+      if (id != self && peers.add(id)) {
+        unheard.add(id);
+      }
+    }
+    peers.retainAll(registered);
+    unheard.retainAll(registered);
+    originsMs.keySet().retainAll(registered);
+  }
+
+  /** This broker's own recovery is over, and does not shorten the patience. */
+  synchronized void beginAsking() {
+    patientUntilMs = elapsedMs() + PATIENCE_MS;
+  }
+
+  /** Whether a broker counts as disagreeing until it responds. */
+  synchronized boolean awaits(int broker) {
+    return unheard.contains(broker) && elapsedMs() < patientUntilMs;
+  }
+
+  /** Takes a response. Without a time it keeps any earlier one, because it may be an error. */
+  synchronized void heard(int broker, Optional<Long> clockMs) {
+    unheard.remove(broker);
+    if (peers.contains(broker) && clockMs.isPresent()) {
+      originsMs.put(broker, clockMs.get() - elapsedMs());
+    }
+  }
+
+  @Override
+  public synchronized boolean confirms(long nowMs) {
+    assert unheard.stream().noneMatch(originsMs::containsKey) : "a broker counts twice";
+    return hasMajority(nowMs - elapsedMs(), elapsedMs() < patientUntilMs ? unheard.size() : 0);
+  }
+
+  @Override
+  public long loadMs(long nowMs) {
+    return confirms(nowMs) ? nowMs : Math.min(nowMs, metadataMs);
+  }
+
+  /** How this reading differs from the reported clocks, if they alone keep it unconfirmed. */
+  synchronized Optional<String> disagreement(long nowMs) {
+    long ownMs = nowMs - elapsedMs();
+    if (hasMajority(ownMs, 0)) {
+      return Optional.empty();
+    }
+    Map.Entry<Integer, Long> other =
+        originsMs.entrySet().stream()
+            .filter(one -> !agree(ownMs, one.getValue()))
+            .findFirst()
+            .orElseThrow();
+    long aheadMinutes = Math.round((ownMs - other.getValue()) / 60_000.0);
+    return Optional.of(
+        "its clock is %s %s the clock of broker %d, and agrees with %d of %s, so it deletes nothing by time"
+            .formatted(
+                Span.of(TimeUnit.MINUTES.toMillis(Math.abs(aheadMinutes))),
+                aheadMinutes > 0 ? "ahead of" : "behind",
+                other.getKey(),
+                agreeing(ownMs),
+                Plural.count(originsMs.size(), "other broker")));
+  }
+
+  @GuardedBy("this")
+  private boolean hasMajority(long ownMs, int awaited) {
+    return 2 * (1 + agreeing(ownMs)) > 1 + originsMs.size() + awaited;
+  }
+
+  @GuardedBy("this")
+  private long agreeing(long ownMs) {
+    return originsMs.values().stream().filter(otherMs -> agree(ownMs, otherMs)).count();
+  }
+
+  private static boolean agree(long oneMs, long otherMs) {
+    return Math.abs(oneMs - otherMs) <= TOLERANCE_MS;
+  }
+
+  private long elapsedMs() {
+    return TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong());
+  }
+}

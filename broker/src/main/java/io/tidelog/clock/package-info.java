@@ -1,0 +1,16 @@
+/**
+ * Job: compares the wall clock of a cluster's broker with those of the other brokers, so that one
+ * wrong clock deletes nothing.
+ *
+ * <p>Start reading at: {@link io.tidelog.clock.PeerClocks}.
+ *
+ * <p>Uses: disk, feature, health, log, replica, security.acl, store, text, Kafka's metadata image
+ * and request classes, slf4j.
+ *
+ * <p>Threads: the background threads ask, and a network thread records the responses. Any thread
+ * may check a time.
+ */
+@Internal
+package io.tidelog.clock;
+
+import io.tidelog.disk.Internal;

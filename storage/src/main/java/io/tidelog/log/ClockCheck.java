@@ -1,0 +1,32 @@
+package io.tidelog.log;
+
+import io.tidelog.disk.Internal;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Decides whether the wall clock may delete anything. The invariant: <b>nothing expires by a time
+ * that is not confirmed.</b> Each method takes the reading that its caller will use, so a step of
+ * the clock cannot come between the check and the deletion. Thread-safe.
+ */
+@Internal
+@NullMarked
+public interface ClockCheck {
+  /** For a node that has no other clock to compare with. */
+  ClockCheck NONE = nowMs -> true;
+
+  /** Whether this reading of the wall clock, which was just taken, is confirmed. */
+  boolean confirms(long nowMs);
+
+  /** The latest time that has certainly been reached: this reading, or else the epoch. */
+  default long expiryMs(long nowMs) {
+    return confirms(nowMs) ? nowMs : 0;
+  }
+
+  /**
+   * The time by which a log drops expired producers while it loads them. That cannot wait for a
+   * confirmation, because all the producers of a segment may not fit into the heap.
+   */
+  default long loadMs(long nowMs) {
+    return nowMs;
+  }
+}
