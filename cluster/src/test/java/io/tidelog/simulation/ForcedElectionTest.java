@@ -9,13 +9,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * A replica is down while its partition loses a tail and continues. Then an operator forces its
- * election. The seeds vary only the timing.
+ * election, or the last leader returns with neither history. The seeds vary only the timing.
  */
 @Tag("simulated")
 class ForcedElectionTest {
@@ -66,7 +67,84 @@ class ForcedElectionTest {
         });
   }
 
+  @Test
+  void a_tail_that_is_known_as_committed_stays_if_a_later_epoch_was_never_committed() {
+    run(
+        0,
+        () -> {
+          chooseReplicas();
+          sim.controller.elect(partition, stale.id);
+          write();
+          writeBack(follower);
+          long offset = partition.end();
+          isolate(leader);
+          writeUncommitted(follower);
+          isolate(stale, follower);
+          sim.controller.elect(partition, leader.id);
+          writeUncommitted(leader);
+          writeBack(leader);
+          sim.controller.elect(partition, follower.id);
+          isolate(leader);
+          cutPower(leader);
+          awaitCheckpoints();
+          lost = partition.at(offset);
+          writeBack(stale);
+          cutPower(stale);
+          assertTailStaysWhenTheLastLeaderLosesIt();
+        });
+  }
+
+  /** The replicas return in the same state as above, so no election can keep both. */
+  @Test
+  void it_also_stays_if_the_later_epoch_was_committed_after_the_last_checkpoint() {
+    afterLostTail(
+        0,
+        () -> {
+          writeBack(leader);
+          sim.controller.elect(partition, follower.id);
+          cutPower(leader);
+          assertTailStaysWhenTheLastLeaderLosesIt();
+        });
+  }
+
+  private void assertTailStaysWhenTheLastLeaderLosesIt() {
+    cutPower(follower);
+    stale.staysDown = false;
+    leader.staysDown = false;
+    sim.await("the restart", () -> stale.isServing() && leader.isServing());
+    long offset = lost.offset();
+    assertThat(stale.log(partition).epochAt(offset)).isEqualTo(lost.leaderEpoch());
+    assertThat(stale.log(partition).view().highWatermark()).isGreaterThan(offset);
+    assertThat(leader.log(partition).epochAt(offset)).isGreaterThan(lost.leaderEpoch());
+    assertThat(leader.log(partition).view().highWatermark()).isLessThanOrEqualTo(offset);
+    assertThat(ReplicaFiles.of(follower.disks, partition).end()).isEqualTo(offset);
+    follower.staysDown = false;
+    sim.day.checkRecovery();
+    sim.checkAllReplicas();
+    assertThat(partition.at(offset)).isEqualTo(lost);
+  }
+
+  /** Ends the isolation of the others. */
+  private void isolate(Machine... machines) {
+    sim.machines.forEach(machine -> machine.isolatedUntilMs = 0);
+    List.of(machines).forEach(machine -> machine.isolatedUntilMs = sim.events.nowMs() + 700);
+  }
+
+  private void writeUncommitted(Machine holder) {
+    new PlainProducer(sim, partition, 1).writeOne(() -> {});
+    sim.await("the write", () -> holder.log(partition).view().end() > partition.end());
+  }
+
   private void afterLostTail(long seed, Runnable script) {
+    run(
+        seed,
+        () -> {
+          loseTail();
+          script.run();
+        });
+  }
+
+  private void run(long seed, Runnable script) {
     sim =
         new Simulation(
             new Scenario(
@@ -81,19 +159,19 @@ class ForcedElectionTest {
                 Set.of(),
                 Set.of(Scenario.Extra.ORDINARY_DAY)),
             Flaw.NONE);
-    sim.run(
-        () -> {
-          loseTail();
-          script.run();
-        });
+    sim.run(script);
   }
 
-  private void loseTail() {
+  private void chooseReplicas() {
     partition = sim.partitions.get(0);
     int[] replicas = sim.controller.state(partition).replicas;
     stale = sim.machine(replicas[0]); // A forced election takes the first replica that runs.
     leader = sim.machine(replicas[1]);
     follower = sim.machine(replicas[2]);
+  }
+
+  private void loseTail() {
+    chooseReplicas();
     sim.controller.elect(partition, leader.id);
     write();
     writeBack(leader);

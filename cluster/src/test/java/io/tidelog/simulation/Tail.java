@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.metadata.LeaderRecoveryState;
@@ -146,6 +147,7 @@ final class Tail {
     }
     int end = partition.commonEnd(log);
     Entry first = partition.at(end);
+    boolean regainsTail = first != null && yieldsToCommittedTail(first, log);
     if (first != null) {
       events.check(
           isUndecided(),
@@ -155,8 +157,8 @@ final class Tail {
           first);
       for (BrokerProcess source : sources) {
         events.check(
-            !source.isAlive()
-                || !source.machine.isServing()
+            regainsTail
+                || !isRunning(source)
                 || !ReplicaFiles.placesOf(ReplicaFiles.of(source.machine.disks, partition).batches)
                     .contains(placeOf(first)),
             "Broker %d leads %s without %s, which broker %d has",
@@ -176,9 +178,31 @@ final class Tail {
     }
     ledEpoch = log.replica().ledEpoch();
     partition.truncate(end);
-    if (electedWithLostTail.contains(leader.id)) {
-      partition.mayRegainTail(); // No running replica has a committed record in its place.
+    if (regainsTail || electedWithLostTail.contains(leader.id)) {
+      partition.mayRegainTail(); // No running replica knows a record in its place as committed.
     }
+  }
+
+  private static boolean isRunning(BrokerProcess source) {
+    return source.isAlive() && source.machine.isServing();
+  }
+
+  /**
+   * Whether the leader has a lost tail in the place of a later record, and the running replicas
+   * know only that tail as committed. Their files are the same if the later record was never
+   * committed, as {@link ForcedElectionTest} shows, and then the tail must stay.
+   */
+  private boolean yieldsToCommittedTail(Entry later, PartitionLog log) {
+    long offset = later.offset();
+    Set<Integer> committedEpochs =
+        sim.machines.stream()
+            .map(machine -> machine.log(partition))
+            .filter(other -> other != null && other.view().highWatermark() > offset)
+            .map(other -> other.epochAt(offset))
+            .collect(Collectors.toSet());
+    History.Place tail = new History.Place(offset, log.epochAt(offset));
+    return committedEpochs.equals(Set.of(tail.leaderEpoch()))
+        && partition.lostRecords.stream().map(Tail::placeOf).anyMatch(tail::equals);
   }
 
   private boolean hasLostCommit(long producerId, long start) {
