@@ -6,9 +6,11 @@ import io.tidelog.cluster.net.PortProbe.Port;
 import io.tidelog.cluster.raft.MetadataSource;
 import io.tidelog.disk.GuardedBy;
 import io.tidelog.replica.MetadataCache;
+import io.tidelog.store.Scheduler;
 import java.util.Collections;
 import java.util.List;
-import org.apache.kafka.common.Node;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,7 +33,7 @@ import org.slf4j.LoggerFactory;
 final class CutOffWatch {
   private static final Logger LOG = LoggerFactory.getLogger(CutOffWatch.class);
 
-  /** A client that starts later can get outdated metadata here, so the rounds never end. */
+  /** A client may ask this broker again, or start later, so the rounds never end. */
   private static final long MAX_INTERVAL_MS = 60_000;
 
   private final NodeContext context;
@@ -39,6 +41,7 @@ final class CutOffWatch {
   private final MetadataCache cache;
   private final Runnable reconnectClients;
   private final PortProbe ports;
+  private final Executor threads;
   private final long sessionMs;
 
   @GuardedBy("this")
@@ -51,6 +54,7 @@ final class CutOffWatch {
     this.cache = cache;
     this.reconnectClients = reconnectClients;
     this.ports = new PortProbe(context.time()::hiResClockMs);
+    this.threads = context.around().scheduler().lane(Scheduler.Lane.SYNCS)::execute;
     this.sessionMs = context.settings().number("broker.session.timeout.ms");
     this.lastRoundMs = context.time().hiResClockMs();
   }
@@ -63,10 +67,10 @@ final class CutOffWatch {
   synchronized void heartbeatFailed(long silenceMs) {
     long nowMs = context.time().hiResClockMs();
     if (silenceMs > sessionMs
-        && nowMs - lastRoundMs >= Math.min(silenceMs / 3, MAX_INTERVAL_MS)
+        && nowMs - lastRoundMs >= Math.min(silenceMs / 5, MAX_INTERVAL_MS)
         && !raft.otherVoters().isEmpty()) {
       lastRoundMs = nowMs;
-      context.around().scheduler().execute(this::check);
+      threads.execute(this::check);
     }
   }
 
@@ -74,9 +78,18 @@ final class CutOffWatch {
     if (!hasSilentFollower()) {
       return;
     }
-    List<Node> others = raft.otherVoters();
-    // The quorum is asked last, because it may have returned during the probes.
-    if (mayWorkWithoutThisNode(others.stream().map(ports::probe).toList(), raft.voters().size())
+    List<CompletableFuture<Port>> probes =
+        raft.otherVoters().stream()
+            .map(voter -> CompletableFuture.supplyAsync(() -> ports.probe(voter), threads))
+            .toList();
+    CompletableFuture<?> unused =
+        CompletableFuture.allOf(probes.toArray(CompletableFuture<?>[]::new))
+            .thenRun(() -> probed(probes.stream().map(CompletableFuture::join).toList()));
+  }
+
+  private void probed(List<Port> others) {
+    // The quorum may have returned during the probes.
+    if (mayWorkWithoutThisNode(others, raft.voters().size())
         && !raft.heardFromQuorumWithin(sessionMs)) {
       LOG.warn(
           "Broker {} reaches neither the controller quorum nor all its followers, so other brokers may lead its partitions. It keeps serving, but closes its clients' connections so that they refresh their metadata",

@@ -11,7 +11,7 @@
  * pace, protocol, replica, replication, store, Kafka's image and request classes, slf4j.
  *
  * <p>Threads: metadata is applied on the loader's thread. Responses arrive on the threads of the
- * senders, and retries start on the timer. A background thread probes the voters' ports.
+ * senders, and retries start on the timer. The threads for syncs probe the voters' ports.
  */
 @Internal
 package io.tidelog.cluster.broker;
