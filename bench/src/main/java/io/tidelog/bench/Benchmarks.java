@@ -2,6 +2,7 @@ package io.tidelog.bench;
 
 import io.tidelog.bench.aged.AgedBench;
 import io.tidelog.bench.cluster.ClusterBench;
+import io.tidelog.bench.cluster.DuplicatesBench;
 import io.tidelog.bench.console.ConsoleBench;
 import io.tidelog.bench.console.DecodeBench;
 import io.tidelog.bench.console.ExporterBench;
@@ -23,7 +24,6 @@ import io.tidelog.bench.tiered.SwitchBench;
 import io.tidelog.bench.tiered.TieredBench;
 import io.tidelog.bench.tuned.TunedBench;
 import io.tidelog.bench.verify.VerifyBench;
-import io.tidelog.testkit.device.HungRole;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -185,9 +185,14 @@ public final class Benchmarks implements Callable<Integer> {
   }
 
   @Command(name = "hung-disk", description = "The disk of one of three nodes hangs. Needs root.")
-  int hungDisk(@Parameters(paramLabel = "leader|follower|controller") List<HungRole> roles)
+  int hungDisk(@Parameters(paramLabel = "try|leader|follower|controller") List<String> words)
       throws Exception {
-    return HungDiskBench.run(roles == null ? List.of(HungRole.values()) : roles);
+    return HungDiskBench.run(orNone(words));
+  }
+
+  @Command(description = "Duplicates and throughput of a producer without idempotence. Needs root.")
+  int duplicates(@Parameters(paramLabel = "try", arity = "0..1") Length length) throws Exception {
+    return DuplicatesBench.run(length == Length.TRY);
   }
 
   @Command(description = "Metrics and pages with 10,000 partitions, or on three nodes.")

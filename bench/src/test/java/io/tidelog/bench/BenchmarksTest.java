@@ -14,6 +14,8 @@ class BenchmarksTest {
     "baseline /other quick verify, baseline, /other quick verify",
     "baseline, baseline, ''",
     "shares try, shares, try",
+    "duplicates try, duplicates, try",
+    "hung-disk try follower, hung-disk, try follower",
     "embedded, embedded, ''",
     "cluster, cluster, ''"
   })

@@ -14,6 +14,9 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
+import java.util.function.IntUnaryOperator;
+import java.util.function.Predicate;
 import javax.net.SocketFactory;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListTopicsOptions;
@@ -152,6 +155,38 @@ public final class Cluster implements AutoCloseable {
         .get();
     await(
         "the reassignment has ended", () -> describe(topic).get(0).isr().size() == replicas.size());
+  }
+
+  /** Changes the order of each partition's replicas, which changes no leader. */
+  void reorder(Topic topic, IntFunction<List<Integer>> replicas) throws Exception {
+    Map<TopicPartition, Optional<NewPartitionReassignment>> orders = new HashMap<>();
+    for (int i = 0; i < topic.partitions(); i++) {
+      orders.put(
+          new TopicPartition(topic.name(), i),
+          Optional.of(new NewPartitionReassignment(replicas.apply(i))));
+    }
+    admin.alterPartitionReassignments(orders).all().get();
+  }
+
+  void awaitLeaders(Topic topic, IntUnaryOperator leaderOfPartition) throws Exception {
+    awaitEach(
+        "the partitions have their new leaders",
+        topic,
+        each ->
+            each.leader() != null
+                && each.leader().id() == leaderOfPartition.applyAsInt(each.partition()));
+  }
+
+  void awaitOutOfSync(Topic topic, int node) throws Exception {
+    awaitEach(
+        "node " + node + " has left the ISRs",
+        topic,
+        each -> each.isr().stream().noneMatch(member -> member.id() == node));
+  }
+
+  private void awaitEach(String what, Topic topic, Predicate<TopicPartitionInfo> property)
+      throws Exception {
+    await(what, () -> describe(topic).stream().allMatch(property));
   }
 
   void delete(Topic topic) throws Exception {

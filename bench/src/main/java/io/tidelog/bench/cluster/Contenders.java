@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.ObjIntConsumer;
 import java.util.function.UnaryOperator;
 import javax.net.SocketFactory;
 
@@ -58,6 +59,14 @@ final class Contenders {
 
   /** Does not wait until the nodes serve. */
   Cluster start(Broker broker, Path directory) throws Exception {
+    return start(broker, directory, (command, node) -> {});
+  }
+
+  /**
+   * @param change gets each node's command and id
+   */
+  Cluster start(Broker broker, Path directory, ObjIntConsumer<ProcessBuilder> change)
+      throws Exception {
     SocketFactory sockets =
         keystore.isPresent() ? keystore.get().sockets() : SocketFactory.getDefault();
     Map<String, String> clients = new HashMap<>(Map.of("security.protocol", protocol()));
@@ -65,7 +74,10 @@ final class Contenders {
     List<Integer> internalPorts = List.of(Ports.free(), Ports.free(), Ports.free());
     ThreeNodes nodes =
         ThreeNodes.start(
-            member -> server(broker, node -> configure(member.apply(node), internalPorts)),
+            member ->
+                new ChangedCommand(
+                    server(broker, node -> configure(member.apply(node), internalPorts)),
+                    (command, own) -> change.accept(command, ThreeNodes.idOf(own))),
             directory);
     return new Cluster(nodes, clients, sockets);
   }

@@ -14,6 +14,7 @@ import io.tidelog.testkit.device.TimedProducers;
 import io.tidelog.testkit.device.TimedProducers.Client;
 import io.tidelog.testkit.device.TimedProducers.Outcome;
 import io.tidelog.testkit.device.TopicView;
+import io.tidelog.testkit.device.Wait;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,15 +32,30 @@ import org.jspecify.annotations.NullMarked;
 /**
  * The device of one of three nodes hangs, in each {@link HungRole} in turn. Timeouts decide the
  * figures and the load is light, so Tidelog and Kafka run at the same time.
+ *
+ * <p>The {@link TimedProducers} write throughout, and their records are read back. Three busy
+ * producers with acks=1 write up to 200 records a second each to the partition that the node leads,
+ * or follows. Every 3 s of the hang, two Java producers and one of librdkafka start with the
+ * addresses of all nodes, and write once to each partition.
+ *
+ * <p>The hand-over is the moment when a healthy node first reports a new leader, or for a follower
+ * the ISRs without it. The wait after the hand-over is the longest that any of these clients waited
+ * from then on. If there is no hand-over, the whole wait counts.
  */
 @NullMarked
 public final class HungDiskBench {
-  /** Longer than librdkafka waits for a response. */
-  private static final Duration HANG = Duration.ofSeconds(80);
+  /** Longer than a hand-over and the Java client's request timeout together. */
+  private static final Duration HANG = Duration.ofSeconds(50);
+
+  private static final Duration TRIAL_HANG = Duration.ofSeconds(20);
 
   private static final Duration LIMIT = Duration.ofMinutes(2);
 
   private static final Figure REPLACED = Figure.of("until out of every ISR", "s").valueAtMost(15);
+  private static final Figure BUSY = Figure.of("longest wait of busy acks=1 producers", "s");
+  private static final Figure NEWCOMERS = Figure.of("longest wait of new clients", "s");
+  private static final Figure AFTERWARDS =
+      Figure.of("longest wait after the hand-over", "s").valueAtMost(5);
   private static final Figure REJOINED = Figure.of("until back in every ISR", "s");
 
   private record Result(Sample figures, List<String> losses) {}
@@ -47,11 +63,22 @@ public final class HungDiskBench {
   private HungDiskBench() {}
 
   /** Measures, and returns the exit code. It is 1 if Tidelog loses an acknowledged record. */
-  public static int run(List<HungRole> roles) throws Exception {
+  public static int run(List<String> words) throws Exception {
+    List<String> names = new ArrayList<>(words);
+    boolean isTrial = names.remove("try");
+    List<String> known = Stream.of(HungRole.values()).map(HungDiskBench::nameOf).toList();
+    if (!known.containsAll(names)) {
+      System.err.println("the roles are " + known + ", got " + names);
+      return 2;
+    }
+    if (names.isEmpty()) {
+      names.addAll(isTrial ? List.of(nameOf(HungRole.LEADER)) : known);
+    }
+    Duration time = isTrial ? TRIAL_HANG : HANG;
     Report report =
         Report.begin(
             Checkout.JAVA,
-            "a device hangs for %d s, once in each role".formatted(HANG.toSeconds()));
+            "a device hangs for %d s, once in each role".formatted(time.toSeconds()));
     String classPath = System.getProperty("java.class.path");
     try (Scratch scratch = new Scratch();
         Devices ours = new Devices(scratch.folder("tidelog"), 3, SlowDevice.Speed.CLOUD);
@@ -68,25 +95,32 @@ public final class HungDiskBench {
                 scratch.folder("tidelog"))) {
       kafka.create("warm-up", 3, Map.of());
       tidelog.create("warm-up", 3, Map.of());
-      for (HungRole role : roles) {
-        String load = role.name().toLowerCase(Locale.ROOT);
-        FutureTask<Result> other = new FutureTask<>(() -> hang(kafka, theirs, role));
+      for (String load : names) {
+        HungRole role = HungRole.valueOf(load.toUpperCase(Locale.ROOT));
+        FutureTask<Result> other = new FutureTask<>(() -> hang(kafka, theirs, role, time));
         new Thread(other, "kafka").start();
         try {
-          compare(report, load, hang(tidelog, ours, role), other.get());
+          compare(report, load, hang(tidelog, ours, role, time), other.get());
         } catch (Exception e) {
           report.failed(load, e);
           break;
         }
       }
     }
-    report.write(Checkout.RESULTS, "hung-disk");
+    if (!isTrial) {
+      report.write(Checkout.RESULTS, "hung-disk");
+    }
     return report.isWhole() ? 0 : 1;
+  }
+
+  private static String nameOf(HungRole role) {
+    return role.name().toLowerCase(Locale.ROOT);
   }
 
   private static void compare(Report report, String load, Result tidelog, Result kafka)
       throws IOException {
-    List<Figure> figures = new ArrayList<>(List.of(REPLACED, REJOINED));
+    List<Figure> figures =
+        new ArrayList<>(List.of(REPLACED, BUSY, NEWCOMERS, AFTERWARDS, REJOINED));
     figures.addAll(1, Stream.of(Client.values()).map(HungDiskBench::longestWait).toList());
     for (Figure figure : figures) {
       report.add(
@@ -112,30 +146,49 @@ public final class HungDiskBench {
     return Figure.of("longest wait of " + name, "s");
   }
 
-  private static Result hang(Brokers brokers, Devices devices, HungRole role) throws Exception {
+  private static Result hang(Brokers brokers, Devices devices, HungRole role, Duration time)
+      throws Exception {
     int node = role.node(brokers.admin().describeMetadataQuorum().quorumInfo().get().leaderId());
     NewTopic topic = role.topic(node);
     brokers.admin().createTopics(List.of(topic)).all().get();
     TopicView view = new TopicView(brokers.address(HungRole.next(node)), topic.name());
     secondsUntil(view::isInSync, LIMIT);
     Sample figures = new Sample();
-    try (TimedProducers producers = new TimedProducers(brokers.bootstrap(), topic.name())) {
+    try (TimedProducers producers = new TimedProducers(brokers.bootstrap(), topic.name());
+        HangClients others = new HangClients(brokers.bootstrap(), topic.name())) {
       producers.start();
+      others.startBusyProducers(node - 1);
       pause(Duration.ofSeconds(3));
       long begunNs = System.nanoTime();
+      long handOverNs;
       devices.of(node).hang();
       try {
-        figures.with(REPLACED, secondsUntil(() -> view.isServedWithout(node), HANG));
-        pause(HANG.minusNanos(System.nanoTime() - begunNs));
+        others.startNewcomers(time);
+        Callable<Boolean> isHandedOver =
+            () -> role == HungRole.FOLLOWER ? view.isServedWithout(node) : view.isLedWithout(node);
+        double seconds = secondsUntil(isHandedOver, time);
+        handOverNs = seconds < time.toSeconds() ? System.nanoTime() : begunNs;
+        seconds += secondsUntil(() -> view.isServedWithout(node), restOf(time, begunNs));
+        figures.with(REPLACED, seconds);
+        pause(restOf(time, begunNs));
       } finally {
         devices.of(node).resume();
       }
       figures.with(REJOINED, secondsUntil(view::isInSync, LIMIT));
+      HangClients.Waits waits = others.finish();
       Function<Client, Outcome> outcomes = producers.finish();
+      List<Wait> all =
+          Stream.of(producers.waits(), waits.busy(), waits.newcomers())
+              .flatMap(List::stream)
+              .toList();
+      figures
+          .with(BUSY, seconds(Wait.longestAfter(begunNs, waits.busy())))
+          .with(NEWCOMERS, seconds(Wait.longestAfter(begunNs, waits.newcomers())))
+          .with(AFTERWARDS, seconds(Wait.longestAfter(handOverNs, all)));
       List<String> losses = new ArrayList<>();
       for (Client client : Client.values()) {
         Outcome outcome = outcomes.apply(client);
-        figures.with(longestWait(client), outcome.longestWait().toMillis() / 1e3);
+        figures.with(longestWait(client), seconds(outcome.longestWait()));
         if (!outcome.lost().isEmpty() || !outcome.errors().isEmpty()) {
           losses.add(
               "%s: %d acknowledged and %d rejected"
@@ -144,6 +197,14 @@ public final class HungDiskBench {
       }
       return new Result(figures, losses);
     }
+  }
+
+  private static double seconds(Duration time) {
+    return time.toMillis() / 1e3;
+  }
+
+  private static Duration restOf(Duration time, long begunNs) {
+    return Duration.ofNanos(Math.max(0, time.toNanos() - (System.nanoTime() - begunNs)));
   }
 
   /** Gives up at the limit, which is then the result. */

@@ -23,11 +23,11 @@ public record Comparison(String load, Figure figure, List<Double> ours, List<Dou
     theirs = List.copyOf(theirs);
   }
 
-  /** Tidelog's value divided by the other's, for each pair. */
+  /** Tidelog's value divided by the other's, for each pair. Two zeros have the ratio 1. */
   public List<Double> ratios() {
     List<Double> ratios = new ArrayList<>();
     for (int i = 0; i < ours.size(); i++) {
-      ratios.add(ours.get(i) / theirs.get(i));
+      ratios.add(ours.get(i) == 0 && theirs.get(i) == 0 ? 1 : ours.get(i) / theirs.get(i));
     }
     return ratios;
   }

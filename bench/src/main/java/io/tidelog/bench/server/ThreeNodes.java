@@ -17,6 +17,8 @@ public final class ThreeNodes implements AutoCloseable {
   /** The node ids. */
   public static final List<Integer> IDS = List.of(1, 2, 3);
 
+  private static final String DIRECTORY_PREFIX = "node-";
+
   private final List<RunningServer> nodes = new ArrayList<>();
   private final Path directory;
 
@@ -73,7 +75,13 @@ public final class ThreeNodes implements AutoCloseable {
   }
 
   private Path directoryOf(int id) {
-    return directory.resolve("node-" + id);
+    return directory.resolve(DIRECTORY_PREFIX + id);
+  }
+
+  /** The id of the node that runs in this directory. */
+  public static int idOf(Path directory) {
+    return Integer.parseInt(
+        directory.getFileName().toString().substring(DIRECTORY_PREFIX.length()));
   }
 
   /** The latest process of a node. */

@@ -43,6 +43,14 @@ class ComparisonTest {
   }
 
   @Test
+  void beside_a_count_of_zero_only_zero_is_no_more() {
+    Figure count = Figure.of("duplicates", "records").atMost(1);
+
+    assertThat(new Comparison("load", count, List.of(0.0), List.of(0.0)).isMet()).isTrue();
+    assertThat(new Comparison("load", count, List.of(1.0), List.of(0.0)).isMet()).isFalse();
+  }
+
+  @Test
   void values_without_a_partner_are_refused() {
     assertThatThrownBy(() -> new Comparison("load", CPU, List.of(1.0, 2.0), List.of(1.0)))
         .isInstanceOf(IllegalArgumentException.class);

@@ -74,15 +74,20 @@ public final class TimedProducers implements Closeable {
     javaAcks1 = TestClients.producer(bootstrap, Map.of("acks", "1"));
   }
 
-  /** Returns when each client has written to each partition. Those first records do not count. */
+  /** Writes the first records, and then sends until {@link #finish}. */
   public void start() throws Exception {
+    writeFirstRecords();
+    new Thread(sender, "timed-producers").start();
+  }
+
+  /** Returns when each client has written to each partition. Those records do not count. */
+  public void writeFirstRecords() throws Exception {
     new Thread(this::readLibrdkafka, "librdkafka-output").start();
     for (int number = 0; number < PARTITIONS; number++) {
       send(number);
     }
     awaitResponses();
     sent.clear();
-    new Thread(sender, "timed-producers").start();
   }
 
   private int sendUntilStopped() throws IOException, InterruptedException {
@@ -147,6 +152,13 @@ public final class TimedProducers implements Closeable {
     awaitResponses();
     Set<String> stored = storedKeys();
     return client -> outcomeOf(client, stored);
+  }
+
+  /** The waits of all clients' records, after {@link #finish}. */
+  public List<Wait> waits() {
+    return sent.values().stream()
+        .map(record -> new Wait(record.atNanos, record.response.join().atNanos))
+        .toList();
   }
 
   private Set<String> storedKeys() throws Exception {

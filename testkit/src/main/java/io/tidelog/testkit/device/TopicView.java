@@ -29,6 +29,11 @@ public record TopicView(String address, String topic) {
     return isLedAnd(one -> one.leaderId() != node && !one.isrNodes().contains(node));
   }
 
+  /** Whether other nodes lead all partitions. */
+  public boolean isLedWithout(int node) throws IOException {
+    return isLedAnd(one -> one.leaderId() != node);
+  }
+
   public boolean isFenced(int node) throws IOException {
     return metadata().brokers().find(node) == null;
   }
