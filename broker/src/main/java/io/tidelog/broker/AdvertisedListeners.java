@@ -1,5 +1,6 @@
 package io.tidelog.broker;
 
+import io.tidelog.config.NotYetAvailableException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -64,10 +65,11 @@ final class AdvertisedListeners {
       return InetAddress.getLocalHost().getCanonicalHostName();
     } catch (UnknownHostException e) {
       throw InvalidSettingException.of(
-          SETTING,
-          value,
-          "an empty host means this machine's name, which does not resolve (%s); write a host"
-              .formatted(e.getMessage()));
+              SETTING,
+              value,
+              "an empty host means this machine's name, which does not resolve (%s); write a host"
+                  .formatted(e.getMessage()))
+          .causedBy(new NotYetAvailableException(e.toString(), e));
     }
   }
 }

@@ -127,7 +127,7 @@ public final class BrokerSettings {
         ReplicaSelectors.find(values);
       }
     } catch (IllegalArgumentException invalid) {
-      throw new InvalidSettingException(StartupError.INVALID_SETTING, invalid.getMessage());
+      throw InvalidSettingException.of(invalid);
     }
   }
 
@@ -137,7 +137,7 @@ public final class BrokerSettings {
         values.putAll(ConfigProviders.resolve(values));
       }
     } catch (IllegalArgumentException invalid) {
-      throw new InvalidSettingException(StartupError.INVALID_SETTING, invalid.getMessage());
+      throw InvalidSettingException.of(invalid);
     }
   }
 
@@ -206,7 +206,8 @@ public final class BrokerSettings {
       // Kafka's own classes word some of the messages, so the setting is found by its name.
       for (String word : e.getMessage().split("[^\\w.-]+", -1)) {
         if (origins.containsKey(word)) {
-          throw new InvalidSettingException(e.error(), origins.get(word) + ": " + e.getMessage());
+          throw new InvalidSettingException(e.error(), origins.get(word) + ": " + e.getMessage())
+              .causedBy(e);
         }
       }
       throw e;

@@ -17,6 +17,16 @@ public final class InvalidSettingException extends IllegalArgumentException {
     this.error = error;
   }
 
+  InvalidSettingException causedBy(IllegalArgumentException cause) {
+    initCause(cause);
+    return this;
+  }
+
+  static InvalidSettingException of(IllegalArgumentException cause) {
+    return new InvalidSettingException(StartupError.INVALID_SETTING, cause.getMessage())
+        .causedBy(cause);
+  }
+
   /**
    * @param problem what is wrong with the value, such as "expected true or false"
    */

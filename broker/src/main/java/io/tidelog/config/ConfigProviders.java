@@ -36,8 +36,16 @@ public final class ConfigProviders {
           .originals()
           .forEach((name, value) -> resolved.put(name, value.toString().trim()));
     } catch (KafkaException e) {
-      throw new IllegalArgumentException(
-          SETTING + " failed: " + Printable.of(String.valueOf(e.getMessage())), e);
+      String message = SETTING + " failed: " + Printable.of(String.valueOf(e.getMessage()));
+      // Kafka's message names a provider's class if that cannot be loaded, and otherwise it has
+      // run.
+      boolean namesClass =
+          values.entrySet().stream()
+              .filter(each -> each.getKey().matches("config\\.providers\\.[^.]+\\.class"))
+              .anyMatch(each -> String.valueOf(e.getMessage()).contains(each.getValue()));
+      throw namesClass
+          ? new IllegalArgumentException(message, e)
+          : new NotYetAvailableException(message, e);
     }
     // Kafka leaves such a reference in place, where it could become a password or a directory.
     for (String provider : values.get(SETTING).split(",", -1)) {

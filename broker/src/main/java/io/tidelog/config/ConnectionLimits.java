@@ -104,8 +104,8 @@ public final class ConnectionLimits {
         InetAddress unused = InetAddress.getByName(host);
       } catch (UnknownHostException e) {
         // A misspelled host in a deny list must not go unnoticed.
-        throw new IllegalArgumentException(
-            "Host " + host + " in " + OVERRIDES + " has no address.", e);
+        throw NotYetAvailableException.ofHost(
+            host, "Host " + host + " in " + OVERRIDES + " has no address.");
       }
     }
   }

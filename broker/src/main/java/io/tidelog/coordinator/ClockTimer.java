@@ -55,6 +55,21 @@ public final class ClockTimer implements Timer {
     wakeForNext();
   }
 
+  /** Repeats the work until the timer is closed, also after a run that failed. */
+  public void every(long periodMs, Runnable work) {
+    add(
+        new TimerTask(periodMs) {
+          @Override
+          public void run() {
+            try {
+              work.run();
+            } finally {
+              every(periodMs, work);
+            }
+          }
+        });
+  }
+
   /** The monotonic time, in milliseconds from any origin. */
   public synchronized long nowMs() {
     latestMs = Math.max(latestMs, scheduler.elapsedMs(clock));
@@ -80,7 +95,7 @@ public final class ClockTimer implements Timer {
     for (TimerTask task : takeDue(wakeMs, elapsedAtWakeMs)) {
       try {
         task.run();
-      } catch (RuntimeException e) {
+      } catch (RuntimeException | Error e) {
         LOG.error("A timed task of a coordinator failed: {}", task, e);
       }
     }

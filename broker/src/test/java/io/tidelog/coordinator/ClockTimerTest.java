@@ -47,6 +47,22 @@ class ClockTimerTest {
   }
 
   @Test
+  void a_failed_run_ends_neither_its_repetition_nor_the_tasks_that_are_due_with_it() {
+    timer.every(
+        100,
+        () -> {
+          ran.add("failing");
+          throw new StackOverflowError();
+        });
+    add("other", 100);
+
+    time.advanceMs(100);
+    time.advanceMs(100);
+
+    assertThat(ran).containsExactlyInAnyOrder("failing", "other", "failing");
+  }
+
+  @Test
   void a_task_without_a_delay_runs_at_once() {
     add("now", 0);
     time.advanceMs(0);

@@ -332,22 +332,34 @@ final class Container {
     if (!isImage) {
       return;
     }
-    Thread thread =
-        new Thread(
-            () -> {
-              try {
-                report(""); // The first check loads many classes, and clients come first.
-                while (!asked.await(1, TimeUnit.SECONDS)) {
-                  report(whyNotReady(broker.get()));
-                }
-                report("The node is shutting down.");
-              } catch (IOException | InterruptedException e) {
-                LOG.warn("The container's health check fails from now on: {}", e.toString());
-              }
-            },
-            "tidelog-readiness");
+    Thread thread = new Thread(() -> reportUntil(asked, broker), "tidelog-readiness");
     thread.setDaemon(true);
     thread.start();
+  }
+
+  private void reportUntil(CountDownLatch asked, Supplier<Broker> broker) {
+    try {
+      // The first check loads many classes, and clients come first.
+      boolean hasReported = tryToReport(() -> "", true);
+      while (!asked.await(1, TimeUnit.SECONDS)) {
+        hasReported = tryToReport(() -> whyNotReady(broker.get()), hasReported);
+      }
+      tryToReport(() -> "The node is shutting down.", hasReported);
+    } catch (InterruptedException e) {
+      LOG.warn("The container's health check fails from now on: {}", e.toString());
+    }
+  }
+
+  private boolean tryToReport(Supplier<String> whyNotReady, boolean logsFailure) {
+    try {
+      report(whyNotReady.get());
+      return true;
+    } catch (IOException | RuntimeException | Error e) {
+      if (logsFailure) {
+        LOG.warn("The container's health check fails while this lasts: {}", e.toString());
+      }
+      return false;
+    }
   }
 
   private static String whyNotReady(Broker broker) {

@@ -98,7 +98,7 @@ final class ServeSettings {
     try {
       return BrokerSettings.of(given.values(), given.origins());
     } catch (InvalidSettingException e) {
-      throw CommandException.usage(withCode(e.error(), e.getMessage()));
+      throw CommandException.ofSetting(withCode(e.error(), e.getMessage()), e);
     }
   }
 

@@ -48,8 +48,8 @@ final class ServedConsole implements AutoCloseable {
       settings.requireFreePorts();
       return settings;
     } catch (IllegalArgumentException e) {
-      throw CommandException.usage(
-          ServeSettings.withCode(StartupError.INVALID_SETTING, e.getMessage()));
+      throw CommandException.ofSetting(
+          ServeSettings.withCode(StartupError.INVALID_SETTING, e.getMessage()), e);
     } catch (IOException e) {
       throw cannotListen(e);
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
@@ -16,6 +17,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.CountDownLatch;
 import javax.security.auth.login.Configuration;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
@@ -42,6 +44,26 @@ class ContainerTest {
   void forgetJaasFile() {
     System.clearProperty("java.security.auth.login.config");
     Configuration.setConfiguration(null);
+  }
+
+  @Test
+  void readiness_is_reported_again_after_a_check_that_failed() throws Exception {
+    Container container =
+        new Container(Map.of(Container.ROOT, root.toString()), InstantSource.system());
+    CountDownLatch checked = new CountDownLatch(1);
+    CountDownLatch asked = new CountDownLatch(1);
+    container.reportReadiness(
+        () -> {
+          checked.countDown();
+          throw new IllegalStateException("A check fails.");
+        },
+        asked);
+    checked.await();
+
+    asked.countDown();
+
+    Path report = root.resolve("dev/shm/tidelog-ready");
+    await().untilAsserted(() -> assertThat(report).content().contains("shutting down"));
   }
 
   private Path mount(String name, String text) throws IOException {

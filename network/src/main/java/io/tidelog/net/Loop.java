@@ -507,12 +507,12 @@ final class Loop implements EventLoop {
   private void watchIdle() {
     long idleMs = service.limits().idleMs();
     long now = nanoTime();
+    timers.schedule(this::watchIdle, Math.max(1, idleMs / IDLE_CHECKS_PER_PERIOD), now);
     for (Connection connection : List.copyOf(connections)) {
       if (connection.isIdle(now, idleMs * NANOS_PER_MS)) {
         connection.closeSilent("it was idle for " + idleMs + " ms");
       }
     }
-    timers.schedule(this::watchIdle, Math.max(1, idleMs / IDLE_CHECKS_PER_PERIOD), now);
   }
 
   private void endIfDrained() {

@@ -73,8 +73,8 @@ final class StarvedConnections {
   private void watchStalls() {
     isWatchingStalls = !waiting.isEmpty();
     if (isWatchingStalls) {
+      loop.schedule(this::watchStalls, STALL_CHECK_MS); // First, so that a failure ends no watch.
       group.closeStalled();
-      loop.schedule(this::watchStalls, STALL_CHECK_MS);
     }
   }
 }

@@ -41,7 +41,6 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorRuntime;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRuntime.CoordinatorReadOperation;
 import org.apache.kafka.coordinator.transaction.TransactionMetadata;
 import org.apache.kafka.server.common.TransactionVersion;
-import org.apache.kafka.server.util.timer.TimerTask;
 import org.apache.kafka.timeline.SnapshotRegistry;
 
 /**
@@ -161,20 +160,9 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
       Executor executor) {
     RunningTransactions transactions =
         new RunningTransactions(topic, node, settings, ids, markers, gate, around, executor);
-    transactions.repeat(settings.timeoutCheckMs(), transactions::abortTimedOut);
-    transactions.repeat(settings.expiryCheckMs(), transactions::forgetExpired);
+    transactions.timer.every(settings.timeoutCheckMs(), transactions::abortTimedOut);
+    transactions.timer.every(settings.expiryCheckMs(), transactions::forgetExpired);
     return transactions;
-  }
-
-  private void repeat(long periodMs, Runnable work) {
-    timer.add(
-        new TimerTask(periodMs) {
-          @Override
-          public void run() {
-            work.run();
-            repeat(periodMs, work);
-          }
-        });
   }
 
   /** Markers carry the epoch of the load as their coordinator epoch. */

@@ -81,7 +81,7 @@ public final class HostNames implements HostResolver {
   private void ask(String host, CompletableFuture<InetAddress[]> result) {
     try {
       result.complete(server.resolve(host));
-    } catch (UnknownHostException | RuntimeException e) {
+    } catch (UnknownHostException | RuntimeException | Error e) {
       result.complete(UNKNOWN);
     }
   }

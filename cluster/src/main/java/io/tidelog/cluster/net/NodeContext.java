@@ -101,7 +101,7 @@ public record NodeContext(
         () -> {
           try {
             task.run();
-          } catch (RuntimeException e) {
+          } catch (RuntimeException | Error e) {
             fatal().handleFault("A timer task failed", e);
           }
         },

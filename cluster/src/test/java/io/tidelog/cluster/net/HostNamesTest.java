@@ -8,6 +8,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
 class HostNamesTest {
@@ -33,6 +34,25 @@ class HostNamesTest {
 
     response.complete("127.0.0.3");
     await().until(() -> names.resolve("kafka")[0].getHostAddress().equals("127.0.0.3"));
+  }
+
+  @Test
+  void a_lookup_that_ended_with_an_error_is_repeated() {
+    AtomicBoolean hasFailed = new AtomicBoolean();
+    HostNames failingOnce =
+        new HostNames(
+            host -> {
+              if (!hasFailed.getAndSet(true)) {
+                throw new StackOverflowError();
+              }
+              return ask(host);
+            },
+            () -> nowMs);
+    assertThat(failingOnce.addressesOf("kafka")).isEmpty();
+
+    nowMs = 1000;
+
+    await().until(() -> failingOnce.addressesOf("kafka").length == 1);
   }
 
   @Test

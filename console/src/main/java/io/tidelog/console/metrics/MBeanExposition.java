@@ -94,7 +94,7 @@ final class MBeanExposition implements Exposition {
     samples++;
     try {
       source.writeTo(this);
-    } catch (IOException | RuntimeException e) {
+    } catch (IOException | RuntimeException | Error e) {
       LOG.warn("Reading the metrics for JMX failed", e);
     }
     removeStale();

@@ -31,6 +31,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
@@ -44,6 +45,7 @@ class SiteTest {
   private record Item(String name, int count, List<Long> offsets) {}
 
   private final AtomicLong nanos = new AtomicLong();
+  private final AtomicBoolean clockFailsOnce = new AtomicBoolean();
   private final AtomicInteger writes = new AtomicInteger();
   private final AtomicInteger blocked = new AtomicInteger();
   private final CountDownLatch release = new CountDownLatch(1);
@@ -89,8 +91,15 @@ class SiteTest {
             new ConnectionQuotas(
                 defaults, Limits.of(defaults, Platform.SYSTEM), InstantSource.system()),
             site,
-            nanos::get);
+            this::nanoTime);
     client = new ApiClient("http://127.0.0.1:" + server.port());
+  }
+
+  private long nanoTime() {
+    if (clockFailsOnce.getAndSet(false)) {
+      throw new StackOverflowError();
+    }
+    return nanos.get();
   }
 
   private Object block() throws InterruptedException {
@@ -332,6 +341,15 @@ class SiteTest {
     server.closeOverdue();
 
     assertThat(silent.getInputStream().read()).isEqualTo(-1);
+  }
+
+  @Test
+  void an_error_on_the_thread_that_accepts_does_not_end_the_server() throws IOException {
+    clockFailsOnce.set(true);
+    open("");
+    until(() -> !clockFailsOnce.get());
+
+    assertThat(client.get("/healthz").status()).isEqualTo(200);
   }
 
   @Test

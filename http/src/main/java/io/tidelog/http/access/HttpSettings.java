@@ -2,6 +2,7 @@ package io.tidelog.http.access;
 
 import io.tidelog.broker.BrokerInternals;
 import io.tidelog.broker.BrokerSettings;
+import io.tidelog.config.NotYetAvailableException;
 import io.tidelog.config.Printable;
 import io.tidelog.net.ListenException;
 import java.io.IOException;
@@ -57,7 +58,8 @@ public final class HttpSettings {
             ? new InetSocketAddress(Integer.parseInt(port))
             : new InetSocketAddress(host, Integer.parseInt(port));
     if (address.isUnresolved()) {
-      throw invalid(name, text, "the host name cannot be resolved");
+      throw NotYetAvailableException.ofHost(
+          host, describe(name, text, "the host name cannot be resolved"));
     }
     return address;
   }
@@ -149,7 +151,10 @@ public final class HttpSettings {
   }
 
   public static IllegalArgumentException invalid(String name, String value, String problem) {
-    return new IllegalArgumentException(
-        "Invalid value \"" + Printable.of(value) + "\" for " + name + ": " + problem);
+    return new IllegalArgumentException(describe(name, value, problem));
+  }
+
+  private static String describe(String name, String value, String problem) {
+    return "Invalid value \"" + Printable.of(value) + "\" for " + name + ": " + problem;
   }
 }

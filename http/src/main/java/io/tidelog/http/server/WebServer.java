@@ -125,20 +125,18 @@ public final class WebServer implements AutoCloseable {
     try {
       while (!isClosed) {
         try {
+          if (System.nanoTime() - tickNanos >= 0) {
+            tickNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(TICK_MS);
+            hasAcceptFailed = false;
+            closeOverdue();
+          }
           select();
-        } catch (RuntimeException | OutOfMemoryError e) {
+        } catch (IOException | RuntimeException | Error e) {
           LOG.error("The {} address continues after an internal error", name, e);
           selector.selectedKeys().clear();
           LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(TICK_MS));
         }
-        if (System.nanoTime() - tickNanos >= 0) {
-          tickNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(TICK_MS);
-          hasAcceptFailed = false;
-          closeOverdue();
-        }
       }
-    } catch (IOException | RuntimeException e) {
-      LOG.error("The {} address has stopped", name, e);
     } finally {
       List<Wire> left = List.copyOf(open);
       left.forEach(Wire::close);

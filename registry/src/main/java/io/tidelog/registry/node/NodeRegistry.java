@@ -89,9 +89,9 @@ public final class NodeRegistry implements NodeFeature, SchemaIds {
   }
 
   private void follow() {
-    JsonNode unused =
-        Nodes.parse(Nodes.object().toString()); // Loads the classes before the first request.
     try {
+      JsonNode unused =
+          Nodes.parse(Nodes.object().toString()); // Loads the classes before the first request.
       if (!hasSeenTopic) {
         log.createIfMissing(); // Before a client's request creates it with a retention.
         hasSeenTopic = true;
@@ -130,7 +130,7 @@ public final class NodeRegistry implements NodeFeature, SchemaIds {
           .map(NodeRegistry::problemWith)
           .forEach(found::add);
       problems = List.copyOf(found);
-    } catch (IOException | RuntimeException e) {
+    } catch (IOException | RuntimeException | Error e) {
       LOG.debug("The schema registry cannot read its topic", e);
       problems =
           List.of(
