@@ -69,11 +69,12 @@ with_helpers() {
 install_tools_for() {
   local asked
   asked=$(with_helpers "$1" | xargs grep -ohF -f <(awk '!/^#/ { print $3 }' it/debian-packages) \
-    -e S3Server.isInstalled -e target/python/ /dev/null | sort -u)
+    -e S3Server.isInstalled -e Prerequisite.HELM -e target/python/ /dev/null | sort -u)
   [ -n "$asked" ] || return 0
   install_packages < <(grep -F "$asked" it/debian-packages)
   [[ $asked != *Prerequisite.NODE* ]] || install_node_clients
   [[ $asked != *S3Server* ]] || install_s3_server
+  [[ $asked != *Prerequisite.HELM* ]] || install_helm
   [[ $asked != *target/python/* ]] || install_newest_python_client
 }
 

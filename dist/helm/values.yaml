@@ -19,7 +19,7 @@ storage:
 resources:
   requests: {cpu: 250m, memory: 1Gi}
   limits: {memory: 1Gi}
-# How long a pod of a cluster waits until it can stop without an outage. It does not wait for stopped pods.
+# How long a pod of a cluster waits until it can stop without an outage, also for a pod that is down.
 safeStopSeconds: 600
 # Pods spread evenly over the nodes that they may use, and share nodes only if there are too few.
 # ScheduleAnyway makes that a preference.

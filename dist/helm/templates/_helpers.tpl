@@ -8,6 +8,27 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{ .Release.Name }}-nodes.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end }}
 
+{{/*
+The preStop hook, which becomes one line. It waits for a stopped pod too, unless all pods are stopping.
+Only the name server shows that: it responds, and the Service of the ready pods has no address.
+It is asked twice, because getent reports a lost packet like a missing name.
+*/}}
+{{- define "tidelog.preStop" -}}
+tidelog-ready || exit 0;
+no_pod_stays() {
+  ! getent hosts {{ .Release.Name }}-ready.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }} &&
+    getent hosts kubernetes.default.svc.{{ .Values.clusterDomain }};
+};
+left={{ int .Values.safeStopSeconds }};
+end=$(($(date +%s) + left));
+until tidelog cluster can-stop "${POD_NAME##*-}" --accept-downtime --no-wait-for-stopped --wait $left; do
+  if { no_pod_stays && sleep 1 && no_pod_stays; } >/dev/null; then exit 1; fi;
+  sleep 3;
+  left=$((end - $(date +%s)));
+  [ $left -ge 0 ] || exit 1;
+done
+{{- end }}
+
 {{- define "tidelog.check" -}}
 {{- $count := int .Values.replicaCount }}
 {{- if or (lt $count 1) (eq $count 2) }}

@@ -7,7 +7,8 @@ metadata:
 spec:
   replicas: {{ int .Values.replicaCount }}
   serviceName: {{ .Release.Name }}-nodes
-  # No controller is ready before a majority runs. Updates still replace one pod at a time.
+  # No controller is ready before a majority runs. Updates still replace one pod at a time,
+  # but they do not wait for a pod with a lower number that is down. The preStop hook does that.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {{- include "tidelog.selector" . | nindent 6 }}
@@ -108,7 +109,7 @@ spec:
                 command:
                   - sh
                   - -c
-                  - '! tidelog-ready || tidelog cluster can-stop "${POD_NAME##*-}" --accept-downtime --no-wait-for-stopped --wait {{ int .Values.safeStopSeconds }}'
+                  - {{ regexReplaceAll "\\s+" (include "tidelog.preStop" .) " " | squote }}
           {{- end }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/kafka/data}

@@ -24,6 +24,20 @@ spec:
   selector: {{- include "tidelog.selector" . | nindent 4 }}
   ports:
     - {name: client, port: 9092}
+{{- if gt (int .Values.replicaCount) 1 }}
+---
+# The pods that are ready and not terminating. The preStop hook looks this name up.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .Release.Name }}-ready
+  labels: {{- include "tidelog.selector" . | nindent 4 }}
+spec:
+  clusterIP: None
+  selector: {{- include "tidelog.selector" . | nindent 4 }}
+  ports:
+    - {name: client, port: 9092}
+{{- end }}
 {{- range $id, $address := .Values.external.addresses }}
 {{- $port := splitList ":" $address | last | int }}
 ---

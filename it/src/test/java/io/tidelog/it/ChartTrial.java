@@ -274,11 +274,13 @@ class ChartTrial {
         .noneMatch(line -> line.contains("orders"));
 
     containers.engine("stop", "--time", 120, ids.get(2));
+    // The name server of a cluster in which all pods are terminating.
+    String script =
+        "getent() { [ $2 = kubernetes.default.svc.cluster.local ]; }; "
+            + container.at("/lifecycle/preStop/exec/command/2").asText();
     for (String id : ids.subList(0, 2)) {
       // Otherwise the hook would wait for safeStopSeconds.
-      Shell.Run hook =
-          containers.start(
-              "exec", id, "timeout", 120, words(container.at("/lifecycle/preStop/exec/command")));
+      Shell.Run hook = containers.start("exec", id, "timeout", 120, "sh", "-c", script);
       assertThat(hook.process().waitFor()).isIn(0, 1);
       containers.engine("stop", "--time", 120, id);
       assertThat(containers.engine("inspect", "--format", "{{.State.ExitCode}}", id))

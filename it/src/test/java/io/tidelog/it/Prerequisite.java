@@ -31,6 +31,7 @@ public enum Prerequisite {
   NETWORK_NAMESPACES,
   SLOW_DEVICES,
   XFS,
+  HELM,
   NODE;
 
   /** Skips the calling test, with the command that installs what is missing. */
@@ -49,6 +50,8 @@ public enum Prerequisite {
               Files.isWritable(Path.of("/dev/loop-control"))
                   && succeeds(List.of("grep", "-qw", "xfs", "/proc/filesystems")),
               "needs root, loop devices and XFS in the kernel");
+      case HELM ->
+          assumeTrue(isOnPath("helm"), "needs helm, which ./dev test installs with micromamba");
       case NODE ->
           assumeTrue(
               Files.exists(NodeClients.DIRECTORY.resolve("installed.json")),
