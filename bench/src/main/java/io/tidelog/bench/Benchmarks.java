@@ -185,7 +185,7 @@ public final class Benchmarks implements Callable<Integer> {
   }
 
   @Command(name = "hung-disk", description = "The disk of one of three nodes hangs. Needs root.")
-  int hungDisk(@Parameters(paramLabel = "try|leader|follower|controller") List<String> words)
+  int hungDisk(@Parameters(paramLabel = "try|frozen|leader|follower|controller") List<String> words)
       throws Exception {
     return HungDiskBench.run(orNone(words));
   }

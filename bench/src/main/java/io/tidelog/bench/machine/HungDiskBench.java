@@ -19,7 +19,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
@@ -31,7 +30,9 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * The device of one of three nodes hangs, in each {@link HungRole} in turn. Timeouts decide the
- * figures and the load is light, so Tidelog and Kafka run at the same time.
+ * figures and the load is light, so Tidelog and Kafka run at the same time. The page cache takes
+ * appends for some seconds after a device has hung. So one more load, "frozen", freezes a leader's
+ * file system, which blocks the next append.
  *
  * <p>The {@link TimedProducers} write throughout, and their records are read back. Three busy
  * producers with acks=1 write up to 200 records a second each to the partition that the node leads,
@@ -44,8 +45,8 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class HungDiskBench {
-  /** Longer than a hand-over and the Java client's request timeout together. */
-  private static final Duration HANG = Duration.ofSeconds(50);
+  /** Longer than the Java client's request timeout, and than Kafka keeps a follower in the ISR. */
+  private static final Duration HANG = Duration.ofSeconds(40);
 
   private static final Duration TRIAL_HANG = Duration.ofSeconds(20);
 
@@ -58,6 +59,41 @@ public final class HungDiskBench {
       Figure.of("longest wait after the hand-over", "s").valueAtMost(5);
   private static final Figure REJOINED = Figure.of("until back in every ISR", "s");
 
+  private record Load(String name, HungRole role, boolean freezes) {
+    static final List<Load> ALL =
+        List.of(
+            new Load("frozen", HungRole.LEADER, true),
+            new Load("leader", HungRole.LEADER, false),
+            new Load("follower", HungRole.FOLLOWER, false),
+            new Load("controller", HungRole.CONTROLLER, false));
+
+    /** The freeze has a node of its own, because each further hang keeps a node away for longer. */
+    int node(int activeController) {
+      return freezes ? HungRole.next(role.node(activeController)) : role.node(activeController);
+    }
+
+    NewTopic topic(int node) {
+      NewTopic ofRole = role.topic(node);
+      return new NewTopic(name, ofRole.replicasAssignments()).configs(ofRole.configs());
+    }
+
+    void begin(SlowDevice device) throws IOException {
+      if (freezes) {
+        device.freeze();
+      } else {
+        device.hang();
+      }
+    }
+
+    void end(SlowDevice device) throws IOException {
+      if (freezes) {
+        device.thaw();
+      } else {
+        device.resume();
+      }
+    }
+  }
+
   private record Result(Sample figures, List<String> losses) {}
 
   private HungDiskBench() {}
@@ -66,19 +102,18 @@ public final class HungDiskBench {
   public static int run(List<String> words) throws Exception {
     List<String> names = new ArrayList<>(words);
     boolean isTrial = names.remove("try");
-    List<String> known = Stream.of(HungRole.values()).map(HungDiskBench::nameOf).toList();
+    List<String> known = Load.ALL.stream().map(Load::name).toList();
     if (!known.containsAll(names)) {
-      System.err.println("the roles are " + known + ", got " + names);
+      System.err.println("the loads are " + known + ", got " + names);
       return 2;
     }
     if (names.isEmpty()) {
-      names.addAll(isTrial ? List.of(nameOf(HungRole.LEADER)) : known);
+      names.addAll(isTrial ? known.subList(0, 1) : known);
     }
     Duration time = isTrial ? TRIAL_HANG : HANG;
     Report report =
         Report.begin(
-            Checkout.JAVA,
-            "a device hangs for %d s, once in each role".formatted(time.toSeconds()));
+            Checkout.JAVA, "a disk hangs for %d s, once in each load".formatted(time.toSeconds()));
     String classPath = System.getProperty("java.class.path");
     try (Scratch scratch = new Scratch();
         Devices ours = new Devices(scratch.folder("tidelog"), 3, SlowDevice.Speed.CLOUD);
@@ -95,14 +130,13 @@ public final class HungDiskBench {
                 scratch.folder("tidelog"))) {
       kafka.create("warm-up", 3, Map.of());
       tidelog.create("warm-up", 3, Map.of());
-      for (String load : names) {
-        HungRole role = HungRole.valueOf(load.toUpperCase(Locale.ROOT));
-        FutureTask<Result> other = new FutureTask<>(() -> hang(kafka, theirs, role, time));
+      for (Load load : Load.ALL.stream().filter(each -> names.contains(each.name)).toList()) {
+        FutureTask<Result> other = new FutureTask<>(() -> hang(kafka, theirs, load, time));
         new Thread(other, "kafka").start();
         try {
-          compare(report, load, hang(tidelog, ours, role, time), other.get());
+          compare(report, load.name, hang(tidelog, ours, load, time), other.get());
         } catch (Exception e) {
-          report.failed(load, e);
+          report.failed(load.name, e);
           break;
         }
       }
@@ -111,10 +145,6 @@ public final class HungDiskBench {
       report.write(Checkout.RESULTS, "hung-disk");
     }
     return report.isWhole() ? 0 : 1;
-  }
-
-  private static String nameOf(HungRole role) {
-    return role.name().toLowerCase(Locale.ROOT);
   }
 
   private static void compare(Report report, String load, Result tidelog, Result kafka)
@@ -146,10 +176,10 @@ public final class HungDiskBench {
     return Figure.of("longest wait of " + name, "s");
   }
 
-  private static Result hang(Brokers brokers, Devices devices, HungRole role, Duration time)
+  private static Result hang(Brokers brokers, Devices devices, Load load, Duration time)
       throws Exception {
-    int node = role.node(brokers.admin().describeMetadataQuorum().quorumInfo().get().leaderId());
-    NewTopic topic = role.topic(node);
+    int node = load.node(brokers.admin().describeMetadataQuorum().quorumInfo().get().leaderId());
+    NewTopic topic = load.topic(node);
     brokers.admin().createTopics(List.of(topic)).all().get();
     TopicView view = new TopicView(brokers.address(HungRole.next(node)), topic.name());
     secondsUntil(view::isInSync, LIMIT);
@@ -159,20 +189,23 @@ public final class HungDiskBench {
       producers.start();
       others.startBusyProducers(node - 1);
       pause(Duration.ofSeconds(3));
+      load.begin(devices.of(node));
       long begunNs = System.nanoTime();
       long handOverNs;
-      devices.of(node).hang();
       try {
         others.startNewcomers(time);
         Callable<Boolean> isHandedOver =
-            () -> role == HungRole.FOLLOWER ? view.isServedWithout(node) : view.isLedWithout(node);
+            () ->
+                load.role == HungRole.FOLLOWER
+                    ? view.isServedWithout(node)
+                    : view.isLedWithout(node);
         double seconds = secondsUntil(isHandedOver, time);
         handOverNs = seconds < time.toSeconds() ? System.nanoTime() : begunNs;
         seconds += secondsUntil(() -> view.isServedWithout(node), restOf(time, begunNs));
         figures.with(REPLACED, seconds);
         pause(restOf(time, begunNs));
       } finally {
-        devices.of(node).resume();
+        load.end(devices.of(node));
       }
       figures.with(REJOINED, secondsUntil(view::isInSync, LIMIT));
       HangClients.Waits waits = others.finish();

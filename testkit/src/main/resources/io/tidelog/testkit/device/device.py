@@ -87,6 +87,8 @@ def main(directory, request_kib):
         print("mounted", flush=True)
         sys.stdin.read()
         control.write(bytes(32))  # Ends a hang and all delays.
+        # The caller may have ended during a freeze.
+        subprocess.run(["fsfreeze", "--unfreeze", directory], check=False, stderr=subprocess.DEVNULL)
 
 
 # The child cleans up also after Ctrl-C, or after the caller has killed its children.
