@@ -84,6 +84,23 @@ class TlsSplitRecordsTest {
   }
 
   @Test
+  void bytes_that_arrive_while_the_first_step_waits_for_a_worker_keep_their_order()
+      throws Exception {
+    try (ScriptedConnection connection = connect()) {
+      startClient("TLSv1.3");
+      client.wrap(ByteBuffer.allocate(0), toBroker);
+      connection.toggleWorkers();
+      deliver(connection, 4);
+      connection.toggleWorkers();
+      finishHandshake(connection, toBroker.capacity());
+      wrapRequest("topic");
+      deliver(connection, toBroker.capacity());
+
+      assertThat(dispatched).hasSize(1);
+    }
+  }
+
+  @Test
   void a_changed_record_closes_the_connection_with_one_line() throws Exception {
     try (CapturedLog log = CapturedLog.start();
         ScriptedConnection connection = connect()) {
@@ -162,10 +179,18 @@ class TlsSplitRecordsTest {
   /** In TLS 1.3, the client's last message stays in the buffer to leave with the first request. */
   private void handshake(ScriptedConnection connection, String version, int pieceBytes)
       throws Exception {
+    startClient(version);
+    finishHandshake(connection, pieceBytes);
+  }
+
+  private void startClient(String version) throws Exception {
     client = SecureServer.AUTHORITY.clientContext(null).createSSLEngine();
     client.setUseClientMode(true);
     client.setEnabledProtocols(new String[] {version});
     client.beginHandshake();
+  }
+
+  private void finishHandshake(ScriptedConnection connection, int pieceBytes) throws Exception {
     while (client.getHandshakeStatus() != HandshakeStatus.NOT_HANDSHAKING) {
       switch (client.getHandshakeStatus()) {
         case NEED_WRAP -> client.wrap(ByteBuffer.allocate(0), toBroker);

@@ -29,8 +29,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
@@ -187,6 +190,31 @@ class TlsTransportTest {
           .singleElement()
           .asString()
           .contains("does not read them");
+    }
+  }
+
+  @Test
+  void a_client_that_gives_up_before_its_handshake_begins_is_closed_without_a_worker()
+      throws Exception {
+    SSLEngine engine = anonymous().createSSLEngine();
+    engine.setUseClientMode(true);
+    ByteBuffer hello = ByteBuffer.allocate(engine.getSession().getPacketBufferSize());
+    engine.wrap(ByteBuffer.allocate(0), hello);
+    CompletableFuture<Void> free = new CompletableFuture<>();
+    try (SecureServer server = new SecureServer(SSL, Map.of());
+        RawClient client = server.connectWithoutTls(0)) {
+      ThreadPoolExecutor workers = (ThreadPoolExecutor) server.security().handshakeWorkers();
+      try {
+        for (int i = 0; i < workers.getCorePoolSize(); i++) {
+          workers.execute(free::join);
+        }
+        client.sendBytes(Arrays.copyOf(hello.array(), hello.position()));
+        client.endSending();
+
+        assertThat(client.isClosedByBroker()).isTrue();
+      } finally {
+        free.complete(null);
+      }
     }
   }
 

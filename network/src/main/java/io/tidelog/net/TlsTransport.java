@@ -58,7 +58,11 @@ final class TlsTransport implements Transport {
   @Override
   public int read(ByteBuffer target) throws IOException {
     int start = target.position();
-    if (!isPaused && !hasEnded) {
+    if (watchesForEnd()) {
+      ByteBuffer records = prepareRead(null, 0);
+      hasEnded = socket.read(records) < 0;
+      unread = records.flip().hasRemaining() ? TlsBuffers.copyOf(records) : null;
+    } else if (!isPaused && !hasEnded) {
       try {
         receive(target);
       } catch (EOFException closeNotify) {
@@ -118,7 +122,15 @@ final class TlsTransport implements Transport {
 
   @Override
   public boolean isPaused() {
-    return isPaused;
+    return isPaused && !watchesForEnd();
+  }
+
+  /**
+   * A client may give up while its first message waits for a worker. Closing then cancels the work.
+   * Later steps are not watched, because a last request may be among their records.
+   */
+  private boolean watchesForEnd() {
+    return isPaused && session == null && unread == null;
   }
 
   @Override
@@ -238,7 +250,7 @@ final class TlsTransport implements Transport {
     if (step.failure() != null) {
       throw step.failure();
     }
-    unread = records.hasRemaining() ? records : null;
+    unread = join(records, unread);
     queue(step.reply());
     if (session.isEstablished()) {
       login.begin(session.session());
@@ -247,14 +259,21 @@ final class TlsTransport implements Transport {
 
   /** Adds handshake messages, key updates or an alert to what the next {@link #send} writes. */
   private void queue(ByteBuffer records) {
-    if (unsent == null) {
-      unsent = records.hasRemaining() ? records : null;
-    } else if (records.hasRemaining()) {
-      ByteBuffer both = ByteBuffer.allocate(unsent.remaining() + records.remaining());
-      both.put(unsent).put(records).flip();
+    if (records.hasRemaining()) {
+      ByteBuffer both = join(unsent, records);
       dropUnsent();
       unsent = both;
     }
+  }
+
+  /** Either may be null, and the first may be empty. */
+  private static ByteBuffer join(ByteBuffer first, ByteBuffer second) {
+    if (first == null || !first.hasRemaining()) {
+      return second;
+    }
+    return second == null
+        ? first
+        : ByteBuffer.allocate(first.remaining() + second.remaining()).put(first).put(second).flip();
   }
 
   private void dropUnsent() {

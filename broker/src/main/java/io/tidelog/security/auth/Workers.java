@@ -2,11 +2,14 @@ package io.tidelog.security.auth;
 
 import io.tidelog.net.ListenerSecurity;
 import io.tidelog.net.RejectedLogins;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingDeque;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.PriorityBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The threads that keep logins off the event loops. They start on demand and end when idle. The
@@ -22,20 +25,40 @@ final class Workers implements AutoCloseable {
 
   private final RejectedLogins rejectedLogins = new RejectedLogins();
   private final ThreadPoolExecutor handshakes =
-      pool("tidelog-tls-", Math.max(2, Runtime.getRuntime().availableProcessors() / 2));
-  private final ThreadPoolExecutor logins = pool("tidelog-login-", LOGIN_THREADS);
+      pool(
+          "tidelog-tls-",
+          Math.max(2, Runtime.getRuntime().availableProcessors() / 2),
+          new Handshakes());
+  private final ThreadPoolExecutor logins =
+      pool("tidelog-login-", LOGIN_THREADS, new LinkedBlockingQueue<>(MAX_QUEUED));
 
-  /** A handshake that has begun holds heap, so it goes before those that have not. */
-  private static final class Tasks extends LinkedBlockingDeque<Runnable> {
+  /**
+   * A handshake that has begun holds heap, so it goes first. Of the others, the newest goes first:
+   * when more clients connect than can be served within their timeout, the oldest are about to
+   * leave, and serving those would let nobody in.
+   */
+  private static final class Handshakes extends PriorityBlockingQueue<Runnable> {
     private static final long serialVersionUID = 1L;
 
-    Tasks() {
-      super(MAX_QUEUED);
+    private final AtomicLong arrivals = new AtomicLong();
+
+    private record Ranked(Runnable task, long rank) implements Runnable, Comparable<Ranked> {
+      @Override
+      public void run() {
+        task.run();
+      }
+
+      @Override
+      public int compareTo(Ranked other) {
+        return Long.compare(rank, other.rank);
+      }
     }
 
     @Override
     public boolean offer(Runnable task) {
-      return task instanceof ListenerSecurity.Continued ? offerFirst(task) : offerLast(task);
+      long arrival = arrivals.incrementAndGet();
+      long rank = task instanceof ListenerSecurity.Continued ? arrival : Long.MAX_VALUE - arrival;
+      return size() < MAX_QUEUED && super.offer(new Ranked(task, rank));
     }
   }
 
@@ -64,7 +87,7 @@ final class Workers implements AutoCloseable {
     }
   }
 
-  private static ThreadPoolExecutor pool(String name, int threads) {
+  private static ThreadPoolExecutor pool(String name, int threads, BlockingQueue<Runnable> queue) {
     AtomicInteger count = new AtomicInteger();
     ClassLoader plugins = Thread.currentThread().getContextClassLoader();
     ThreadPoolExecutor pool =
@@ -73,7 +96,7 @@ final class Workers implements AutoCloseable {
             threads,
             IDLE_SECONDS,
             TimeUnit.SECONDS,
-            new Tasks(),
+            queue,
             task -> {
               Thread thread = new Thread(task, name + count.getAndIncrement());
               thread.setDaemon(true);
