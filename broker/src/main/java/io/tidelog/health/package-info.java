@@ -6,7 +6,7 @@
  *
  * <p>Start reading at: {@link io.tidelog.health.Facts}, then {@link io.tidelog.health.Diagnosis}.
  *
- * <p>Uses: checkpoint, controller, coordinator.txn, config, limit, log, metadata, metrics,
+ * <p>Uses: checkpoint, controller, coordinator.txn, config, disk, limit, log, metadata, metrics,
  * metrics.snapshot, producer, replica, replication, store, text, Kafka's message and request
  * classes.
  *
