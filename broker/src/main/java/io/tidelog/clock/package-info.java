@@ -4,8 +4,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.clock.PeerClocks}.
  *
- * <p>Uses: disk, feature, health, log, replica, security.acl, store, text, Kafka's metadata image
- * and request classes, slf4j.
+ * <p>Uses: disk, feature, health, log, metadata, replica, security.acl, store, text, Kafka's
+ * metadata image and request classes, slf4j.
  *
  * <p>Threads: the background threads ask, and a network thread records the responses. Any thread
  * may check a time.

@@ -23,6 +23,16 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("simulated")
 class TierSimulationTest {
   @Test
+  void a_wrong_clock_neither_deletes_records_nor_leaves_remote_objects_behind() {
+    for (long seed = 0; seed < 3; seed++) {
+      Scenario scenario =
+          Scenario.of(seed).withFaults(Set.of(Fault.ELECTION, Fault.DELETE_RECORDS));
+      Simulation sim = TierWorkload.simulation(scenario.withWrongClock(), Flaw.NONE);
+      assertThat(Seeds.violationOf(sim)).as("seed %d", seed).isNull();
+    }
+  }
+
+  @Test
   void no_record_is_lost_or_wrongly_exposed_and_no_object_is_leaked() {
     Map<String, Integer> counts = new TreeMap<>();
     List<String> failures = new ArrayList<>();

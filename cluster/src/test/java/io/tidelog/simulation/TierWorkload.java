@@ -92,6 +92,8 @@ final class TierWorkload implements Workload {
   static Simulation simulation(Scenario seed, Flaw flaw) {
     Set<Fault> faults = EnumSet.noneOf(Fault.class);
     seed.faults().stream().filter(fault -> fault != Fault.LAST_COPY_DAMAGE).forEach(faults::add);
+    // A marker that is dated ahead would keep the active segment on the disk.
+    boolean hasWrongClock = seed.has(Scenario.Extra.WRONG_CLOCK);
     Scenario scenario =
         new Scenario(
             seed.seed(),
@@ -99,11 +101,10 @@ final class TierWorkload implements Workload {
             seed.isFsync(),
             seed.fetchBytes(),
             false,
-            seed.hasTransactions() || seed.hasCompaction(),
+            !hasWrongClock && (seed.hasTransactions() || seed.hasCompaction()),
             seed.retentionMs(),
             seed.faultGapMs(),
             faults);
-    boolean hasWrongClock = seed.has(Scenario.Extra.WRONG_CLOCK);
     Simulation sim = new Simulation(hasWrongClock ? scenario.withWrongClock() : scenario, flaw);
     sim.workload = new TierWorkload(sim);
     return sim;

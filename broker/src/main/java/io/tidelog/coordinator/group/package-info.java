@@ -6,8 +6,9 @@
  *
  * <p>Start reading at: {@link io.tidelog.coordinator.group.Groups}, then {@code RunningGroups}.
  *
- * <p>Uses: limit, config, controller, coordinator, coordinator.share, coordinator.txn, metadata,
- * metrics, producer, protocol, replica, security.acl, store, Kafka's group classes, slf4j.
+ * <p>Uses: limit, config, controller, coordinator, coordinator.share, coordinator.txn, log,
+ * metadata, metrics, producer, protocol, replica, security.acl, store, Kafka's group classes,
+ * slf4j.
  *
  * <p>Threads: every call returns a future at once. {@code EventQueues} gives the state of a
  * partition to one thread at a time: one of its pool, the caller of a small offset commit, a

@@ -36,6 +36,10 @@ final class Deleter {
 
   /** Marks the doomed segments of a partition, and removes those that are due. */
   CompletableFuture<Void> run(RemoteSegments segments, Predicate<RemoteSegment> isDoomed) {
+    // A mark has this broker's time, and the delay counts from it on every broker.
+    if (!services.node.store().clockCheck().confirms(services.nowMs())) {
+      return CompletableFuture.completedFuture(null);
+    }
     CompletableFuture<?>[] marks =
         segments.all().stream()
             .filter(each -> !isMarked(each) && isDoomed.test(each))
