@@ -306,7 +306,7 @@ public final class Reporter {
       return new Problem(
           Kind.OFFSETS_LOST,
           name.topic(),
-          "%s has lost committed records from offset %d on, in an unclean election or through damage. Other records take their offsets"
+          "%s has lost, or may have lost, committed records from offset %d on, in an unclean election or through damage. Other records take their offsets"
               .formatted(name, at),
           "Check the applications that use the topic, and then accept the loss with `tidelog cluster give-up %s --partition %d`."
               .formatted(name.topic(), name.partition()));

@@ -16,9 +16,12 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BinaryOperator;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -56,6 +59,13 @@ public final class EndSearch {
       }
       return new EpochEnd(epoch, Math.min(offset, end.endOffset()));
     }
+
+    /** The offsets at which an epoch begins in either log, and the two logs differ. */
+    LongStream differences(Continuation other) {
+      return Stream.concat(history.stream(), other.history.stream())
+          .mapToLong(EpochEntry::startOffset)
+          .filter(offset -> at(offset + 1).epoch() != other.at(offset + 1).epoch());
+    }
   }
 
   /** What one replica has said so far. */
@@ -76,6 +86,13 @@ public final class EndSearch {
     /** Whether it has deleted all its records, and with them their epochs. */
     boolean isEmpty() {
       return !ends.isEmpty() && ends.getLast().endOffset() <= logStartOffset;
+    }
+
+    boolean hasRecordsAfter(int epoch) {
+      return !ends.isEmpty()
+          && ends.stream()
+              .noneMatch(
+                  end -> end.epoch() <= epoch && end.endOffset() == ends.getLast().endOffset());
     }
   }
 
@@ -226,11 +243,35 @@ public final class EndSearch {
     }
     boolean isBetter =
         shared.endOffset() < (isForced ? probe.ends.getLast().endOffset() : probe.highWatermark);
-    long offset = Math.min(shared.endOffset(), log.endOfEpoch(shared.epoch()).endOffset());
+    long offset = sharedTo(shared);
     long keptTo = isForced ? confirmedTo : Math.max(confirmedTo, view.highWatermark());
     return isBetter && offset >= Math.max(view.localStart(), keptTo)
         ? Math.min(offset, base)
         : base;
+  }
+
+  private long sharedTo(EpochEnd shared) {
+    return Math.min(shared.endOffset(), log.endOfEpoch(shared.epoch()).endOffset());
+  }
+
+  /**
+   * The first offset at which a high watermark overrules a log that ends in a later epoch. Its
+   * records may have been committed after the partition lost the tail that now stays, because a
+   * crash sets their high watermark back. If the log that stays has an even later epoch, the leader
+   * of that epoch has made the choice.
+   */
+  private OptionalLong overruledFrom(Optional<Continuation> best) {
+    int lastEpoch = best.map(kept -> kept.end.epoch()).orElse(baseEpoch);
+    LongStream beforeBase =
+        diverged.stream()
+            .filter(probe -> !probe.guessesEpochs && probe.hasRecordsAfter(lastEpoch))
+            .mapToLong(probe -> sharedTo(probe.ends.getFirst()))
+            .filter(offset -> offset < Math.max(confirmedTo, view.highWatermark()));
+    LongStream afterBase =
+        continuations.stream()
+            .filter(other -> other.end.epoch() > lastEpoch)
+            .flatMapToLong(other -> best.stream().flatMapToLong(other::differences));
+    return LongStream.concat(beforeBase, afterBase).min();
   }
 
   private boolean isUndamaged() {
@@ -258,9 +299,9 @@ public final class EndSearch {
 
   /**
    * Applies what the replicas that responded have, and completes with the offsets that the log
-   * gained.
+   * gained. A choice that may lose committed records is on record before any batch is copied.
    */
-  public CompletableFuture<OffsetRange> settle() {
+  public CompletableFuture<OffsetRange> settle() throws IOException {
     // Epoch 0 may be a guess, as may one that no other replica has at that offset.
     long highWatermark = view.highWatermark();
     EpochEnd own = new EpochEnd(log.epochAt(highWatermark - 1), highWatermark);
@@ -279,6 +320,10 @@ public final class EndSearch {
     long end =
         Math.max(
             Math.max(view.end(), lostEnd), best.map(Continuation::end).orElse(ownEnd).endOffset());
+    OptionalLong overruled = overruledFrom(best);
+    if (overruled.isPresent() && isUndamaged()) {
+      log.losses().mayLoseFrom(overruled.getAsLong());
+    }
 
     CompletableFuture<LogView> copied = new CompletableFuture<>();
     if (best.isPresent() && isUndamaged() && end - base <= MAX_COPIED_OFFSETS) {

@@ -107,7 +107,8 @@ class EndSearchTest {
     return data;
   }
 
-  private CompletableFuture<OffsetRange> search(LongFunction<PartitionData> responses) {
+  private CompletableFuture<OffsetRange> search(LongFunction<PartitionData> responses)
+      throws IOException {
     return ask(responses).settle();
   }
 
@@ -131,7 +132,7 @@ class EndSearchTest {
   }
 
   /** The leader epoch of each offset afterwards. */
-  private List<Integer> settle() {
+  private List<Integer> settle() throws IOException {
     OffsetRange gained =
         search(
                 offset -> {
@@ -227,12 +228,12 @@ class EndSearchTest {
 
   private void electWith(int... epochs) throws IOException {
     elected = create("undamaged");
-    elected.replica().becomeFollower(2);
+    elected.replica().becomeFollower(3);
     for (int offset = 0; offset < epochs.length; offset++) {
       elected
           .replica()
           .appendAsFollower(
-              2, ((MemoryRecords) batchAt(offset, epochs[offset]).records()).buffer());
+              3, ((MemoryRecords) batchAt(offset, epochs[offset]).records()).buffer());
     }
     elected.replica().resign();
   }
@@ -253,6 +254,37 @@ class EndSearchTest {
 
     assertThat(ask(offset -> null).truncateDiverged(false)).isTrue();
     assertThat(elected.view().end()).isOne();
+  }
+
+  /** The logs are the leader epochs of their records. An offset of -1 stands for no loss. */
+  @ParameterizedTest
+  @CsvSource({
+    "1, 112, 3, 113, 2", // It copies the tail.
+    "1, 1111, 4, 113, 2",
+    "112, 112, 3, 113, 2", // It has the tail.
+    "11, 11, 2, 13, 1",
+    "1, 112, 2, 113, -1", // The later epoch wins.
+    "112, 112, 2, 113, -1", // Nobody knows either as committed.
+    "1, 113, 3, 112, -1", // An earlier epoch yields.
+    "113, 113, 3, 1122, -1",
+    "1, 1114, 4, 113, -1", // The leader of epoch 4 has chosen.
+    "111, 1114, 4, 113, -1",
+    "1, 11, 2, 113, -1" // There is only one history.
+  })
+  void a_loss_is_recorded_only_where_a_high_watermark_overrules_the_latest_epoch(
+      String own, String witness, long highWatermark, String rival, long lostFrom)
+      throws IOException {
+    electWith(epochsOf(own));
+    other(highWatermark, epochsOf(witness));
+    other(1, epochsOf(rival));
+
+    // The source stops, so the record cannot depend on the copy.
+    CompletableFuture<OffsetRange> unused = search(offset -> null);
+    assertThat(elected.losses().restartedAt().orElse(-1)).isEqualTo(lostFrom);
+  }
+
+  private static int[] epochsOf(String digits) {
+    return digits.chars().map(Character::getNumericValue).toArray();
   }
 
   @Test

@@ -67,8 +67,11 @@ class ForcedElectionTest {
         });
   }
 
-  @Test
-  void a_tail_that_is_known_as_committed_stays_if_a_later_epoch_was_never_committed() {
+  /** A record that the last leader has written after the tail proves that nothing is lost. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_tail_that_is_known_as_committed_stays_if_a_later_epoch_was_never_committed(
+      boolean lastLeaderWrites) {
     run(
         0,
         () -> {
@@ -86,15 +89,23 @@ class ForcedElectionTest {
           sim.controller.elect(partition, follower.id);
           isolate(leader);
           cutPower(leader);
+          if (lastLeaderWrites) {
+            write();
+          }
           awaitCheckpoints();
           lost = partition.at(offset);
           writeBack(stale);
           cutPower(stale);
           assertTailStaysWhenTheLastLeaderLosesIt();
+          if (lastLeaderWrites) {
+            assertThat(sim.day.report.problems()).isEmpty();
+          } else {
+            assertLossIsReportedUntilGivenUp(follower);
+          }
         });
   }
 
-  /** The replicas return in the same state as above, so no election can keep both. */
+  /** The replicas return as above without that record, so no election can keep both. */
   @Test
   void it_also_stays_if_the_later_epoch_was_committed_after_the_last_checkpoint() {
     afterLostTail(
@@ -104,6 +115,7 @@ class ForcedElectionTest {
           sim.controller.elect(partition, follower.id);
           cutPower(leader);
           assertTailStaysWhenTheLastLeaderLosesIt();
+          assertLossIsReportedUntilGivenUp(follower);
         });
   }
 
@@ -122,6 +134,7 @@ class ForcedElectionTest {
     sim.day.checkRecovery();
     sim.checkAllReplicas();
     assertThat(partition.at(offset)).isEqualTo(lost);
+    sim.day.checkHealth(sim.events.nowMs());
   }
 
   /** Ends the isolation of the others. */
@@ -131,8 +144,11 @@ class ForcedElectionTest {
   }
 
   private void writeUncommitted(Machine holder) {
-    new PlainProducer(sim, partition, 1).writeOne(() -> {});
-    sim.await("the write", () -> holder.log(partition).view().end() > partition.end());
+    boolean[] isAcknowledged = {false}; // Otherwise the producer would retry in a later epoch.
+    new PlainProducer(sim, partition, 1).writeOne(() -> isAcknowledged[0] = true);
+    sim.await(
+        "the write",
+        () -> isAcknowledged[0] && holder.log(partition).view().end() > partition.end());
   }
 
   private void afterLostTail(long seed, Runnable script) {

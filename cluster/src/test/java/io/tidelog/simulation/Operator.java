@@ -146,6 +146,7 @@ final class Operator {
             && (!partition.destroyed.isEmpty()
                 || lacksEmptyBatch(partition)
                 || hasRestarted(partition)
+                || sim.day.tailOf(partition).hasOpenDispute()
                 || isCompactedPastBackup(partition)
                 || hasUnprovenGapsInBackup(partition)))
         || (partition.topic.isCompacted()

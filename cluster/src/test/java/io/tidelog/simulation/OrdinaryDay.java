@@ -130,6 +130,9 @@ final class OrdinaryDay {
 
   /** What a process has not flushed stays in the page cache, where a later cut can take it. */
   NodeDisks disksAfter(Machine machine, Machine.Ending ending) {
+    if (ending != Machine.Ending.SHUTDOWN && machine.process != null) {
+      sim.partitionsOf(machine).forEach(partition -> tailOf(partition).crashed(machine));
+    }
     if (ending != Machine.Ending.POWER_CUT) {
       return machine.disks.next(disk -> disk.kill(events.random.nextLong()));
     }

@@ -460,6 +460,9 @@ final class Simulation {
       if (log != null && partition.mayHaveLostTail) {
         partition.reopened(machine, log);
       }
+      if (log != null && !partition.isSole() && log.replica().ledEpoch() < 0) {
+        day.tailOf(partition).watchElection(machine, log);
+      }
       if (log != null && scenario.isOrdinaryDay() && !partition.isSole()) {
         day.tailOf(partition).heldBy(machine, log);
         if (log.replica().ledEpoch() < 0) {

@@ -4,9 +4,12 @@ import io.tidelog.health.Finding;
 import io.tidelog.health.NodeReport;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.ActiveProducer;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.internals.Topic;
@@ -42,7 +45,16 @@ final class Tail {
   /** The brokers that were elected while they counted a lost record as committed. */
   private final Set<Integer> electedWithLostTail = new HashSet<>();
 
-  /** The displaced records that a broker counted as committed after the last fault. */
+  /** The brokers that were elected while a high watermark contradicted a later leader epoch. */
+  private final Set<Integer> electedInDispute = new HashSet<>();
+
+  /** The partition's leader epoch at the last crash of each broker. */
+  private final Map<Integer, Integer> crashEpochs = new HashMap<>();
+
+  /**
+   * The displaced records that a broker counted as committed after the last fault, or that a
+   * running broker had at the election.
+   */
   private final Set<Entry> displaced = new LinkedHashSet<>();
 
   /** The first offsets of the transactions for which {@link #mayHang} holds. */
@@ -73,6 +85,10 @@ final class Tail {
         && !ReplicaFiles.from(before, partition, 0).isDenseFrom(0)) {
       events.count("power cut with compacted transaction state");
     }
+  }
+
+  void crashed(Machine machine) {
+    crashEpochs.put(machine.id, sim.controller.state(partition).leaderEpoch);
   }
 
   private Set<History.Place> placesOn(NodeDisks disks, long from) {
@@ -113,6 +129,41 @@ final class Tail {
     }
   }
 
+  private List<PartitionLog> runningLogs() {
+    return sim.machines.stream()
+        .map(machine -> machine.log(partition))
+        .filter(Objects::nonNull)
+        .toList();
+  }
+
+  /** Runs after each event of a replica that does not lead, on any day. */
+  void watchElection(Machine machine, PartitionLog log) {
+    PartitionRegistration state = sim.controller.state(partition);
+    if (state.leader == machine.id
+        && (state.leaderRecoveryState == LeaderRecoveryState.RECOVERING
+            || log.healing().mayLackLastRecords())) {
+      List<PartitionLog> logs = runningLogs();
+      if (logs.stream().anyMatch(one -> logs.stream().anyMatch(other -> overrules(one, other)))) {
+        electedInDispute.add(machine.id);
+      }
+    }
+  }
+
+  /** Whether a disputed election has left a finding. The broker cannot know if a record is lost. */
+  boolean hasOpenDispute() {
+    return electedInDispute.stream()
+        .map(id -> sim.machine(id).log(partition))
+        .anyMatch(log -> log != null && log.losses().hasRestarted());
+  }
+
+  /** Whether a log knows a record as committed where one that ends in a later epoch has another. */
+  private static boolean overrules(PartitionLog witness, PartitionLog rival) {
+    long offset = Math.min(witness.view().highWatermark(), rival.view().end()) - 1;
+    return offset >= Math.max(witness.view().start(), rival.view().start())
+        && witness.epochAt(offset) != rival.epochAt(offset)
+        && witness.epochAt(offset) < rival.epochAt(rival.view().end() - 1);
+  }
+
   /** Whether a record of an earlier leader epoch has taken its offset. */
   private boolean isDisplaced(Entry lost) {
     Entry now = partition.at(lost.offset());
@@ -124,6 +175,7 @@ final class Tail {
     return finding.kind() == Finding.Kind.OFFSETS_LOST
         && finding.topics().contains(partition.topic.name())
         && (electedWithLostTail.containsAll(finding.nodes())
+            || finding.nodes().stream().anyMatch(electedInDispute::contains)
             || partition.lostRecords.stream().anyMatch(this::isDisplaced));
   }
 
@@ -156,16 +208,19 @@ final class Tail {
           partition,
           first);
       for (BrokerProcess source : sources) {
-        events.check(
-            regainsTail
-                || !isRunning(source)
-                || !ReplicaFiles.placesOf(ReplicaFiles.of(source.machine.disks, partition).batches)
-                    .contains(placeOf(first)),
-            "Broker %d leads %s without %s, which broker %d has",
-            leader.id,
-            partition,
-            first,
-            source.machine.id);
+        if (isRunning(source)
+            && ReplicaFiles.placesOf(ReplicaFiles.of(source.machine.disks, partition).batches)
+                .contains(placeOf(first))) {
+          events.check(
+              regainsTail && crashEpochs.getOrDefault(source.machine.id, -1) >= first.leaderEpoch(),
+              "Broker %d leads %s without %s, which broker %d has",
+              leader.id,
+              partition,
+              first,
+              source.machine.id);
+          events.count("lost tail in the place of a running replica's records");
+          displaced.add(first);
+        }
       }
       events.count("lost tail of a replicated partition");
     }
@@ -188,20 +243,21 @@ final class Tail {
   }
 
   /**
-   * Whether the leader has a lost tail in the place of a later record, and the running replicas
-   * know only that tail as committed. Their files are the same if the later record was never
-   * committed, as {@link ForcedElectionTest} shows, and then the tail must stay.
+   * Whether the leader has a lost tail in the place of a record of a later epoch, and the other
+   * running replicas know only that tail as committed. If the record's holder has crashed, their
+   * files are the same as if it was never committed, as {@link ForcedElectionTest} shows, and then
+   * the tail must stay. The leader's own high watermark is no excuse.
    */
   private boolean yieldsToCommittedTail(Entry later, PartitionLog log) {
     long offset = later.offset();
     Set<Integer> committedEpochs =
-        sim.machines.stream()
-            .map(machine -> machine.log(partition))
-            .filter(other -> other != null && other.view().highWatermark() > offset)
+        runningLogs().stream()
+            .filter(other -> other != log && other.view().highWatermark() > offset)
             .map(other -> other.epochAt(offset))
             .collect(Collectors.toSet());
     History.Place tail = new History.Place(offset, log.epochAt(offset));
-    return committedEpochs.equals(Set.of(tail.leaderEpoch()))
+    return tail.leaderEpoch() < later.leaderEpoch()
+        && committedEpochs.equals(Set.of(tail.leaderEpoch()))
         && partition.lostRecords.stream().map(Tail::placeOf).anyMatch(tail::equals);
   }
 

@@ -97,10 +97,15 @@ public final class LogLosses {
    * takes committed records, it is a loss until somebody accepts it.
    */
   public void willReplaceFrom(long offset) throws IOException {
-    long from = Math.max(offset, log.view().start());
-    if (from < log.view().highWatermark()) {
-      lost.recordRestartAt(Math.min(from, restartedAt().orElse(from)));
+    if (Math.max(offset, log.view().start()) < log.view().highWatermark()) {
+      mayLoseFrom(offset);
     }
+  }
+
+  /** Durably records that other records take the offsets of some that may have been committed. */
+  public void mayLoseFrom(long offset) throws IOException {
+    long from = Math.max(offset, log.view().start());
+    lost.recordRestartAt(Math.min(from, restartedAt().orElse(from)));
   }
 
   /** Withdraws {@link #willReplaceFrom}, because the other history has no batch in this range. */
