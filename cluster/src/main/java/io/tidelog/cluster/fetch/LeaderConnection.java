@@ -115,6 +115,7 @@ final class LeaderConnection implements LeaderClient {
       }
     }
     authenticate();
+    link.used(); // The first request may be abandoned before its response.
     connectedTo = leader;
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
+import io.tidelog.broker.Parts;
 import io.tidelog.cluster.Firewall;
 import io.tidelog.cluster.TimeAhead;
 import io.tidelog.cluster.net.HostNames;
@@ -200,6 +201,28 @@ class LeaderConnectionTest {
         connection.cancel();
 
         assertThatThrownBy(second::get).hasMessageContaining("cancelled");
+      }
+    }
+  }
+
+  @Test
+  void an_abandoned_first_request_does_not_change_the_address() throws Exception {
+    InetAddress other = InetAddress.getByName("127.0.0.2");
+    InetAddress[] addresses = {InetAddress.getByName("127.0.0.1"), other};
+    names = name -> addresses;
+    try (ServerSocket server = listen();
+        Parts sockets = new Parts();
+        LeaderConnection connection = connection(Map.of())) {
+      sockets.add(new ServerSocket(server.getLocalPort(), 1, other));
+      server.setSoTimeout(20_000);
+      for (int i = 0; i < 2; i++) {
+        Future<ApiMessage> call = call(connection, server, new AtomicBoolean(true));
+        try (Socket silent = server.accept()) {
+          assertThat(silent.getInputStream().read()).isZero();
+          connection.wakeUp();
+
+          assertThat(call.get()).isNull();
+        }
       }
     }
   }
