@@ -67,6 +67,11 @@ public final class Link {
     return new InetSocketAddress(next, node.port());
   }
 
+  /** Makes the next address the one that last worked, even if the name has gained others. */
+  void beginAgain() {
+    tried.clear();
+  }
+
   /** Whether a failed connection leaves an address to try, so that the node is not yet down. */
   public boolean hasOtherAddress() {
     return hasOtherAddress;

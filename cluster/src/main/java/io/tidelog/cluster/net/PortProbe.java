@@ -59,6 +59,7 @@ public final class PortProbe {
   public Port probe(Node node) {
     Link link = links.computeIfAbsent(node.id(), id -> new Link(names, clockMs));
     synchronized (link) {
+      link.beginAgain();
       Port first = probeNext(link, node);
       while (link.hasOtherAddress()) {
         if (probeNext(link, node) == Port.OPEN) {

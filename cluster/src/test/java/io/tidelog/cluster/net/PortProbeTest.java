@@ -9,6 +9,8 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.util.ArrayList;
+import java.util.List;
 import org.apache.kafka.common.Node;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -94,6 +96,20 @@ class PortProbeTest {
 
     listener.close();
     assertThat(ofBoth.probe(broker)).isEqualTo(Port.REFUSED);
+  }
+
+  @Test
+  void a_name_that_gains_a_refusing_address_does_not_make_a_silent_node_dead() throws IOException {
+    List<InetAddress> addresses = new ArrayList<>(List.of(listener.getInetAddress()));
+    PortProbe ofAll =
+        new PortProbe(name -> addresses.toArray(InetAddress[]::new), TIMEOUT_MS, this::readClock);
+    assertThat(ofAll.probe(broker)).isEqualTo(Port.OPEN);
+    fillAcceptQueue();
+    assertThat(ofAll.probe(broker)).isEqualTo(Port.UNKNOWN);
+
+    addresses.add(0, InetAddress.getByName("127.0.0.2"));
+
+    assertThat(ofAll.probe(broker)).isEqualTo(Port.UNKNOWN);
   }
 
   @Test
