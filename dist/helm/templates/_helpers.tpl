@@ -11,18 +11,26 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{/*
 The preStop hook, which becomes one line. It waits for a stopped pod too, unless all pods are stopping.
 Only the name server shows that: it responds, and the Service of the ready pods has no address.
-It is asked twice, because getent reports a lost packet like a missing name.
+It is asked twice, because getent reports a lost packet like a missing name. The final dots exclude the search domains.
+The name server may stop first, so the hook ends after 30 s without it. can-stop needs it too, and so waits in short steps.
+Only exit code 1 of can-stop means that waiting can help.
 */}}
 {{- define "tidelog.preStop" -}}
+{{- $domain := trimSuffix "." .Values.clusterDomain -}}
 tidelog-ready || exit 0;
-no_pod_stays() {
-  ! getent hosts {{ .Release.Name }}-ready.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }} &&
-    getent hosts kubernetes.default.svc.{{ .Values.clusterDomain }};
-};
+names_resolve() { getent hosts kubernetes.default.svc.{{ $domain }}. >/dev/null; };
+no_pod_stays() { ! getent hosts {{ .Release.Name }}-ready.{{ .Release.Namespace }}.svc.{{ $domain }}. >/dev/null && names_resolve; };
 left={{ int .Values.safeStopSeconds }};
 end=$(($(date +%s) + left));
-until tidelog cluster can-stop "${POD_NAME##*-}" --accept-downtime --no-wait-for-stopped --wait $left; do
-  if { no_pod_stays && sleep 1 && no_pod_stays; } >/dev/null; then exit 1; fi;
+resolved=$(date +%s);
+until tidelog cluster can-stop "${POD_NAME##*-}" --accept-downtime --no-wait-for-stopped --wait $((left < 10 ? left : 10)); do
+  [ $? -eq 1 ] || exit 1;
+  if names_resolve; then
+    resolved=$(date +%s);
+    if no_pod_stays && sleep 1 && no_pod_stays; then exit 1; fi;
+  elif [ $(($(date +%s) - resolved)) -ge 30 ]; then
+    exit 1;
+  fi;
   sleep 3;
   left=$((end - $(date +%s)));
   [ $left -ge 0 ] || exit 1;

@@ -11,17 +11,15 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * The chart's preStop hook while another pod is down. Scripts stand in for the programs of the
  * image, for the name server and for the clock.
  */
 class ChartHookTest {
-  private static final int SAFE_STOP_SECONDS = 60;
-  private static final String KUBERNETES = "kubernetes.default.svc.cluster.local";
-  private static final String READY = "kafka-ready.default.svc.cluster.local";
+  private static final int SAFE_STOP_SECONDS = 120;
+  private static final String KUBERNETES = "kubernetes.default.svc.cluster.local.";
+  private static final String READY = "kafka-ready.default.svc.cluster.local.";
 
   @TempDir Path directory;
   private Shell shell;
@@ -55,11 +53,22 @@ class ChartHookTest {
     }
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {KUBERNETES + " " + READY, ""})
-  void a_pod_waits_until_the_other_is_back_even_without_a_name_server(String names)
-      throws Exception {
-    assertThat(secondsOfHook(names, 30)).isBetween(30, 35);
+  @Test
+  void a_pod_waits_until_the_other_is_back() throws Exception {
+    assertThat(secondsOfHook(KUBERNETES + " " + READY, 90)).isBetween(90, 95);
+  }
+
+  @Test
+  void a_pod_waits_about_30_seconds_without_a_name_server() throws Exception {
+    assertThat(secondsOfHook("", 1000)).isBetween(30, 45);
+  }
+
+  @Test
+  void a_pod_does_not_wait_if_can_stop_reports_wrong_usage() throws Exception {
+    program("getent", "true");
+    program("tidelog", "exit 2");
+
+    assertThat(secondsOfHook()).isZero();
   }
 
   @Test
@@ -81,8 +90,22 @@ class ChartHookTest {
   }
 
   private int secondsOfHook(String resolvedNames, int backAfterSeconds) throws Exception {
-    program("getent", "echo '%s' | grep -qwF \"$2\"".formatted(resolvedNames));
-    program("tidelog", "[ $(cat clock) -ge %d ]".formatted(backAfterSeconds));
+    // A wildcard in a search domain resolves every name without a final dot.
+    program(
+        "getent", "case $2 in *.) echo '%s' | grep -qwF \"$2\";; esac".formatted(resolvedNames));
+    // Without names, can-stop reaches no broker, and so sees no stopped one.
+    program(
+        "tidelog",
+        """
+        [ $(cat clock) -lt %d ] || exit 0
+        case "$*" in *--no-wait-for-stopped*) getent hosts %s && exit 1;; esac
+        sleep $(echo "$*" | sed 's/.*--wait //')
+        exit 1"""
+            .formatted(backAfterSeconds, KUBERNETES));
+    return secondsOfHook();
+  }
+
+  private int secondsOfHook() throws Exception {
     String line = chart.stream().filter(each -> each.contains("can-stop")).findAny().orElseThrow();
     String hook = line.substring(line.indexOf('\'') + 1, line.lastIndexOf('\''));
 

@@ -276,7 +276,7 @@ class ChartTrial {
     containers.engine("stop", "--time", 120, ids.get(2));
     // The name server of a cluster in which all pods are terminating.
     String script =
-        "getent() { [ $2 = kubernetes.default.svc.cluster.local ]; }; "
+        "getent() { [ $2 = kubernetes.default.svc.cluster.local. ]; }; "
             + container.at("/lifecycle/preStop/exec/command/2").asText();
     for (String id : ids.subList(0, 2)) {
       // Otherwise the hook would wait for safeStopSeconds.
