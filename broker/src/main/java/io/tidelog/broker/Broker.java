@@ -271,7 +271,7 @@ public final class Broker implements AutoCloseable {
                     sinceMs ->
                         metrics.servers().values().forEach(one -> one.disconnectWaiting(sinceMs))));
     startup.listening(node, apis);
-    Runnable reconnect = () -> metrics.servers().values().forEach(Server::drainConnections);
+    Runnable reconnect = () -> metrics.servers().values().forEach(Server::drainRetrying);
     node.cluster().ifPresent(cluster -> cluster.whileCutOff(reconnect));
     transactions.resume();
     if (topics != null && node.cluster().isPresent()) {

@@ -60,6 +60,7 @@ final class Connection implements Loop.Selectable {
 
   private final FramePace pace;
   private final Coalescing.Depth depth = new Coalescing.Depth();
+  private Retries retries = Retries.UNKNOWN;
   private long lastMoveNanos;
   private int futileWrites;
   private boolean inTurn;
@@ -232,6 +233,20 @@ final class Connection implements Loop.Selectable {
     queueTurn();
   }
 
+  /** Called on any thread. */
+  void drainIfHarmless() {
+    try {
+      loop.execute(
+          () -> {
+            if (retries.areHarmless()) {
+              drain();
+            }
+          });
+    } catch (RejectedExecutionException e) {
+      LOG.debug("The connection from {} has closed with its listener", peer);
+    }
+  }
+
   /** Whether the node has waited so long for the client. */
   boolean isIdle(long nowNanos, long idleNanos) {
     return waitsForClient() && nowNanos - lastMoveNanos > idleNanos;
@@ -306,6 +321,7 @@ final class Connection implements Loop.Selectable {
     responses.discard();
     account.leave();
     share.close();
+    service.retrying().remove(this);
     loop.forget(this);
     peer.closed();
   }
@@ -481,12 +497,21 @@ final class Connection implements Loop.Selectable {
       isClosing = true;
       return;
     }
+    noteRetries(request);
     inFlight.limitWait();
     responses.add(inFlight);
     try {
       service.dispatcher().dispatch(request, inFlight);
     } catch (Throwable thrown) {
       inFlight.handlerThrew(thrown);
+    }
+  }
+
+  private void noteRetries(Request request) {
+    Retries before = retries;
+    retries = before.after(request);
+    if (isOpen && retries.areHarmless() && !before.areHarmless()) {
+      service.retrying().add(this);
     }
   }
 

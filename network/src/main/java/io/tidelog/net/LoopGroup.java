@@ -137,8 +137,8 @@ final class LoopGroup {
     onEach(Loop::closeStalled);
   }
 
-  void drainConnections() {
-    onEach(Loop::drainConnections);
+  void drainRetrying() {
+    service.retrying().forEach(Connection::drainIfHarmless);
   }
 
   /** Completes when every loop has closed its connections. */

@@ -90,9 +90,12 @@ public final class Server implements AutoCloseable {
     }
   }
 
-  /** Closes each open connection when its responses in progress are sent, and keeps listening. */
-  public void drainConnections() {
-    group.drainConnections();
+  /**
+   * Closes the connections of consumers and idempotent producers when their responses in progress
+   * are sent. Other clients could lose or duplicate records, so they stay connected.
+   */
+  public void drainRetrying() {
+    group.drainRetrying();
   }
 
   /** Connections that are open now. */

@@ -25,6 +25,7 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li><b>The leader keeps its role and its records, and rejects no request.</b> It sends the
  *       responses in progress before it closes a connection, and serves the next connection.
+ *   <li><b>No record is lost or duplicated.</b> Only consumers and idempotent producers reconnect.
  *   <li><b>Nothing happens if there is evidence that no other broker can have taken over:</b> the
  *       followers still fetch, or the voters' hosts show that the quorum is down.
  * </ul>
@@ -92,7 +93,7 @@ final class CutOffWatch {
     if (mayWorkWithoutThisNode(others, raft.voters().size())
         && !raft.heardFromQuorumWithin(sessionMs)) {
       LOG.warn(
-          "Broker {} reaches neither the controller quorum nor all its followers, so other brokers may lead its partitions. It keeps serving, but closes its clients' connections so that they refresh their metadata",
+          "Broker {} reaches neither the controller quorum nor all its followers, so other brokers may lead its partitions. It keeps serving, but closes the connections of consumers and idempotent producers so that they refresh their metadata",
           context.nodeId());
       reconnectClients.run();
     }
