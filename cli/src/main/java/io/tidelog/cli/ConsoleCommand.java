@@ -106,7 +106,7 @@ final class ConsoleCommand implements Callable<Integer> {
           HttpSettings.parseAddress("--listen", listen),
           new Console.Schemas(registry, registryConfig, schemaFiles));
     } catch (IllegalArgumentException e) {
-      throw CommandException.ofSetting(e.getMessage(), e);
+      throw CommandException.usage(e.getMessage());
     } catch (IOException e) {
       throw CommandException.unreachable(e.getMessage());
     }

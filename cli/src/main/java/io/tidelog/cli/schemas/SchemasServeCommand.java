@@ -147,7 +147,7 @@ final class SchemasServeCommand implements Callable<Integer> {
       }
       return ExitCode.OK;
     } catch (IllegalArgumentException | RegistryException e) {
-      throw CommandException.ofSetting(e.getMessage(), e);
+      throw CommandException.usage(e.getMessage());
     } catch (IOException | KafkaException e) {
       throw CommandException.unreachable(
           e.getMessage()
