@@ -97,10 +97,10 @@ public final class LedPartitions {
     return led != null && led.settled.isDone() && led.partition.canAppendAtOnce(maxBytes);
   }
 
-  /** See {@link io.tidelog.log.PartitionLog#markBlocked}. */
+  /** See {@link Partition#markBlocked}. */
   Runnable markBlocked(int index) {
     Led led = byIndex.get(index);
-    return led == null ? () -> {} : led.partition.log().markBlocked();
+    return led == null ? () -> {} : led.partition.markBlocked();
   }
 
   /**

@@ -105,7 +105,7 @@ public record Finding(
     public static final Kind CLOCK_DISAGREES =
         Check.BROKERS.warning(
             "CLOCK_DISAGREES",
-            "Compare the time on the brokers' machines, and repair the time synchronization of the wrong one. Until then only retention.bytes limits this broker's disk usage.");
+            "Compare the time on the brokers' machines, and repair the time synchronization of the wrong one. Until then only retention.bytes limits this broker's disk usage. A clock that is behind has made records look old in topics with LogAppendTime or tidelog.retention.clock=append, so first raise their retention.ms by the difference. A stopped broker's last clock counts until it returns or is unregistered.");
     public static final Kind NO_CONTROLLER = Check.QUORUM.failure("NO_CONTROLLER");
     public static final Kind VOTER_DOWN = Check.QUORUM.warning("VOTER_DOWN");
     public static final Kind QUORUM_AT_RISK = Check.QUORUM.warning("QUORUM_AT_RISK");

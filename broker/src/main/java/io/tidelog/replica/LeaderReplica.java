@@ -40,6 +40,11 @@ public record LeaderReplica(
   }
 
   @Override
+  public boolean hasFollowers() {
+    return state.replicas.length > 1;
+  }
+
+  @Override
   public boolean isHandingOver() {
     return leader.isHandingOver();
   }

@@ -188,6 +188,10 @@ public sealed interface Partition
     return log().canAppendAtOnce(maxBytes);
   }
 
+  default Runnable markBlocked() {
+    return log().markBlocked();
+  }
+
   /**
    * The guard for a batch that starts a transaction here; empty if the transaction is open.
    *
@@ -244,6 +248,11 @@ public sealed interface Partition
   }
 
   // ---- Committing
+
+  /** Whether this broker leads, and another has a replica. */
+  default boolean hasFollowers() {
+    return false;
+  }
 
   /** Whether this broker leads, and is about to pass that on to an in-sync replica. */
   default boolean isHandingOver() {

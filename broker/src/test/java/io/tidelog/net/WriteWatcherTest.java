@@ -7,6 +7,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -42,6 +43,6 @@ class WriteWatcherTest {
         Thread.onSpinWait();
       }
     }
-    await(() -> thread.get().getState() == Thread.State.WAITING);
+    await(() -> LockSupport.getBlocker(thread.get()) != null);
   }
 }

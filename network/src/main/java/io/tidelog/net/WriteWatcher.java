@@ -49,7 +49,7 @@ final class WriteWatcher {
   private void run() {
     while (!isClosed) {
       if (state.get() == State.ASLEEP) {
-        LockSupport.park();
+        LockSupport.park(this);
         continue;
       }
       LockSupport.parkNanos(periodNanos);

@@ -42,7 +42,7 @@ public final class Workers implements Closeable {
     markers.resize(threads);
     for (Appends pools : appends.values()) {
       pools.disk.resize(threads);
-      pools.compute.resize(computeThreads(threads));
+      pools.compute.resize(Math.max(2, computeThreads(threads) / appends.size()));
     }
     compute.resize(computeThreads(threads));
   }
@@ -58,12 +58,16 @@ public final class Workers implements Closeable {
   }
 
   public synchronized Appends appends(Path dataDirectory) {
-    return appends.computeIfAbsent(
-        dataDirectory,
-        key ->
-            new Appends(
-                new WorkerPool(platform, "tidelog-disk-append-", disk.threads(), DISK_SLICE_NANOS),
-                new WorkerPool(platform, "tidelog-compute-append-", compute.threads(), 0)));
+    Appends pools = appends.get(dataDirectory);
+    if (pools == null) {
+      pools =
+          new Appends(
+              new WorkerPool(platform, "tidelog-disk-append-", disk.threads(), DISK_SLICE_NANOS),
+              new WorkerPool(platform, "tidelog-compute-append-", compute.threads(), 0));
+      appends.put(dataDirectory, pools);
+      resize(disk.threads()); // The directories share the number of compute threads.
+    }
+    return pools;
   }
 
   /** For the requests of transactions that wait for the locks of logs in any directory. */

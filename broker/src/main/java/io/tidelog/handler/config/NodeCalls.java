@@ -1,5 +1,6 @@
 package io.tidelog.handler.config;
 
+import io.tidelog.clock.ClockWatch;
 import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.feature.NodeCall;
 import io.tidelog.feature.NodeFeature;
@@ -58,8 +59,11 @@ record NodeCalls(
 
   /** A disk that hangs soon holds all disk workers, and health must still name it. */
   private Executor executorFor(Request request, DescribeConfigsRequestData query) {
-    return ReportConfigs.isAskedBy(query, node.cache().node().nodeId())
-            && !StalledDirectories.of(node).isEmpty()
+    int self = node.cache().node().nodeId();
+    if (ClockWatch.CALL.isAskedBy(query, self)) {
+      return Runnable::run; // It shares its connection with the other nodes' surveys.
+    }
+    return ReportConfigs.isAskedBy(query, self) && !StalledDirectories.of(node).isEmpty()
         ? around.scheduler().lane(Lane.REQUESTS)::execute
         : workers.apply(request);
   }

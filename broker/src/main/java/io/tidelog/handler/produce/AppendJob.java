@@ -1,11 +1,12 @@
 package io.tidelog.handler.produce;
 
+import io.tidelog.log.Appender;
 import io.tidelog.log.Offer;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.log.WorkBudget;
 import io.tidelog.protocol.EventLoop;
 import io.tidelog.protocol.WorkerPool;
 import io.tidelog.protocol.Workers;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -22,7 +23,7 @@ import java.util.function.Consumer;
  */
 final class AppendJob {
   /** Consecutive offers for one log. */
-  private record Step(PartitionLog log, List<Offer> offers) {}
+  private record Step(Appender log, Path dataDirectory, List<Offer> offers) {}
 
   private final EventLoop loop;
   private final Workers workers;
@@ -88,17 +89,20 @@ final class AppendJob {
         needsCompute |= append.isDeferred() && append.offer().isOverBudget();
       }
     }
-    Map<PartitionLog, List<Offer>> byLog = new LinkedHashMap<>();
+    Map<Appender, Step> byLog = new LinkedHashMap<>();
     for (AppendQueue.Entry request : requests) {
       for (PartitionAppend append : request.appends()) {
         if (append.isDeferred()) {
+          Path directory = append.partition().directory().getParent();
           byLog
-              .computeIfAbsent(append.partition().log(), log -> new ArrayList<>())
+              .computeIfAbsent(
+                  append.partition().appender(), log -> new Step(log, directory, new ArrayList<>()))
+              .offers
               .add(append.offer());
         }
       }
     }
-    byLog.forEach((log, offers) -> steps.add(new Step(log, offers)));
+    steps.addAll(byLog.values());
     returned(null);
   }
 
@@ -108,7 +112,7 @@ final class AppendJob {
   }
 
   private WorkerPool poolForNext() {
-    Workers.Appends pools = workers.appends(steps.element().log.directory().getParent());
+    Workers.Appends pools = workers.appends(steps.element().dataDirectory);
     return needsCompute ? pools.compute() : pools.disk();
   }
 
@@ -128,7 +132,7 @@ final class AppendJob {
     List<Offer> first = step.offers.subList(0, 1);
     first.get(0).setBudget(null);
     step.log.appendAll(first);
-    keep(step.log, step.offers.subList(1, step.offers.size()));
+    keep(step, step.offers.subList(1, step.offers.size()));
   }
 
   /** The offers share a write and an fsync. */
@@ -139,12 +143,12 @@ final class AppendJob {
     step.log.appendAll(step.offers);
     longestDiskStepNanos = Math.max(longestDiskStepNanos, loop.nanoTime() - beganNanos);
     needsCompute = step.offers.get(0).isDeferred(); // It had the whole budget to itself.
-    keep(step.log, step.offers.stream().filter(Offer::isDeferred).toList());
+    keep(step, step.offers.stream().filter(Offer::isDeferred).toList());
   }
 
-  private void keep(PartitionLog log, List<Offer> left) {
+  private void keep(Step step, List<Offer> left) {
     if (!left.isEmpty()) {
-      steps.addFirst(new Step(log, left));
+      steps.addFirst(new Step(step.log, step.dataDirectory, left));
     }
   }
 

@@ -36,7 +36,7 @@ final class LogWrite implements EventLoop.Write {
   @Override
   public void leftBehind() {
     returned = new CompletableFuture<>();
-    CompletableFuture<?> unused = returned.thenRun(partition.log().markBlocked());
+    CompletableFuture<?> unused = returned.thenRun(partition.markBlocked());
   }
 
   @Override

@@ -19,7 +19,6 @@ import io.tidelog.record.Compression;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.replica.Features;
-import io.tidelog.replica.LeaderReplica;
 import io.tidelog.replica.Partition;
 import java.io.IOException;
 import java.util.List;
@@ -200,10 +199,7 @@ final class PartitionAppend implements Pipeline {
 
   /** Whether other replicas take part in its commit, and a retry would store it again. */
   boolean isRepeatedByRetry() {
-    return found.isUsable()
-        && !batch.isIdempotent()
-        && partition() instanceof LeaderReplica led
-        && led.state().replicas.length > 1;
+    return found.isUsable() && !batch.isIdempotent() && partition().hasFollowers();
   }
 
   private void createOffer(TransactionGuard verifiedGuard) {
