@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -222,6 +223,9 @@ class LeaderConnectionTest {
           connection.wakeUp();
 
           assertThat(call.get()).isNull();
+        } catch (SocketTimeoutException e) {
+          connection.cancel(); // Otherwise closing it would wait for the call.
+          throw e;
         }
       }
     }
