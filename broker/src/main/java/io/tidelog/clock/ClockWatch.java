@@ -113,8 +113,10 @@ public final class ClockWatch implements NodeFeature {
     clocks.heard(
         broker, CALL.result((DescribeConfigsResponseData) response.data()).map(Reading::nowMs));
     Optional<String> problem = clocks.disagreement(clock.millis());
-    if (!hasWarned.getAndSet(problem.isPresent()) && problem.isPresent()) {
-      LOG.warn("Broker {}: {}", self, problem.get());
+    if (hasWarned.getAndSet(problem.isPresent()) != problem.isPresent()) {
+      problem.ifPresentOrElse(
+          detail -> LOG.warn("Broker {}: {}", self, detail),
+          () -> LOG.info("Broker {}: its clock agrees with the majority now", self));
     }
   }
 

@@ -4,6 +4,7 @@ import io.tidelog.disk.GuardedBy;
 import io.tidelog.log.ClockCheck;
 import io.tidelog.text.Plural;
 import io.tidelog.text.Span;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
@@ -94,7 +95,7 @@ public final class PeerClocks implements ClockCheck {
 
   @Override
   public synchronized boolean confirms(long nowMs) {
-    assert unheard.stream().noneMatch(originsMs::containsKey) : "a broker counts twice";
+    assert Collections.disjoint(unheard, originsMs.keySet()) : "a broker counts twice";
     return hasMajority(nowMs - elapsedMs(), elapsedMs() < patientUntilMs ? unheard.size() : 0);
   }
 

@@ -167,6 +167,9 @@ public final class EventQueues implements CoordinatorEventProcessor {
    */
   public void commitOnCaller(int partition, BooleanSupplier isQuick, Runnable report) {
     PartitionQueue queue = queueOf(partition);
+    if (isClosed) {
+      return; // The runtime would reject the report, and no request waits any more.
+    }
     if (!queue.tryClaim()) {
       report.run();
       return;

@@ -85,6 +85,10 @@ class HungDiskHealthTest {
       HealthViews views = new HealthViews(console, address(1));
       blockLoopOf(broker);
 
+      skippedMs += 10_000;
+      assertThat(CommandRun.of("health", "--bootstrap", address(1)).out())
+          .as("the first survey")
+          .contains("a write or sync in " + hungDirectory);
       assertNamesTheDirectory(address(1));
       views.show(ExitCode.FAILED, "offline-partitions", "sync-stalled");
 

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -22,8 +23,9 @@ public final class PendingWrites {
   private final Map<Path, Calls> byDirectory = new LinkedHashMap<>();
   private final Calls elsewhere = new Calls();
 
-  /** One entry for each mark. */
-  private final List<Calls> blocked = new CopyOnWriteArrayList<>();
+  private record Mark(Calls calls, long sinceMs) {}
+
+  private final List<Mark> blocked = new CopyOnWriteArrayList<>();
 
   /** The calls to one data directory. */
   @Internal
@@ -71,20 +73,28 @@ public final class PendingWrites {
 
   /** Marks the data directory that has this path as blocked, until the result is run. */
   Runnable markBlocked(Path path) {
-    Calls calls = in(path);
-    blocked.add(calls);
-    return () -> blocked.remove(calls);
+    Mark mark = new Mark(in(path), elapsedMs.getAsLong());
+    blocked.add(mark);
+    return () -> blocked.remove(mark);
   }
 
   boolean isBlocked(Path path) {
-    return !blocked.isEmpty() && blocked.contains(in(path));
+    return !blocked.isEmpty() && marksOf(in(path)).findAny().isPresent();
   }
 
-  /** How long the oldest call to each directory has waited since the first sample that found it. */
+  private Stream<Mark> marksOf(Calls calls) {
+    return blocked.stream().filter(mark -> mark.calls.equals(calls));
+  }
+
+  /** How long the oldest call to each directory has waited since a sample or a mark found it. */
   public Map<Path, Long> sampleMs() {
     long nowMs = elapsedMs.getAsLong();
     Map<Path, Long> waitedMs = new LinkedHashMap<>();
-    byDirectory.forEach((directory, calls) -> waitedMs.put(directory, calls.sample(nowMs)));
+    byDirectory.forEach(
+        (directory, calls) -> {
+          long markedMs = marksOf(calls).mapToLong(mark -> nowMs - mark.sinceMs).max().orElse(0);
+          waitedMs.put(directory, Math.max(markedMs, calls.sample(nowMs)));
+        });
     return waitedMs;
   }
 }
