@@ -162,7 +162,8 @@ public final class Leader {
     if (hasGoneBack) {
       log.markChanged();
     }
-    if (hasStartMoved) {
+    // A late fetch of an old connection goes back too. A session that skips must then report again.
+    if (hasStartMoved || hasGoneBack) {
       log.notifyListeners();
     }
     return Errors.NONE;

@@ -83,6 +83,19 @@ class IdleSessionTest {
   }
 
   @Test
+  void the_next_fetch_corrects_a_late_one_of_an_old_connection() throws Exception {
+    producer.produce(idle, 0, Batches.of("a"));
+    follower.name(idle, at(1));
+    fetchFor(2 * MAX_LAG_MS);
+    cluster.follower(2).name(idle, at(0)).fetch();
+    assertThat(progress().endOffset()).isZero();
+
+    follower.fetch();
+
+    assertThat(progress().endOffset()).isOne();
+  }
+
+  @Test
   void fetches_do_not_count_for_a_forgotten_partition() throws Exception {
     long lastFetchMs = progress().lastFetchMs();
     follower.forget(idle, 0);
