@@ -171,11 +171,12 @@ public final class Leader {
 
   /**
    * Lets a session's fetches stand for a follower that has the whole log. Returns false for one
-   * outside the ISR, because each of its fetches may admit it.
+   * outside the ISR, because each of its fetches may admit it, and for one whose last fetch was a
+   * late one.
    */
   public synchronized boolean trySkip(int replicaId, SkippingFetches fetches) {
     LeaderRules.Replica follower = rules.follower(replicaId);
-    if (follower == null || !follower.isInIsr) {
+    if (follower == null || !follower.isInIsr || follower.endOffset != log.view().end()) {
       return false;
     }
     follower.skipping = fetches;

@@ -96,6 +96,21 @@ class IdleSessionTest {
   }
 
   @Test
+  void it_does_so_also_if_the_late_one_arrives_while_the_session_waits() throws Exception {
+    producer.produce(idle, 0, Batches.of("a"));
+    follower.name(idle, at(1));
+    fetchFor(2 * MAX_LAG_MS);
+    cluster.dispatch(follower.waiting(FOREVER_MS, 1)::send);
+    cluster.follower(2).name(idle, at(0)).fetch();
+    producer.produce(other, 0, Batches.of("ends the wait"));
+    follower.receive();
+
+    follower.waiting(0, 1).fetch();
+
+    assertThat(progress().endOffset()).isOne();
+  }
+
+  @Test
   void fetches_do_not_count_for_a_forgotten_partition() throws Exception {
     long lastFetchMs = progress().lastFetchMs();
     follower.forget(idle, 0);
