@@ -203,7 +203,15 @@ final class OrdinaryDay {
   }
 
   boolean mayHang(NodeReport.OpenTransaction open) {
-    return tails.values().stream().anyMatch(tail -> tail.mayHang(open));
+    return tails.values().stream().anyMatch(tail -> tail.mayHang(open)) || lacksTimes(open);
+  }
+
+  /** Only timestamps separate the transactions of version 1, and the search never guesses. */
+  private boolean lacksTimes(NodeReport.OpenTransaction open) {
+    return sim.scenario.has(Scenario.Extra.WRONG_CLOCK)
+        && sim.partitions.stream()
+            .filter(each -> each.toString().equals(open.topic() + "-" + open.partition()))
+            .anyMatch(each -> sim.outcomes.isVersion1(each.transactionAt(open.startOffset())));
   }
 
   private void survey() {

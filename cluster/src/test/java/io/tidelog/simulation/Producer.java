@@ -381,8 +381,12 @@ abstract class Producer extends Client {
   private void outOfOrder(Lane lane, Batch batch) {
     boolean isOldest = lane.batches.get(0) == batch;
     if (isOldest && !lane.needsEpochBump) {
+      // As in Kafka, a marker that is dated back lets its producer expire on the other brokers.
+      boolean mayHaveExpired =
+          transactionalId != null && sim.machines.stream().anyMatch(one -> one.clockShiftMs < 0);
       events.check(
           batch.mayBeOvertaken
+              || mayHaveExpired
               || batch.request < lane.acknowledgedRequest
               || lane.partition.mayRejectSequence(producerId, batch.values()),
           "Producer %d (%s) of %s got OUT_OF_ORDER_SEQUENCE_NUMBER for its oldest batch, with epoch %d and sequence %d, after %s",
