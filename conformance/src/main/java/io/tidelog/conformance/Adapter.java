@@ -130,6 +130,10 @@ public final class Adapter implements ClassFileTransformer {
         ReadMeters.class);
     advise("kafka.utils.TestUtils$", named("totalMetricValue"), ReadTotal.class);
     advise("io.tidelog.net.Login", named("interceptInSession"), CountExpiredSession.class);
+    advise(
+        "org.apache.kafka.clients.admin.KafkaAdminClient",
+        named("describeTopics"),
+        AwaitReplay.class);
   }
 
   private void advise(
@@ -296,6 +300,13 @@ public final class Adapter implements ClassFileTransformer {
           // The client has stopped all the same, and the test can still see the failure.
         }
       }
+    }
+  }
+
+  interface AwaitReplay {
+    @Advice.OnMethodEnter
+    static void await() {
+      Replay.beforeDescribe();
     }
   }
 

@@ -185,7 +185,7 @@ public final class Node {
     try {
       if (handsOver) {
         broker.close();
-        Nodes.awaitMetadataOf(this);
+        Replay.afterShutdownOf(this);
       } else {
         broker.closeWithoutHandover();
       }

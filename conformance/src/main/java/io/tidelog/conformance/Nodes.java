@@ -1,15 +1,12 @@
 package io.tidelog.conformance;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import kafka.server.SharedServer;
 
 /** The nodes of the running case. Thread-safe. */
 final class Nodes {
-  private static final Duration REPLAY_LIMIT = Duration.ofSeconds(1);
   private static final List<Node> ALL = new CopyOnWriteArrayList<>();
 
   /** Whether a broker and its separate controller run as one single node. */
@@ -58,22 +55,6 @@ final class Nodes {
       return Mode.NONE;
     }
     return merges || (fitSingleNode() && count(node -> true) == 1) ? Mode.SINGLE : Mode.CLUSTER;
-  }
-
-  /**
-   * Tests ask another broker right after a shutdown. Nothing but the duration of the shutdown lets
-   * it replay the handover. A broker that stays behind is left for the test to find.
-   */
-  static void awaitMetadataOf(Node stopped) {
-    if (!stopped.isBroker()) {
-      return;
-    }
-    long offset = stopped.image().offset();
-    long deadlineNs = System.nanoTime() + REPLAY_LIMIT.toNanos();
-    while (System.nanoTime() - deadlineNs < 0
-        && running().stream().anyMatch(node -> node.isBroker() && node.image().offset() < offset)) {
-      LockSupport.parkNanos(Duration.ofMillis(2).toNanos());
-    }
   }
 
   /** Stops and forgets all other nodes, since a failed case may leave some running. */
