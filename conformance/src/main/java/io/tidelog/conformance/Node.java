@@ -20,16 +20,21 @@ import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import kafka.server.KafkaConfig;
 import kafka.server.SharedServer;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.loader.MetadataLoader;
 import org.apache.kafka.metadata.properties.PropertiesUtils;
+import org.apache.kafka.server.ServerSocketFactory;
 import org.jspecify.annotations.Nullable;
 
 /** The Tidelog node that runs in place of one Kafka process. Thread-safe. */
 public final class Node {
   private static final ThreadLocal<Node> STARTING = new ThreadLocal<>();
+
+  /** Below the ephemeral ports. This JVM has the ports of its network namespace to itself. */
+  private static final AtomicInteger NEXT_PORT = new AtomicInteger(10_240);
 
   private final SharedServer shared;
   private final KafkaConfig config;
@@ -110,6 +115,10 @@ public final class Node {
         config.listeners().find(endpoint -> endpoint.listener().equals(listener)).get().port();
     if (configured != 0) {
       return configured;
+    }
+    if (shared.socketFactory().equals(ServerSocketFactory.INSTANCE)) {
+      // The kernel could give a port that was only probed to the next listener too.
+      return NEXT_PORT.getAndIncrement();
     }
     try (ServerSocketChannel socket =
         shared
