@@ -2,6 +2,7 @@ package io.tidelog.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
@@ -233,25 +234,22 @@ class EveryCommandEndsTest {
 
   @Test
   @Tag("long")
-  void every_command_ends_without_a_quorum() throws Exception {
-    int port = Ports.firstOfFree(6);
-    List<Broker> nodes =
-        Stream.of(1, 2, 3).map(id -> onThread(() -> start(id, port))).toList().stream()
-            .map(CompletableFuture::join)
-            .toList();
+  void every_command_ends_without_a_quorum(@TempDir Path data) throws Exception {
+    int port = Ports.firstOfFree(5);
+    List<Broker> nodes = startCluster(data, port);
     try {
       String broker = "-b 127.0.0.1:" + port;
       succeed("topics create orders --partitions 3 --replication-factor 3 " + broker);
       succeed("topics create other " + broker);
       succeed("produce orders --acks 1 -p 0 " + broker);
       succeed("consume orders --group billing --count 1 " + broker);
+      // The quorum is lost first, so it cannot fence the brokers.
+      nodes.get(3).closeWithoutHandover();
       nodes.get(1).closeWithoutHandover();
       nodes.get(2).closeWithoutHandover();
 
-      // The quorum may have fenced node 2 before node 3 stopped. Neither case is reported as fine.
       assertThat(run("cluster elect-leaders " + broker).err())
-          .containsAnyOf("broker(s) [2, 3]", "is not in sync, so it cannot lead yet")
-          .doesNotContain("already lead");
+          .contains("leaders that do not respond: broker(s) [2, 3]");
       assertThat(run("backup status " + broker).err()).contains("broker(s) [2, 3]");
       // What the last node knows by itself may succeed.
       assertThat(runAll(COMMANDS, broker + " --timeout 1"))
@@ -273,23 +271,57 @@ class EveryCommandEndsTest {
     }
   }
 
-  private static Broker start(int id, int port) {
+  @Test
+  @Tag("long")
+  void an_election_names_the_partition_of_a_fenced_broker(@TempDir Path data) throws Exception {
+    int port = Ports.firstOfFree(5);
+    List<Broker> nodes = startCluster(data, port);
+    try {
+      String broker = "-b 127.0.0.1:" + port;
+      succeed("topics create orders --partitions 3 --replication-factor 3 " + broker);
+      nodes.get(1).close();
+
+      await()
+          .atMost(HUNG_SECONDS, TimeUnit.SECONDS)
+          .untilAsserted(
+              () ->
+                  assertThat(run("cluster elect-leaders " + broker).err())
+                      .containsPattern("replica of orders-\\d is not in sync, so it cannot lead"));
+    } finally {
+      for (Broker node : nodes) {
+        node.closeWithoutHandover();
+      }
+    }
+  }
+
+  /** Nodes 1, 2 and 3 are brokers. The voters are node 1 and the last node, which is no broker. */
+  private static List<Broker> startCluster(Path data, int port) {
+    String broker = "PLAINTEXT://127.0.0.1:";
+    String controller = "CONTROLLER://127.0.0.1:";
+    String voters = "1@127.0.0.1:%d,9@127.0.0.1:%d".formatted(port + 3, port + 4);
+    String both = broker + port + "," + controller + (port + 3);
+    return List.of(
+            onThread(() -> start(data, 1, "broker,controller", both, voters)),
+            onThread(() -> start(data, 2, "broker", broker + (port + 1), voters)),
+            onThread(() -> start(data, 3, "broker", broker + (port + 2), voters)),
+            onThread(() -> start(data, 9, "controller", controller + (port + 4), voters)))
+        .stream()
+        .map(CompletableFuture::join)
+        .toList();
+  }
+
+  private static Broker start(Path data, int id, String roles, String listeners, String voters) {
     Map<String, String> settings = new HashMap<>();
-    settings.put("process.roles", "broker,controller");
+    settings.put("process.roles", roles);
     settings.put("node.id", "" + id);
     settings.put("cluster.id", "MkU3OEVBNTcwNTJENDM2Qk");
-    settings.put("log.dirs", directory + "/node-" + id);
+    settings.put("log.dirs", data + "/node-" + id);
     settings.put("controller.listener.names", "CONTROLLER");
     settings.put(
         "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
     settings.put("super.users", "User:ANONYMOUS");
-    settings.put(
-        "listeners",
-        "PLAINTEXT://127.0.0.1:%d,CONTROLLER://127.0.0.1:%d"
-            .formatted(port + id - 1, port + id + 2));
-    settings.put(
-        "controller.quorum.voters",
-        "1@127.0.0.1:%d,2@127.0.0.1:%d,3@127.0.0.1:%d".formatted(port + 3, port + 4, port + 5));
+    settings.put("listeners", listeners);
+    settings.put("controller.quorum.voters", voters);
     try {
       return Broker.start(BrokerSettings.of(settings));
     } catch (IOException e) {
