@@ -2,6 +2,7 @@ package io.tidelog.it;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
@@ -83,6 +84,29 @@ class SettingsAreSyncedIT {
     assertSynced();
   }
 
+  @Test
+  void a_call_counts_when_strace_has_broken_its_line() throws IOException {
+    Files.createFile(Files.createDirectory(root.resolve("new")).resolve("file"));
+    String creation =
+        """
+        7  mkdir("ROOT/new", 0777) = 0
+        7  fsync(3<ROOT>) = 0
+        7  openat(AT_FDCWD</>, "ROOT/new/file", O_RDWR|O_CREAT|O_EXCL, 0666 <unfinished ...>
+        )                                       = 3<ROOT/new/file>
+        8  +++ exited with 0 +++
+        """;
+
+    writeTrace(creation);
+    assertThatThrownBy(this::assertSynced).hasMessageContaining("directory is not synced");
+
+    writeTrace(creation + "7  fsync(3<ROOT/new>) = 0\n");
+    assertSynced();
+  }
+
+  private void writeTrace(String calls) throws IOException {
+    Files.writeString(scratch.resolve("calls"), calls.replace("ROOT", root.toString()));
+  }
+
   private Process trace(String arguments) throws IOException {
     Prerequisite.STRACE.require();
     List<String> command =
@@ -104,11 +128,12 @@ class SettingsAreSyncedIT {
   }
 
   private void assertSynced() throws IOException {
-    for (String line : Files.readAllLines(scratch.resolve("calls"))) {
+    // strace breaks the line of a call during which another thread ends or gets a signal.
+    String calls = Files.readString(scratch.resolve("calls")).replace(" <unfinished ...>\n", "");
+    for (String line : calls.lines().filter(one -> one.contains(root.toString())).toList()) {
       Matcher call = CALL.matcher(line);
-      if (call.matches() && line.contains(root.toString())) {
-        replay(call.group(1), call.group(2));
-      }
+      assertThat(call.matches()).as("a whole call: %s", line).isTrue();
+      replay(call.group(1), call.group(2));
     }
     try (Stream<Path> all = Files.walk(root.resolve("new"))) {
       List<Path> needed = all.filter(SettingsAreSyncedIT::isNeeded).toList();
