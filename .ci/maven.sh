@@ -13,7 +13,7 @@ maven() {
 }
 
 # Every file of this commit has passed these checks. Move it forward after a gate has passed, to keep the gate short.
-checked_commit=c0a71152be63
+checked_commit=e9fee3fed9e7
 
 # files_to_check [quick]: a regular expression for the paths of all Java files, or of those that differ from that commit.
 files_to_check() {
