@@ -6,6 +6,7 @@ import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.StopSignal;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.disk.NioDisk;
+import io.tidelog.lag.GroupProblems;
 import io.tidelog.segment.SegmentFiles;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -141,8 +142,18 @@ public final class Rehearsal {
           "--bootstrap",
           address);
     }
-    // Its exit code also depends on this machine's disk.
-    Tidelog.run(silent(), action -> {}, "health", "--bootstrap", address);
+    rehearseHealth(address);
+  }
+
+  /**
+   * Runs the parts of {@code tidelog health} without asking the broker about its groups. The broker
+   * would load Jackson for the response, and then load it from its archive at every startup.
+   */
+  private static void rehearseHealth(String address) {
+    perform("health", "--help");
+    // It has the same survey. On a busy machine, it can take the broker for silent and fail.
+    Tidelog.run(silent(), action -> {}, "cluster", "describe", "--bootstrap", address);
+    GroupProblems.CALL.result(GroupProblems.CALL.response(1, GroupProblems.merged(List.of())));
   }
 
   private static void perform(String... args) {

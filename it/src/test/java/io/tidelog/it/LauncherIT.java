@@ -116,7 +116,7 @@ class LauncherIT {
 
   /** The first generated class costs startup about 15 ms; decision 0011 names the usual causes. */
   @Test
-  void with_an_aot_cache_neither_startup_nor_a_restart_generates_a_class() throws Exception {
+  void with_an_aot_cache_no_startup_generates_a_class_or_loads_jackson() throws Exception {
     String launcher = script("tidelog").toString();
     // Without JAVA_HOME, the launcher takes the newest Java.
     String version = output(start(Map.of("JAVA_HOME", ""), launcher, "--version"));
@@ -140,6 +140,10 @@ class LauncherIT {
             .filteredOn(line -> line.contains("Lambda"))
             .isNotEmpty()
             .filteredOn(line -> line.matches(".* source: (java|io|org|__).*"))
+            .isEmpty();
+        assertThat(Files.readAllLines(loaded))
+            .as(run)
+            .filteredOn(line -> line.contains("com.fasterxml.jackson.databind.ObjectMapper "))
             .isEmpty();
 
         try (KafkaProducer<String, String> producer = TestClients.producer(address)) {
