@@ -4,8 +4,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 
 /** Draws the ratios to Kafka that have an upper target, from result tables, as an SVG bar chart. */
 public final class Chart {
@@ -21,17 +23,17 @@ public final class Chart {
 
   private Chart() {}
 
-  /** Draws, and returns the exit code. */
+  /** Draws, and returns the exit code. A later file replaces the same figure of an earlier one. */
   public static int run(Path picture, List<Path> results) throws IOException {
-    List<Bar> bars = new ArrayList<>();
+    Map<String, Bar> bars = new LinkedHashMap<>();
     for (Path result : results) {
-      bars.addAll(bars(Files.readAllLines(result)));
+      bars(Files.readAllLines(result)).forEach(bar -> bars.put(bar.label(), bar));
     }
     if (bars.isEmpty()) {
       System.err.println("expected .md files from bench/results that have targets beside Kafka");
       return 2;
     }
-    Files.writeString(picture, svg(bars));
+    Files.writeString(picture, svg(List.copyOf(bars.values())));
     return 0;
   }
 
