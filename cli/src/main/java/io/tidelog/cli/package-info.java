@@ -7,8 +7,8 @@
  * <p>Uses: broker, checkpoint, cli.backup, cli.client, cli.cluster, cli.configs, cli.dump,
  * cli.explain, cli.groups, cli.records, cli.repair, cli.schemas, cli.security, cli.terminal,
  * cli.testapi, cli.topics, cli.transactions, cli.verify, config, console, console.metrics,
- * console.testing, disk, faults, http.access, lag, metadata, metrics.snapshot, protocol, quota,
- * registry, replica, text, picocli, slf4j.
+ * console.testing, disk, faults, feature, http.access, lag, metadata, metrics.snapshot, protocol,
+ * quota, registry, replica, text, picocli, slf4j.
  *
  * <p>Threads: each command runs on the main thread. A signal is handled on a thread of the JVM.
  * {@code serve} also starts a short-lived thread, {@code ServeWarmUp}.
