@@ -51,7 +51,7 @@
     <snappy.version>1.1.10.12</snappy.version>
     <errorprone.version>2.42.0</errorprone.version>
     <nullaway.version>0.14.4</nullaway.version>
-    <googleformat.version>1.28.0</googleformat.version>
+    <googleformat.version>2.0.0</googleformat.version>
     <spring.version>6.2.19</spring.version>
     <aws.version>2.59.7</aws.version>
     <jackson.version>2.21.9</jackson.version>
@@ -274,7 +274,7 @@
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
-          <version>3.11.0</version>
+          <version>3.12.0</version>
           <configuration>
             <java>
               <includes>

@@ -41,9 +41,8 @@ public record Clone(
    */
   public ClientBackup.Survey survey() throws IOException {
     Optional<Point> held = directory.inspect().point();
-    held.ifPresent(
-        point ->
-            requireOwn(point, "The directory is a clone of cluster " + point.origin().clusterId()));
+    held.ifPresent(point ->
+        requireOwn(point, "The directory is a clone of cluster " + point.origin().clusterId()));
     archive
         .head()
         .ifPresent(head -> requireOwn(head.point(), store + " holds another source or a backup"));

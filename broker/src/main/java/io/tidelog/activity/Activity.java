@@ -177,9 +177,8 @@ public final class Activity implements RequestObserver {
   /** Forgets the clients that have gone, and the groups that have long been quiet. */
   public void expire() {
     long nowNanos = nanoClock.getAsLong();
-    clients.forgetIf(
-        client ->
-            msBetween(client.seenNanos, nowNanos) > CLIENT_MEMORY_MS && !client.isConnected());
+    clients.forgetIf(client ->
+        msBetween(client.seenNanos, nowNanos) > CLIENT_MEMORY_MS && !client.isConnected());
     clients.all().forEach(Client::forgetDeletedTopics);
     groups.forgetIf(trail -> msBetween(trail.seenNanos, nowNanos) > GROUP_MEMORY_MS);
   }
@@ -249,18 +248,17 @@ public final class Activity implements RequestObserver {
     }
     Predicate<String> showsTopic = shown(Permission.DESCRIBE_TOPIC, isNode, request, access);
     Predicate<String> showsGroup = shown(Permission.DESCRIBE_GROUP, isNode, request, access);
-    return Optional.of(
-        () -> {
-          String topic = ClientRow.CALL.query(asked).topic();
-          long nowNanos = nanoClock.getAsLong();
-          List<ClientRow> rows =
-              clients.all().stream()
-                  .map(client -> client.row(nowNanos).about(showsTopic, showsGroup))
-                  .filter(row -> topic == null || row.concerns(topic))
-                  .toList();
-          return CompletableFuture.completedFuture(
-              ClientRow.CALL.response(self, new ClientRow.Result(rows)));
-        });
+    return Optional.of(() -> {
+      String topic = ClientRow.CALL.query(asked).topic();
+      long nowNanos = nanoClock.getAsLong();
+      List<ClientRow> rows =
+          clients.all().stream()
+              .map(client -> client.row(nowNanos).about(showsTopic, showsGroup))
+              .filter(row -> topic == null || row.concerns(topic))
+              .toList();
+      return CompletableFuture.completedFuture(
+          ClientRow.CALL.response(self, new ClientRow.Result(rows)));
+    });
   }
 
   /** Asks the authorizer once for each name. For one thread at a time. */

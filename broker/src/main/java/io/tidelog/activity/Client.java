@@ -355,12 +355,11 @@ final class Client extends Recent.Entry {
     forgetDeletedTopics();
     for (Use use : topics.values()) {
       if (topic.test(use.topic)) {
-        use.positions.forEach(
-            (index, at) -> {
-              synchronized (at) {
-                target.accept(reader(use, index, at, nowNanos));
-              }
-            });
+        use.positions.forEach((index, at) -> {
+          synchronized (at) {
+            target.accept(reader(use, index, at, nowNanos));
+          }
+        });
       }
     }
   }

@@ -197,29 +197,27 @@ public final class GroupTrail extends Recent.Entry {
   /** The oldest first. */
   public synchronized List<Change> changes(long nowNanos) {
     return changes.stream()
-        .map(
-            one ->
-                new Change(
-                    one.kind,
-                    one.member,
-                    one.caller,
-                    one.reason,
-                    msBetween(one.at, nowNanos),
-                    one.mayHaveTimedOut))
+        .map(one ->
+            new Change(
+                one.kind,
+                one.member,
+                one.caller,
+                one.reason,
+                msBetween(one.at, nowNanos),
+                one.mayHaveTimedOut))
         .toList();
   }
 
   public synchronized List<Participant> participants(long nowNanos) {
     List<Participant> all = new ArrayList<>();
-    participants.forEach(
-        (key, seen) ->
-            all.add(
-                new Participant(
-                    seen.isMember ? key : null,
-                    seen.caller,
-                    msBetween(seen.sinceNanos, nowNanos),
-                    seen.commits == 0 ? null : Long.valueOf(msBetween(seen.commitNanos, nowNanos)),
-                    seen.intervalMs)));
+    participants.forEach((key, seen) ->
+        all.add(
+            new Participant(
+                seen.isMember ? key : null,
+                seen.caller,
+                msBetween(seen.sinceNanos, nowNanos),
+                seen.commits == 0 ? null : Long.valueOf(msBetween(seen.commitNanos, nowNanos)),
+                seen.intervalMs)));
     return all;
   }
 

@@ -242,15 +242,14 @@ public final class Progress {
   public List<Loss> losses(long nowNanos) {
     losses.values().removeIf(lost -> msBetween(lost.atNanos, nowNanos) > LOSS_MEMORY_MS);
     List<Loss> all = new ArrayList<>();
-    losses.forEach(
-        (name, lost) ->
-            all.add(
-                new Loss(
-                    name.topic(),
-                    name.partition(),
-                    lost.offsets,
-                    lost.startOffset,
-                    msBetween(lost.atNanos, nowNanos))));
+    losses.forEach((name, lost) ->
+        all.add(
+            new Loss(
+                name.topic(),
+                name.partition(),
+                lost.offsets,
+                lost.startOffset,
+                msBetween(lost.atNanos, nowNanos))));
     return all;
   }
 

@@ -269,11 +269,9 @@ public final class Broker implements AutoCloseable {
     PoolSizes.follow(node.cache(), metrics.servers(), apis.workers(), around.scheduler());
     // Clients that wait for a hung disk would find the new leaders only after their own timeouts.
     node.cluster()
-        .ifPresent(
-            cluster ->
-                cluster.whileHandedOver(
-                    sinceMs ->
-                        metrics.servers().values().forEach(one -> one.disconnectWaiting(sinceMs))));
+        .ifPresent(cluster ->
+            cluster.whileHandedOver(sinceMs ->
+                metrics.servers().values().forEach(one -> one.disconnectWaiting(sinceMs))));
     startup.listening(node, apis);
     Runnable reconnect = () -> metrics.servers().values().forEach(Server::drainRetrying);
     node.cluster().ifPresent(cluster -> cluster.whileCutOff(reconnect));
@@ -327,11 +325,10 @@ public final class Broker implements AutoCloseable {
               .map(ServiceLoader.Provider::get)
               .filter(provider -> provider.name().equals(feature.name()))
               .findFirst()
-              .orElseThrow(
-                  () ->
-                      new IOException(
-                          "The settings turn on %s, but %s is not on the class path"
-                              .formatted(feature.name(), feature.artifact()))));
+              .orElseThrow(() ->
+                  new IOException(
+                      "The settings turn on %s, but %s is not on the class path"
+                          .formatted(feature.name(), feature.artifact()))));
     }
     return providers;
   }

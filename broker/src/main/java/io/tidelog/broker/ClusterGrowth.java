@@ -57,13 +57,12 @@ public final class ClusterGrowth {
                   disk,
                   single.dataDirectories().stream().filter(disk::isDirectory).toList(),
                   single.nodeId())
-              .orElseThrow(
-                  () ->
-                      BrokerStartException.of(
-                          StartupError.MISSING_FILE,
-                          "No broker has run in "
-                              + single.dataDirectories()
-                              + ", so there is nothing to grow."));
+              .orElseThrow(() ->
+                  BrokerStartException.of(
+                      StartupError.MISSING_FILE,
+                      "No broker has run in "
+                          + single.dataDirectories()
+                          + ", so there is nothing to grow."));
     } catch (IOException e) {
       throw BrokerStartException.because(e);
     }

@@ -73,15 +73,13 @@ public final class ClusterHost {
   ClusterMember createMember() {
     return hooks
         .clusterProvider()
-        .or(
-            () ->
-                ServiceLoader.load(ClusterMember.Provider.class, ClusterHost.class.getClassLoader())
-                    .findFirst())
-        .orElseThrow(
-            () ->
-                new InvalidSettingException(
-                    StartupError.UNSUPPORTED_REPLICATION,
-                    "The settings describe a node of a cluster, but tidelog-cluster is not on the class path."))
+        .or(() ->
+            ServiceLoader.load(ClusterMember.Provider.class, ClusterHost.class.getClassLoader())
+                .findFirst())
+        .orElseThrow(() ->
+            new InvalidSettingException(
+                StartupError.UNSUPPORTED_REPLICATION,
+                "The settings describe a node of a cluster, but tidelog-cluster is not on the class path."))
         .create(this);
   }
 
@@ -182,11 +180,10 @@ public final class ClusterHost {
     Parts servers = parts.add(new Parts());
     ofController
         .open(dispatcher, name -> NetEvents.NONE, around.platform()::nanoTime, servers)
-        .forEach(
-            (name, server) -> {
-              hooks.listening(server);
-              controllerAddresses.add(server.address());
-            });
+        .forEach((name, server) -> {
+          hooks.listening(server);
+          controllerAddresses.add(server.address());
+        });
     return servers;
   }
 

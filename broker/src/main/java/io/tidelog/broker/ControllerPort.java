@@ -81,10 +81,9 @@ record ControllerPort(BrokerSettings settings, Listeners clients) {
   private boolean hasPlugin() {
     return Authorization.isCustom(settings)
         || settings.explicit().entrySet().stream()
-            .anyMatch(
-                setting ->
-                    setting.getKey().endsWith("principal.builder.class")
-                        && !setting.getValue().isEmpty());
+            .anyMatch(setting ->
+                setting.getKey().endsWith("principal.builder.class")
+                    && !setting.getValue().isEmpty());
   }
 
   private String protocolOf(Listener listener) {
@@ -99,12 +98,11 @@ record ControllerPort(BrokerSettings settings, Listeners clients) {
     Map<String, String> overrides = new HashMap<>();
     settings
         .explicit()
-        .forEach(
-            (name, value) -> {
-              if (name.startsWith(prefix) && !ConnectionLimits.isListenerOverride(name)) {
-                overrides.put(name.substring(prefix.length()), value);
-              }
-            });
+        .forEach((name, value) -> {
+          if (name.startsWith(prefix) && !ConnectionLimits.isListenerOverride(name)) {
+            overrides.put(name.substring(prefix.length()), value);
+          }
+        });
     return overrides;
   }
 

@@ -101,16 +101,14 @@ abstract class NodeStartup {
 
   /** As in Kafka, a node stops when its metadata directory or its last data directory fails. */
   static void watchDirectories(DirectoryHealth health, Path metadata, Consumer<String> stop) {
-    health.addListener(
-        directory -> {
-          String reason = health.failureOf(directory).orElseThrow();
-          if (directory.equals(metadata)) {
-            stop.accept("%s holds the metadata log, and %s.".formatted(directory, reason));
-          } else if (health.directories().stream().allMatch(health::isOffline)) {
-            stop.accept(
-                "%s was the last online data directory, and %s.".formatted(directory, reason));
-          }
-        });
+    health.addListener(directory -> {
+      String reason = health.failureOf(directory).orElseThrow();
+      if (directory.equals(metadata)) {
+        stop.accept("%s holds the metadata log, and %s.".formatted(directory, reason));
+      } else if (health.directories().stream().allMatch(health::isOffline)) {
+        stop.accept("%s was the last online data directory, and %s.".formatted(directory, reason));
+      }
+    });
     health.watch();
   }
 
@@ -167,11 +165,10 @@ abstract class NodeStartup {
       node.controller().enforce(policies);
       node.takeCertificatesFrom(() -> ofBroker.certificatesWith(ofController));
       node.control()
-          .checkBrokerConfigsWith(
-              dynamic -> {
-                ofBroker.validate(dynamic);
-                ofController.validate(dynamic);
-              });
+          .checkBrokerConfigsWith(dynamic -> {
+            ofBroker.validate(dynamic);
+            ofController.validate(dynamic);
+          });
       return node;
     }
 

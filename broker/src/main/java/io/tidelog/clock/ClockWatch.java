@@ -67,12 +67,11 @@ public final class ClockWatch implements NodeFeature {
   public void start() {
     clocks.beginAsking();
     node.cache()
-        .addListener(
-            (delta, image) -> {
-              if (delta.clusterDelta() != null) {
-                scheduler.execute(this::askAll);
-              }
-            });
+        .addListener((delta, image) -> {
+          if (delta.clusterDelta() != null) {
+            scheduler.execute(this::askAll);
+          }
+        });
     scheduler.execute(this::askAll);
     scheduler.every(INTERVAL_MS, this::askAll);
   }
@@ -99,14 +98,13 @@ public final class ClockWatch implements NodeFeature {
         node.leaders()
             .send(broker, request, Leaders.Lane.NODE)
             .thenAccept(response -> heard(broker, response))
-            .whenComplete(
-                (none, failure) -> {
-                  if (clocks.awaits(broker)) {
-                    scheduler.after(RETRY_MS, () -> ask(broker));
-                  } else {
-                    asked.remove(broker);
-                  }
-                });
+            .whenComplete((none, failure) -> {
+              if (clocks.awaits(broker)) {
+                scheduler.after(RETRY_MS, () -> ask(broker));
+              } else {
+                asked.remove(broker);
+              }
+            });
   }
 
   private void heard(int broker, AbstractResponse response) {
@@ -122,15 +120,12 @@ public final class ClockWatch implements NodeFeature {
 
   @Override
   public List<NodeCall> calls() {
-    return List.of(
-        (request, query, serving) ->
-            CALL.isAskedBy(query, self)
-                    && serving.access().allowsQuietly(request, Permission.CLUSTER_ACTION)
-                ? Optional.of(
-                    () ->
-                        CompletableFuture.completedFuture(
-                            CALL.response(self, new Reading(clock.millis()))))
-                : Optional.empty());
+    return List.of((request, query, serving) ->
+        CALL.isAskedBy(query, self)
+                && serving.access().allowsQuietly(request, Permission.CLUSTER_ACTION)
+            ? Optional.of(() ->
+                CompletableFuture.completedFuture(CALL.response(self, new Reading(clock.millis()))))
+            : Optional.empty());
   }
 
   @Override

@@ -77,13 +77,12 @@ public final class BitnamiConflicts {
     Map<String, String> mapped = pairs(settings.getOrDefault("listener.security.protocol.map", ""));
     List<Endpoint> listeners = new ArrayList<>();
     pairs(settings.getOrDefault("listeners", "PLAINTEXT://:9092"))
-        .forEach(
-            (name, address) ->
-                listeners.add(
-                    new Endpoint(
-                        name,
-                        address.replace("//0.0.0.0", "//"),
-                        mapped.getOrDefault(name, name.matches("SSL|SASL_.*") ? name : OPEN))));
+        .forEach((name, address) ->
+            listeners.add(
+                new Endpoint(
+                    name,
+                    address.replace("//0.0.0.0", "//"),
+                    mapped.getOrDefault(name, name.matches("SSL|SASL_.*") ? name : OPEN))));
     return listeners;
   }
 

@@ -227,12 +227,11 @@ public final class BitnamiVariables {
       client.put("security.protocol", protocol);
       settings
           .values()
-          .forEach(
-              (name, value) -> {
-                if (name.matches("ssl\\.(key|truststore|endpoint).*")) {
-                  client.put(name, value);
-                }
-              });
+          .forEach((name, value) -> {
+            if (name.matches("ssl\\.(key|truststore|endpoint).*")) {
+              client.put(name, value);
+            }
+          });
       if (client.containsKey("ssl.keystore.key")) {
         client.remove("ssl.keystore.location");
       }
@@ -253,11 +252,10 @@ public final class BitnamiVariables {
             upperItems("listeners").stream().map(item -> item.replaceFirst(":.*", "")),
             controllers.stream())
         .filter(name -> isCluster || !controllers.contains(name))
-        .forEach(
-            name ->
-                protocols.put(
-                    name,
-                    mapped.getOrDefault(name, name.matches("SSL|SASL_\\w+") ? name : "PLAINTEXT")));
+        .forEach(name ->
+            protocols.put(
+                name,
+                mapped.getOrDefault(name, name.matches("SSL|SASL_\\w+") ? name : "PLAINTEXT")));
   }
 
   private List<String> upperItems(String name) {
@@ -386,23 +384,22 @@ public final class BitnamiVariables {
       scramUsers.putIfAbsent(
           checked(variable(BROKER_USER), BROKER_USER), variable(BROKER_PASSWORD));
     }
-    protocols.forEach(
-        (listener, protocol) -> {
-          if (!protocol.startsWith("SASL")) {
-            return;
-          }
-          String prefix = new ListenerName(listener).configPrefix();
-          if (upperItems("controller.listener.names").contains(listener)) {
-            String mechanism = setting("sasl.mechanism.controller.protocol");
-            fill(prefix + MECHANISMS, mechanism, DEFAULT_ORIGIN);
-            addJaas(prefix, mechanism, Map.of(), CONTROLLER_USER, CONTROLLER_PASSWORD);
-          } else {
-            boolean isBetween = hasBrokerUser && listener.equalsIgnoreCase(interBroker);
-            for (String mechanism : ClusterSettings.items(mechanisms)) {
-              addJaas(prefix, mechanism, users, isBetween ? BROKER_USER : null, BROKER_PASSWORD);
-            }
-          }
-        });
+    protocols.forEach((listener, protocol) -> {
+      if (!protocol.startsWith("SASL")) {
+        return;
+      }
+      String prefix = new ListenerName(listener).configPrefix();
+      if (upperItems("controller.listener.names").contains(listener)) {
+        String mechanism = setting("sasl.mechanism.controller.protocol");
+        fill(prefix + MECHANISMS, mechanism, DEFAULT_ORIGIN);
+        addJaas(prefix, mechanism, Map.of(), CONTROLLER_USER, CONTROLLER_PASSWORD);
+      } else {
+        boolean isBetween = hasBrokerUser && listener.equalsIgnoreCase(interBroker);
+        for (String mechanism : ClusterSettings.items(mechanisms)) {
+          addJaas(prefix, mechanism, users, isBetween ? BROKER_USER : null, BROKER_PASSWORD);
+        }
+      }
+    });
   }
 
   /**

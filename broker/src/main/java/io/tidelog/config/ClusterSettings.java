@@ -70,10 +70,9 @@ public record ClusterSettings(
   /** Whether this node advertises a controller listener at this address. */
   public boolean advertises(InetSocketAddress address) {
     return controllerEndpoints.stream()
-        .anyMatch(
-            own ->
-                own.host().equalsIgnoreCase(address.getHostString())
-                    && own.port() == address.getPort());
+        .anyMatch(own ->
+            own.host().equalsIgnoreCase(address.getHostString())
+                && own.port() == address.getPort());
   }
 
   /** {@link #controllers} as HOST:PORT, for messages. */

@@ -100,10 +100,8 @@ public final class ConfigDescriber {
     List<DescribedConfig> configs = new ArrayList<>();
     ConfigSource source = ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG;
     new TreeMap<>(image.configMapForResource(ConfigLookup.ALL_BROKERS))
-        .forEach(
-            (name, value) ->
-                configs.add(
-                    brokerConfig(name, value, List.of(new ConfigValue(name, value, source)))));
+        .forEach((name, value) ->
+            configs.add(brokerConfig(name, value, List.of(new ConfigValue(name, value, source)))));
     return configs;
   }
 

@@ -60,14 +60,13 @@ public final class ConfigProviders {
     // Kafka leaves such a reference in place, where it could become a password or a directory.
     for (String provider : values.get(SETTING).split(",", -1)) {
       String reference = "${" + provider.trim() + ":";
-      resolved.forEach(
-          (name, value) -> {
-            if (value.contains(reference)) {
-              throw new IllegalArgumentException(
-                  "%s refers to a value that config provider %s does not have. Check the reference and %s.%s.class."
-                      .formatted(name, provider.trim(), SETTING, provider.trim()));
-            }
-          });
+      resolved.forEach((name, value) -> {
+        if (value.contains(reference)) {
+          throw new IllegalArgumentException(
+              "%s refers to a value that config provider %s does not have. Check the reference and %s.%s.class."
+                  .formatted(name, provider.trim(), SETTING, provider.trim()));
+        }
+      });
     }
     return resolved;
   }

@@ -30,10 +30,9 @@ public record CordonedDirectories(ConfigLookup configs) {
     }
     List<String> names = ClusterSettings.items(values.get(0).value());
     return directories.stream()
-        .filter(
-            directory ->
-                names.equals(ALL)
-                    || names.stream().anyMatch(name -> isSame(name, directory.toString())))
+        .filter(directory ->
+            names.equals(ALL)
+                || names.stream().anyMatch(name -> isSame(name, directory.toString())))
         .sorted()
         .toList();
   }

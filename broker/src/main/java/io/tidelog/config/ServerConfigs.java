@@ -109,16 +109,15 @@ public final class ServerConfigs {
     if (!notAlterable.isEmpty()) {
       throw new ConfigException("Cannot update these configs dynamically: " + notAlterable);
     }
-    configs.forEach(
-        (name, value) -> {
-          ConfigKey key = TOPIC_DEFAULTS.get(name);
-          if (key != null) {
-            TopicConfigs.validate(
-                key, name, BrokerConfigDef.find(name).orElseThrow().toTopicValue(value));
-          } else if (Limits.isDynamic(name)) {
-            checkLimit(name, value);
-          }
-        });
+    configs.forEach((name, value) -> {
+      ConfigKey key = TOPIC_DEFAULTS.get(name);
+      if (key != null) {
+        TopicConfigs.validate(
+            key, name, BrokerConfigDef.find(name).orElseThrow().toTopicValue(value));
+      } else if (Limits.isDynamic(name)) {
+        checkLimit(name, value);
+      }
+    });
     checkForm(configs, "log.retention.ms", "-\\d+|\\d*[1-9]\\d*", "-1 or at least 1");
     String overrides = configs.getOrDefault(ConnectionLimits.OVERRIDES, "");
     List<String> problems =

@@ -24,12 +24,11 @@ public record ServerSettings(Map<String, String> explicit) {
   public ServerSettings with(ConfigLookup.Altered altered) {
     Map<String, String> values = new HashMap<>(explicit);
     for (Map<String, String> configs : List.of(altered.onAll(), altered.onThis())) {
-      configs.forEach(
-          (name, value) -> {
-            if (takesEffect(name, value)) {
-              values.put(name, value);
-            }
-          });
+      configs.forEach((name, value) -> {
+        if (takesEffect(name, value)) {
+          values.put(name, value);
+        }
+      });
     }
     return new ServerSettings(values);
   }

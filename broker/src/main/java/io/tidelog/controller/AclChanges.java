@@ -180,13 +180,12 @@ public final class AclChanges {
         continue;
       }
       List<AclBindingDeleteResult> matches = new ArrayList<>();
-      existing.forEach(
-          (id, acl) -> {
-            if (filter.matches(acl)) {
-              deleted.add(id);
-              matches.add(new AclBindingDeleteResult(acl));
-            }
-          });
+      existing.forEach((id, acl) -> {
+        if (filter.matches(acl)) {
+          deleted.add(id);
+          matches.add(new AclBindingDeleteResult(acl));
+        }
+      });
       results.add(new AclDeleteResult(matches));
     }
     return new ControllerResult<>(

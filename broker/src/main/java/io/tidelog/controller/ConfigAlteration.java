@@ -46,15 +46,13 @@ public final class ConfigAlteration {
       MetadataImage image, Map<ConfigResource, ConfigEdit> edits, Policies policies) {
     List<ApiMessageAndVersion> records = new ArrayList<>();
     Map<ConfigResource, Outcome<Void>> outcomes = new LinkedHashMap<>();
-    edits.forEach(
-        (resource, edit) ->
-            outcomes.put(
-                resource,
-                Outcome.from(
-                    () -> {
-                      records.addAll(edit(image, resource, edit, policies));
-                      return null;
-                    })));
+    edits.forEach((resource, edit) ->
+        outcomes.put(
+            resource,
+            Outcome.from(() -> {
+              records.addAll(edit(image, resource, edit, policies));
+              return null;
+            })));
     return new ControllerResult<>(records, outcomes);
   }
 

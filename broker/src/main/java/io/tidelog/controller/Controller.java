@@ -132,13 +132,10 @@ public final class Controller implements ControlPlane {
   public CompletableFuture<Void> raiseLeaderEpochs(int by) {
     return CompletableFuture.allOf(
         queue.latestImage().topics().topicsById().keySet().stream()
-            .map(
-                id ->
-                    queue.submitUnlimited(
-                        image ->
-                            ControllerResult.of(
-                                MetadataRecords.raisedEpochs(
-                                    image, id, image.topics()::getPartition, by))))
+            .map(id ->
+                queue.submitUnlimited(image ->
+                    ControllerResult.of(
+                        MetadataRecords.raisedEpochs(image, id, image.topics()::getPartition, by))))
             .toArray(CompletableFuture<?>[]::new));
   }
 
@@ -166,13 +163,12 @@ public final class Controller implements ControlPlane {
     for (TopicImage topic : image.topics().topicsById().values()) {
       topic
           .partitions()
-          .forEach(
-              (index, partition) -> {
-                if (!Arrays.stream(partition.directories).allMatch(DirectoryId::reserved)) {
-                  records.addAll(
-                      assignment(image, new TopicPartition(topic.name(), index), directoryOf));
-                }
-              });
+          .forEach((index, partition) -> {
+            if (!Arrays.stream(partition.directories).allMatch(DirectoryId::reserved)) {
+              records.addAll(
+                  assignment(image, new TopicPartition(topic.name(), index), directoryOf));
+            }
+          });
     }
     return records;
   }
@@ -197,10 +193,9 @@ public final class Controller implements ControlPlane {
         ? List.of()
         : directoryOf
             .apply(partition)
-            .flatMap(
-                directory ->
-                    MetadataRecords.directoryAssignment(
-                        image, nodeId, topic.id(), partition.partition(), directory))
+            .flatMap(directory ->
+                MetadataRecords.directoryAssignment(
+                    image, nodeId, topic.id(), partition.partition(), directory))
             .stream()
             .toList();
   }
@@ -304,12 +299,11 @@ public final class Controller implements ControlPlane {
       } else {
         TopicImage topic = image.topics().getTopic(id);
         outcomes.add(
-            Outcome.from(
-                () -> {
-                  quota.accept(topic.name(), partitionCount(topic));
-                  records.add(MetadataRecords.removeTopic(id));
-                  return null;
-                }));
+            Outcome.from(() -> {
+              quota.accept(topic.name(), partitionCount(topic));
+              records.add(MetadataRecords.removeTopic(id));
+              return null;
+            }));
       }
     }
     return new ControllerResult<>(records, outcomes);

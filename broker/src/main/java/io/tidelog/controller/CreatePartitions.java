@@ -32,14 +32,13 @@ final class CreatePartitions {
     AtomicLong total = new AtomicLong();
     for (MorePartitions request : requests) {
       outcomes.add(
-          Outcome.from(
-              () -> {
-                int added = added(image, request);
-                quota.accept(request.topic(), added);
-                total.addAndGet(added);
-                accepted.add(request);
-                return null;
-              }));
+          Outcome.from(() -> {
+            int added = added(image, request);
+            quota.accept(request.topic(), added);
+            total.addAndGet(added);
+            accepted.add(request);
+            return null;
+          }));
     }
     if (total.get() > TopicCreation.MAX_PARTITIONS_PER_REQUEST) {
       throw tooMany(total.get());

@@ -63,18 +63,17 @@ public final class DelegationTokens {
       KafkaPrincipal requester,
       List<KafkaPrincipal> renewers,
       long lifetimeMs) {
-    return queue.submit(
-        image -> {
-          requireSupported(image);
+    return queue.submit(image -> {
+      requireSupported(image);
 
-          long nowMs = clock.millis();
-          long maxMs = plus(nowMs, atMost(lifetimeMs, maxLifetimeMs));
-          long expiryMs = Math.min(maxMs, plus(nowMs, renewPeriodMs));
-          TokenInformation token =
-              new TokenInformation(
-                  Uuid.randomUuid().toString(), owner, requester, renewers, nowMs, maxMs, expiryMs);
-          return new ControllerResult<>(List.of(record(token, expiryMs)), withHmac(token));
-        });
+      long nowMs = clock.millis();
+      long maxMs = plus(nowMs, atMost(lifetimeMs, maxLifetimeMs));
+      long expiryMs = Math.min(maxMs, plus(nowMs, renewPeriodMs));
+      TokenInformation token =
+          new TokenInformation(
+              Uuid.randomUuid().toString(), owner, requester, renewers, nowMs, maxMs, expiryMs);
+      return new ControllerResult<>(List.of(record(token, expiryMs)), withHmac(token));
+    });
   }
 
   /** Whether there is a secret key. Without one, no method of an instance may be called. */
@@ -89,14 +88,13 @@ public final class DelegationTokens {
    * @param periodMs from now; 0 or less for the longest that the broker allows
    */
   public CompletableFuture<Long> renew(KafkaPrincipal renewer, byte[] hmac, long periodMs) {
-    return queue.submit(
-        image -> {
-          TokenInformation token = find(image, hmac);
-          long nowMs = clock.millis();
-          requireUnexpired(token, nowMs);
-          requireRenewer(token, renewer);
-          return expiringAt(token, plus(nowMs, atMost(periodMs, renewPeriodMs)));
-        });
+    return queue.submit(image -> {
+      TokenInformation token = find(image, hmac);
+      long nowMs = clock.millis();
+      requireUnexpired(token, nowMs);
+      requireRenewer(token, renewer);
+      return expiringAt(token, plus(nowMs, atMost(periodMs, renewPeriodMs)));
+    });
   }
 
   /**
@@ -105,28 +103,26 @@ public final class DelegationTokens {
    * @param periodMs from now; less than 0 removes the token at once
    */
   public CompletableFuture<Long> expire(KafkaPrincipal renewer, byte[] hmac, long periodMs) {
-    return queue.submit(
-        image -> {
-          TokenInformation token = find(image, hmac);
-          long nowMs = clock.millis();
-          requireRenewer(token, renewer);
-          if (periodMs < 0) {
-            return new ControllerResult<>(List.of(removal(token)), nowMs);
-          }
-          requireUnexpired(token, nowMs);
-          return expiringAt(token, plus(nowMs, periodMs));
-        });
+    return queue.submit(image -> {
+      TokenInformation token = find(image, hmac);
+      long nowMs = clock.millis();
+      requireRenewer(token, renewer);
+      if (periodMs < 0) {
+        return new ControllerResult<>(List.of(removal(token)), nowMs);
+      }
+      requireUnexpired(token, nowMs);
+      return expiringAt(token, plus(nowMs, periodMs));
+    });
   }
 
   /** Removes all expired tokens from the metadata. */
   public CompletableFuture<Void> removeExpired() {
     return queue
-        .submit(
-            image -> {
-              hmacs.keySet().retainAll(image.delegationTokens().tokens().keySet());
-              List<ApiMessageAndVersion> removals = removalsOfExpired(image, clock.millis());
-              return new ControllerResult<>(removals, removals.size() == REMOVALS_PER_BATCH);
-            })
+        .submit(image -> {
+          hmacs.keySet().retainAll(image.delegationTokens().tokens().keySet());
+          List<ApiMessageAndVersion> removals = removalsOfExpired(image, clock.millis());
+          return new ControllerResult<>(removals, removals.size() == REMOVALS_PER_BATCH);
+        })
         .thenCompose(
             hasMore -> hasMore ? removeExpired() : CompletableFuture.completedFuture(null));
   }

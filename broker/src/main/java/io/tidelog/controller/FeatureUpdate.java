@@ -60,20 +60,19 @@ public record FeatureUpdate(Map<String, Step> steps, Map<String, Range> supporte
     Map<String, Short> proposed = new HashMap<>(before);
     steps.forEach((name, step) -> proposed.put(name, step.level));
     List<ApiMessageAndVersion> records = new ArrayList<>();
-    steps.forEach(
-        (name, step) -> {
-          check(name, step);
-          short now = before.getOrDefault(name, (short) 0);
-          if (step.level != now) {
-            checkChange(name, step, now);
-            if (name.equals(MetadataVersion.FEATURE_NAME)) {
-              checkMetadata(current.metadataVersionOrThrow(), step.level);
-            } else {
-              checkDependencies(name, step.level, proposed);
-            }
-            records.add(MetadataRecords.featureLevel(name, step.level));
-          }
-        });
+    steps.forEach((name, step) -> {
+      check(name, step);
+      short now = before.getOrDefault(name, (short) 0);
+      if (step.level != now) {
+        checkChange(name, step, now);
+        if (name.equals(MetadataVersion.FEATURE_NAME)) {
+          checkMetadata(current.metadataVersionOrThrow(), step.level);
+        } else {
+          checkDependencies(name, step.level, proposed);
+        }
+        records.add(MetadataRecords.featureLevel(name, step.level));
+      }
+    });
     return ControllerResult.of(records);
   }
 

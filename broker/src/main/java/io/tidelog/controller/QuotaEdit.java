@@ -42,12 +42,11 @@ public record QuotaEdit(ClientQuotaEntity entity, Map<String, Double> values) {
    */
   public void check() {
     Map<String, ConfigKey> quotas = quotasOfEntity();
-    values.forEach(
-        (name, value) -> {
-          if (value != null) {
-            checkValue(quotas.get(name), name, value);
-          }
-        });
+    values.forEach((name, value) -> {
+      if (value != null) {
+        checkValue(quotas.get(name), name, value);
+      }
+    });
   }
 
   private Map<String, ConfigKey> quotasOfEntity() {

@@ -56,14 +56,13 @@ final class TopicCreation {
     Set<String> taken = new HashSet<>();
     for (NewTopic request : requests) {
       Outcome<CreatedTopic> outcome =
-          Outcome.from(
-              () -> {
-                CreatedTopic topic = check(image, request, taken);
-                placement.requireDirectory(image, !request.assignments().isEmpty());
-                policies.checkTopic(request, topic.partitions());
-                quota.accept(request.name(), topic.partitions());
-                return topic;
-              });
+          Outcome.from(() -> {
+            CreatedTopic topic = check(image, request, taken);
+            placement.requireDirectory(image, !request.assignments().isEmpty());
+            policies.checkTopic(request, topic.partitions());
+            quota.accept(request.name(), topic.partitions());
+            return topic;
+          });
       if (!outcome.isRejected()) {
         taken.add(request.name());
         record(image, request.name(), outcome.value(), records);

@@ -175,12 +175,11 @@ public final class LazyCoordinator<C extends LazyCoordinator.Hosted> implements 
   public CompletableFuture<Topic> topic() {
     return node.autoCreator()
         .findOrCreate(topicName)
-        .exceptionally(
-            failure -> {
-              Throwable cause = TransactionErrors.cause(failure);
-              throw new CoordinatorNotAvailableException(
-                  topicName + " could not be created: " + cause.getMessage(), cause);
-            });
+        .exceptionally(failure -> {
+          Throwable cause = TransactionErrors.cause(failure);
+          throw new CoordinatorNotAvailableException(
+              topicName + " could not be created: " + cause.getMessage(), cause);
+        });
   }
 
   /**

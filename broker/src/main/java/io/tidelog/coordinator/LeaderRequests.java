@@ -123,14 +123,13 @@ final class LeaderRequests<E> {
         CompletableFuture.completedFuture(entries)
             .thenCompose(all -> network.send(id, api.request(all)))
             .thenApply(api::results)
-            .whenComplete(
-                (results, failure) -> {
-                  synchronized (this) {
-                    brokers.get(id).inFlight = List.of();
-                  }
-                  sendNext(id);
-                  calls.forEach(call -> complete(call, id, results, failure));
-                });
+            .whenComplete((results, failure) -> {
+              synchronized (this) {
+                brokers.get(id).inFlight = List.of();
+              }
+              sendNext(id);
+              calls.forEach(call -> complete(call, id, results, failure));
+            });
   }
 
   /** The calls of the next request; none while one is in flight. */
@@ -178,15 +177,14 @@ final class LeaderRequests<E> {
   void leadersChanged() {
     List<Call<E>> moved = new ArrayList<>();
     synchronized (this) {
-      brokers.forEach(
-          (id, broker) -> {
-            broker.queued.removeIf(call -> hasMoved(call, id) && moved.add(call));
-            for (Call<E> call : broker.inFlight) {
-              if (hasMoved(call, id) && api.mayArriveLate(call.entry)) {
-                moved.add(call);
-              }
-            }
-          });
+      brokers.forEach((id, broker) -> {
+        broker.queued.removeIf(call -> hasMoved(call, id) && moved.add(call));
+        for (Call<E> call : broker.inFlight) {
+          if (hasMoved(call, id) && api.mayArriveLate(call.entry)) {
+            moved.add(call);
+          }
+        }
+      });
     }
     for (Call<E> call : moved) {
       call.result.completeExceptionally(

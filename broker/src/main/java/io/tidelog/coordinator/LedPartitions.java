@@ -127,8 +127,7 @@ public final class LedPartitions {
 
   Led requireLed(TopicPartition partition) {
     return find(partition)
-        .orElseThrow(
-            () ->
-                new NotLeaderOrFollowerException("This broker is not the leader of " + partition));
+        .orElseThrow(() ->
+            new NotLeaderOrFollowerException("This broker is not the leader of " + partition));
   }
 }

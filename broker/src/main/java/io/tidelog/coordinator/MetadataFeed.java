@@ -63,11 +63,10 @@ public final class MetadataFeed {
       pass(delta, image);
     } else {
       handedOver++;
-      executor.execute(
-          () -> {
-            pass(delta, image);
-            passed();
-          });
+      executor.execute(() -> {
+        pass(delta, image);
+        passed();
+      });
     }
   }
 

@@ -58,13 +58,12 @@ final class MissingMarkers {
   private void settle(Open transaction) throws IOException {
     partition
         .transactionOutcome(transaction.producerId, transaction.offset)
-        .ifPresent(
-            outcome ->
-                playback.replayEndTransactionMarker(
-                    transaction.producerId,
-                    transaction.epoch,
-                    outcome == EndTransactionMarker.Outcome.ABORT
-                        ? TransactionResult.ABORT
-                        : TransactionResult.COMMIT));
+        .ifPresent(outcome ->
+            playback.replayEndTransactionMarker(
+                transaction.producerId,
+                transaction.epoch,
+                outcome == EndTransactionMarker.Outcome.ABORT
+                    ? TransactionResult.ABORT
+                    : TransactionResult.COMMIT));
   }
 }

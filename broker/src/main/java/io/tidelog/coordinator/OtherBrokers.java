@@ -57,14 +57,12 @@ public final class OtherBrokers {
             new VerificationRequests.Entry(producer, state, rule != PartitionVerificationMode.ADD),
             partitions);
     return CompletableFuture.allOf(calls.values().toArray(CompletableFuture<?>[]::new))
-        .handle(
-            (done, anyFailure) -> {
-              Map<TopicPartition, Errors> errors = new HashMap<>();
-              calls.forEach(
-                  (partition, call) ->
-                      errors.put(partition, call.handle((ok, failure) -> error(failure)).join()));
-              return errors;
-            });
+        .handle((done, anyFailure) -> {
+          Map<TopicPartition, Errors> errors = new HashMap<>();
+          calls.forEach((partition, call) ->
+              errors.put(partition, call.handle((ok, failure) -> error(failure)).join()));
+          return errors;
+        });
   }
 
   /** A coordinator may not know a new topic yet, and producers must retry then. */

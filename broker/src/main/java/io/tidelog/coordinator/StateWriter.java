@@ -265,10 +265,9 @@ public final class StateWriter implements PartitionWriter {
     return led.find(partition)
         .map(found -> Pruning.prune(found.partition(), beforeOffset))
         .orElse(CompletableFuture.completedFuture(null)) // The next leader prunes.
-        .exceptionally(
-            failure -> {
-              throw new KafkaStorageException(failure.getMessage(), failure);
-            });
+        .exceptionally(failure -> {
+          throw new KafkaStorageException(failure.getMessage(), failure);
+        });
   }
 
   /** Reports each increase of the high watermark once and in order, although the callers race. */

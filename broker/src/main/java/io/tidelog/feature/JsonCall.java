@@ -55,12 +55,8 @@ public record JsonCall<Q, R>(String name, Class<Q> queryType, Class<R> resultTyp
     return ReportConfigs.response(
         broker,
         pieces(result).stream()
-            .map(
-                piece ->
-                    new DescribeConfigsResourceResult()
-                        .setName(name)
-                        .setValue(piece)
-                        .setReadOnly(true))
+            .map(piece ->
+                new DescribeConfigsResourceResult().setName(name).setValue(piece).setReadOnly(true))
             .toList());
   }
 

@@ -110,12 +110,11 @@ public final class RegistrySpec implements FeatureSpec, HealthRules {
         .filter(leader -> leader.settings().schemaValidation() != SchemaValidation.NONE)
         .map(leader -> leader.topicPartition().topic())
         .distinct()
-        .map(
-            topic ->
-                new Problem(
-                    REGISTRY_UNAVAILABLE,
-                    topic,
-                    topic + " has tidelog.schema.validation, but this broker has no registry",
-                    "Producers fail. Give every broker a tidelog.registry.address, or unset the topic's config."));
+        .map(topic ->
+            new Problem(
+                REGISTRY_UNAVAILABLE,
+                topic,
+                topic + " has tidelog.schema.validation, but this broker has no registry",
+                "Producers fail. Give every broker a tidelog.registry.address, or unset the topic's config."));
   }
 }

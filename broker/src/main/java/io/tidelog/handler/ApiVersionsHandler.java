@@ -89,31 +89,29 @@ final class ApiVersionsHandler implements RequestHandler {
   private static SupportedFeatureKeyCollection supported(
       Map<String, FeatureRange> ranges, short version) {
     SupportedFeatureKeyCollection keys = new SupportedFeatureKeyCollection(ranges.size());
-    ranges.forEach(
-        (name, range) -> {
-          if (range.lowest() > 0 || version > LAST_VERSION_WITHOUT_LEVEL_0) {
-            keys.add(
-                new SupportedFeatureKey()
-                    .setName(name)
-                    .setMinVersion(range.lowest())
-                    .setMaxVersion(range.highest()));
-          }
-        });
+    ranges.forEach((name, range) -> {
+      if (range.lowest() > 0 || version > LAST_VERSION_WITHOUT_LEVEL_0) {
+        keys.add(
+            new SupportedFeatureKey()
+                .setName(name)
+                .setMinVersion(range.lowest())
+                .setMaxVersion(range.highest()));
+      }
+    });
     return keys;
   }
 
   private static FinalizedFeatureKeyCollection levels(Map<String, Short> levels) {
     FinalizedFeatureKeyCollection keys = new FinalizedFeatureKeyCollection(levels.size());
-    levels.forEach(
-        (name, level) -> {
-          if (level != 0) {
-            keys.add(
-                new FinalizedFeatureKey()
-                    .setName(name)
-                    .setMinVersionLevel(level)
-                    .setMaxVersionLevel(level));
-          }
-        });
+    levels.forEach((name, level) -> {
+      if (level != 0) {
+        keys.add(
+            new FinalizedFeatureKey()
+                .setName(name)
+                .setMinVersionLevel(level)
+                .setMaxVersionLevel(level));
+      }
+    });
     return keys;
   }
 }

@@ -125,12 +125,11 @@ public final class ClientSurvey {
     List<DescribeConfigsResource> replicated =
         metadata.topics().stream()
             .filter(topic -> topic.partitions().stream().anyMatch(p -> p.replicaNodes().size() > 1))
-            .map(
-                topic ->
-                    new DescribeConfigsResource()
-                        .setResourceType(ConfigResource.Type.TOPIC.id())
-                        .setResourceName(topic.name())
-                        .setConfigurationKeys(List.of(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG)))
+            .map(topic ->
+                new DescribeConfigsResource()
+                    .setResourceType(ConfigResource.Type.TOPIC.id())
+                    .setResourceName(topic.name())
+                    .setConfigurationKeys(List.of(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG)))
             .toList();
     return connections.sendToSource(
         new DescribeConfigsRequest.Builder(

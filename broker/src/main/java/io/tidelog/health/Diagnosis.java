@@ -341,11 +341,10 @@ public final class Diagnosis {
     }
     return runs(partition, broker)
         ? null
-        : only(
-            one ->
-                one.kind() != null
-                    && OFFLINE_DISK.contains(one.kind())
-                    && one.nodes().contains(broker));
+        : only(one ->
+            one.kind() != null
+                && OFFLINE_DISK.contains(one.kind())
+                && one.nodes().contains(broker));
   }
 
   /** Names an unclean election only where no other can help. */
@@ -483,21 +482,19 @@ public final class Diagnosis {
         .sorted(
             Comparator.comparing(OpenTransaction::topic, USERS_FIRST)
                 .thenComparing(OpenTransaction::partition))
-        .map(
-            one ->
-                Kind.HANGING_TRANSACTION.found(
-                    1,
-                    "a transaction of producer %d hangs in %s-%d at offset %d"
-                        .formatted(
-                            one.producerId(), one.topic(), one.partition(), one.startOffset()),
-                    (one.isUndecided()
-                            ? "Its marker may be lost, and no coordinator knows the outcome. Its producer and consumers with read_committed wait. If the application had committed it, run `tidelog transactions commit %1$s`. Otherwise run `tidelog transactions abort %1$s`."
-                            : "Consumers with read_committed stop there. Run `tidelog transactions abort %s`.")
-                        .formatted(
-                            "--topic %s --partition %d --start-offset %d"
-                                .formatted(one.topic(), one.partition(), one.startOffset())),
-                    List.of(),
-                    List.of(one.topic())))
+        .map(one ->
+            Kind.HANGING_TRANSACTION.found(
+                1,
+                "a transaction of producer %d hangs in %s-%d at offset %d"
+                    .formatted(one.producerId(), one.topic(), one.partition(), one.startOffset()),
+                (one.isUndecided()
+                        ? "Its marker may be lost, and no coordinator knows the outcome. Its producer and consumers with read_committed wait. If the application had committed it, run `tidelog transactions commit %1$s`. Otherwise run `tidelog transactions abort %1$s`."
+                        : "Consumers with read_committed stop there. Run `tidelog transactions abort %s`.")
+                    .formatted(
+                        "--topic %s --partition %d --start-offset %d"
+                            .formatted(one.topic(), one.partition(), one.startOffset())),
+                List.of(),
+                List.of(one.topic())))
         .forEach(found::add);
     skipUnreported(Check.TRANSACTIONS, "hanging transactions");
     ok(Check.TRANSACTIONS, "none is hanging");
@@ -698,14 +695,13 @@ public final class Diagnosis {
         causes.computeIfAbsent(finding.kind(), first -> new HashSet<>()).add(finding.cause());
       }
     }
-    causes.forEach(
-        (kind, ofRest) -> {
-          int more = counts.get(kind) - MAX_SHOWN;
-          String advice = "Check again after the others are solved.";
-          shown.add(
-              kind.found(more, "and " + more + " more", advice, List.of(), List.of())
-                  .causedBy(sole(ofRest)));
-        });
+    causes.forEach((kind, ofRest) -> {
+      int more = counts.get(kind) - MAX_SHOWN;
+      String advice = "Check again after the others are solved.";
+      shown.add(
+          kind.found(more, "and " + more + " more", advice, List.of(), List.of())
+              .causedBy(sole(ofRest)));
+    });
     return shown;
   }
 

@@ -153,16 +153,15 @@ public record Facts(
       boolean mayDescribeCluster) {
     List<Broker> seen =
         brokers.stream()
-            .map(
-                broker ->
-                    broker.with(
-                        // The cause may name an internal address or a failed login.
-                        mayDescribeCluster || !broker.isSilent()
-                            ? broker.silence()
-                            : new Silence("not authorized to see why", broker.silence().cause()),
-                        mayDescribeCluster || broker.isSilent()
-                            ? broker.report().about(mayDescribeTopic, mayReadTopic)
-                            : NodeReport.of(NodeReport.Coverage.DENIED)))
+            .map(broker ->
+                broker.with(
+                    // The cause may name an internal address or a failed login.
+                    mayDescribeCluster || !broker.isSilent()
+                        ? broker.silence()
+                        : new Silence("not authorized to see why", broker.silence().cause()),
+                    mayDescribeCluster || broker.isSilent()
+                        ? broker.report().about(mayDescribeTopic, mayReadTopic)
+                        : NodeReport.of(NodeReport.Coverage.DENIED)))
             .toList();
     List<Partition> visible =
         partitions.stream().filter(one -> mayDescribeTopic.test(one.topic())).toList();

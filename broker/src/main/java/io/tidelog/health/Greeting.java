@@ -71,25 +71,21 @@ final class Greeting {
     return described()
         .map(MetadataResponseData::clusterId)
         .filter(id -> !id.equals(clusterId))
-        .map(
-            id ->
-                new Silence(
-                    "a node of cluster " + id + " has its address", Silence.Cause.OTHER_NODE))
-        .or(
-            () ->
-                responseTo(versions)
-                    .filter(body -> body.errorCounts().containsKey(Errors.REBOOTSTRAP_REQUIRED))
-                    .map(rejection -> OTHER_BROKER));
+        .map(id ->
+            new Silence("a node of cluster " + id + " has its address", Silence.Cause.OTHER_NODE))
+        .or(() ->
+            responseTo(versions)
+                .filter(body -> body.errorCounts().containsKey(Errors.REBOOTSTRAP_REQUIRED))
+                .map(rejection -> OTHER_BROKER));
   }
 
   /** Empty if some node has responded. */
   Optional<Silence> silence() {
     return versions
-        .handle(
-            (body, failure) ->
-                Optional.ofNullable(failure)
-                    .map(Errors::maybeUnwrapException)
-                    .map(Greeting::silenceAfter))
+        .handle((body, failure) ->
+            Optional.ofNullable(failure)
+                .map(Errors::maybeUnwrapException)
+                .map(Greeting::silenceAfter))
         .getNow(Optional.of(new Silence("no response in time", Silence.Cause.TIMEOUT)));
   }
 

@@ -46,10 +46,9 @@ enum NodeAdvice {
     return nodes.stream()
         .filter(id -> !Set.of(RUNNING, UNREACHABLE, MISADDRESSED).contains(stateOf(facts, id)))
         .findFirst()
-        .map(
-            id ->
-                " If node %1$d has lost its disk, run `tidelog cluster replace-disk %1$d` first. If it is gone for good, check with `tidelog cluster remove-node %1$d` whether the others can do without it."
-                    .formatted(id))
+        .map(id ->
+            " If node %1$d has lost its disk, run `tidelog cluster replace-disk %1$d` first. If it is gone for good, check with `tidelog cluster remove-node %1$d` whether the others can do without it."
+                .formatted(id))
         .orElse("");
   }
 

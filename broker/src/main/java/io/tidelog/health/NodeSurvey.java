@@ -134,14 +134,13 @@ public final class NodeSurvey implements AutoCloseable {
       return;
     }
     try {
-      background.execute(
-          () -> {
-            try {
-              now();
-            } finally {
-              isRefreshing.set(false);
-            }
-          });
+      background.execute(() -> {
+        try {
+          now();
+        } finally {
+          isRefreshing.set(false);
+        }
+      });
     } catch (RejectedExecutionException closed) {
       // No later scrape needs the result.
     }
@@ -189,10 +188,8 @@ public final class NodeSurvey implements AutoCloseable {
           .image()
           .cluster()
           .brokers()
-          .forEach(
-              (id, one) ->
-                  all.put(
-                      id, new Facts.Broker(id, null, -1, one.rack().orElse(null), one.fenced())));
+          .forEach((id, one) ->
+              all.put(id, new Facts.Broker(id, null, -1, one.rack().orElse(null), one.fenced())));
     }
     return Facts.withHoldersOf(partitions, all.values());
   }

@@ -99,9 +99,8 @@ public final class Reporter {
             // The request names the producers, so even a hidden entry would reveal their topics.
             ? tracked(keys.subList(1, keys.size())).thenApply(all -> all.about(mayRead, mayRead))
             : CompletableFuture.completedFuture(report(idleTransactions()));
-    return report.thenApply(
-        all ->
-            ReportConfigs.response(node.cache().node().nodeId(), all.about(mayDescribe, mayRead)));
+    return report.thenApply(all ->
+        ReportConfigs.response(node.cache().node().nodeId(), all.about(mayDescribe, mayRead)));
   }
 
   public NodeReport report(List<OpenTransaction> open) {
@@ -200,10 +199,8 @@ public final class Reporter {
     return topic
         .traffic()
         .whyAllAreInvalid(node.cache().limits().reportingClock().getAsLong())
-        .map(
-            why ->
-                "it has rejected every batch for %s for 10 s or more: %s"
-                    .formatted(topic.name(), why))
+        .map(why ->
+            "it has rejected every batch for %s for 10 s or more: %s".formatted(topic.name(), why))
         .map(detail -> new Problem(Kind.WRITES_REJECTED, topic.name(), detail));
   }
 
@@ -321,14 +318,13 @@ public final class Reporter {
     return replica
         .log()
         .blockingFlushFailure()
-        .map(
-            failure ->
-                new Problem(
-                    Kind.FLUSH_FAILING,
-                    name.topic(),
-                    "%s cannot be flushed, so acknowledgements wait: %s"
-                        .formatted(name, failure.getMessage()),
-                    "Check the disk, the permissions in the partition's directory and the limit of open files. The broker keeps retrying."));
+        .map(failure ->
+            new Problem(
+                Kind.FLUSH_FAILING,
+                name.topic(),
+                "%s cannot be flushed, so acknowledgements wait: %s"
+                    .formatted(name, failure.getMessage()),
+                "Check the disk, the permissions in the partition's directory and the limit of open files. The broker keeps retrying."));
   }
 
   private void addLosses(Partition replica, List<Problem> all) {
@@ -422,17 +418,16 @@ public final class Reporter {
   private List<Directory> directories() {
     String reserve = node.cache().settings().explicit().get(Survey.RESERVE);
     return DirectoryStats.of(node.store(), node.cache(), around.disk(), () -> false).stream()
-        .map(
-            one ->
-                new Directory(
-                    one.path().toAbsolutePath().toString(),
-                    one.totalBytes(),
-                    one.freeBytes(),
-                    one.isFull()
-                        || (Survey.isFull(one.totalBytes(), one.freeBytes(), reserve)
-                            // The store frees preallocated space when it needs it.
-                            && !around.disk().preallocates(one.path())),
-                    one.failure()))
+        .map(one ->
+            new Directory(
+                one.path().toAbsolutePath().toString(),
+                one.totalBytes(),
+                one.freeBytes(),
+                one.isFull()
+                    || (Survey.isFull(one.totalBytes(), one.freeBytes(), reserve)
+                        // The store frees preallocated space when it needs it.
+                        && !around.disk().preallocates(one.path())),
+                one.failure()))
         .toList();
   }
 
@@ -484,16 +479,14 @@ public final class Reporter {
     return replicas()
         .filter(Partition::isLeader)
         .filter(leader -> holdsConsumers(leader) || hasUndecided)
-        .flatMap(
-            leader ->
-                leader.activeProducers().stream()
-                    .filter(producer -> producer.transactionStart().isPresent())
-                    .filter(
-                        one ->
-                            // A transaction in doubt may have lost its COMMIT marker.
-                            (holdsConsumers(leader) && isIdle(one, nowMs) && !one.mayHaveEnded())
-                                || transactions.isUndecided(leader, one))
-                    .map(producer -> open(leader, producer)))
+        .flatMap(leader ->
+            leader.activeProducers().stream()
+                .filter(producer -> producer.transactionStart().isPresent())
+                .filter(one ->
+                    // A transaction in doubt may have lost its COMMIT marker.
+                    (holdsConsumers(leader) && isIdle(one, nowMs) && !one.mayHaveEnded())
+                        || transactions.isUndecided(leader, one))
+                .map(producer -> open(leader, producer)))
         .limit(MAX_ENTRIES)
         .toList();
   }
@@ -534,16 +527,15 @@ public final class Reporter {
             new ListTransactionsRequestData()
                 .setStateFilters(Transactions.OPEN_STATES)
                 .setProducerIdFilters(producerIds.stream().map(Long::valueOf).toList()))
-        .thenCompose(
-            listed -> {
-              Errors.forCode(listed.errorCode()).maybeThrow();
-              List<CompletableFuture<TransactionState>> described =
-                  listed.transactionStates().stream()
-                      .map(one -> transactions.describe(one.transactionalId()))
-                      .toList();
-              return CompletableFuture.allOf(described.toArray(CompletableFuture<?>[]::new))
-                  .thenApply(done -> described.stream().map(CompletableFuture::join).toList());
-            })
+        .thenCompose(listed -> {
+          Errors.forCode(listed.errorCode()).maybeThrow();
+          List<CompletableFuture<TransactionState>> described =
+              listed.transactionStates().stream()
+                  .map(one -> transactions.describe(one.transactionalId()))
+                  .toList();
+          return CompletableFuture.allOf(described.toArray(CompletableFuture<?>[]::new))
+              .thenApply(done -> described.stream().map(CompletableFuture::join).toList());
+        })
         .thenApply(Reporter::partitionsOf);
   }
 
@@ -581,17 +573,16 @@ public final class Reporter {
   private List<Certificate> certificates() {
     List<Certificate> all = new ArrayList<>();
     node.certificates()
-        .forEach(
-            (listener, found) -> {
-              for (X509Certificate one : found) {
-                all.add(
-                    new Certificate(
-                        listener,
-                        one.getSubjectX500Principal().getName(),
-                        one.getNotBefore().toInstant().toEpochMilli(),
-                        one.getNotAfter().toInstant().toEpochMilli()));
-              }
-            });
+        .forEach((listener, found) -> {
+          for (X509Certificate one : found) {
+            all.add(
+                new Certificate(
+                    listener,
+                    one.getSubjectX500Principal().getName(),
+                    one.getNotBefore().toInstant().toEpochMilli(),
+                    one.getNotAfter().toInstant().toEpochMilli()));
+          }
+        });
     return all;
   }
 }

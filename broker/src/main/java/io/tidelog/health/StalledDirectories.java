@@ -34,15 +34,14 @@ public final class StalledDirectories {
             () -> {
               Map<Path, Long> stalled = of(node);
               logged.retainAll(stalled.keySet());
-              stalled.forEach(
-                  (directory, waitMs) -> {
-                    if (logged.add(directory)) {
-                      LOG.warn(
-                          "A write or sync in {} has been pending for {} s. Check the disk and the kernel's log",
-                          directory,
-                          waitMs / 1000);
-                    }
-                  });
+              stalled.forEach((directory, waitMs) -> {
+                if (logged.add(directory)) {
+                  LOG.warn(
+                      "A write or sync in {} has been pending for {} s. Check the disk and the kernel's log",
+                      directory,
+                      waitMs / 1000);
+                }
+              });
             });
   }
 

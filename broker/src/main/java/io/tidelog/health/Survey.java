@@ -198,9 +198,8 @@ public final class Survey {
     NodeReport none = NodeReport.of(Coverage.NONE);
     boolean isRejected =
         report
-            .handle(
-                (body, failure) ->
-                    Errors.maybeUnwrapException(failure) instanceof InvalidRequestException)
+            .handle((body, failure) ->
+                Errors.maybeUnwrapException(failure) instanceof InvalidRequestException)
             .getNow(false);
     Optional<Facts.Silence> other = greeting.otherNode();
     if (other.isPresent() || isRejected) {
@@ -236,11 +235,10 @@ public final class Survey {
 
   private CompletableFuture<NodeReport> reportOf(Facts.Broker broker) {
     return configs(broker, List.of(ReportConfigs.REPORT, RESERVE))
-        .thenCompose(
-            configs ->
-                read(configs)
-                    .map(CompletableFuture::completedFuture)
-                    .orElseGet(() -> directoriesOf(broker, configs)));
+        .thenCompose(configs ->
+            read(configs)
+                .map(CompletableFuture::completedFuture)
+                .orElseGet(() -> directoriesOf(broker, configs)));
   }
 
   /** None if the broker denies the request. It fails as invalid if another broker gets it. */
@@ -248,14 +246,13 @@ public final class Survey {
       Facts.Broker broker, List<String> keys) {
     return nodes
         .send(broker, new DescribeConfigsRequest.Builder(ReportConfigs.request(broker.id(), keys)))
-        .thenApply(
-            response -> {
-              if (response.errorCounts().containsKey(Errors.INVALID_REQUEST)) {
-                throw Errors.INVALID_REQUEST.exception();
-              }
-              return ((DescribeConfigsResponseData) response.data())
-                  .results().stream().flatMap(result -> result.configs().stream()).toList();
-            });
+        .thenApply(response -> {
+          if (response.errorCounts().containsKey(Errors.INVALID_REQUEST)) {
+            throw Errors.INVALID_REQUEST.exception();
+          }
+          return ((DescribeConfigsResponseData) response.data())
+              .results().stream().flatMap(result -> result.configs().stream()).toList();
+        });
   }
 
   private static Optional<NodeReport> read(List<DescribeConfigsResourceResult> configs) {
@@ -290,14 +287,13 @@ public final class Survey {
     return NodeReport.of(
         Coverage.DIRECTORIES,
         response.results().stream()
-            .map(
-                one ->
-                    new Directory(
-                        one.logDir(),
-                        one.totalBytes(),
-                        one.usableBytes(),
-                        isFull(one.totalBytes(), one.usableBytes(), reserve),
-                        one.errorCode() == Errors.NONE.code() ? null : "see the broker's log"))
+            .map(one ->
+                new Directory(
+                    one.logDir(),
+                    one.totalBytes(),
+                    one.usableBytes(),
+                    isFull(one.totalBytes(), one.usableBytes(), reserve),
+                    one.errorCode() == Errors.NONE.code() ? null : "see the broker's log"))
             .sorted(Comparator.comparing(Directory::path))
             .toList());
   }
@@ -395,11 +391,10 @@ public final class Survey {
     }
     Set<String> asked = Set.copyOf(producerIds);
     Set<OpenTransaction> tracked = new HashSet<>(openIn(coordinators));
-    suspects.removeIf(
-        one ->
-            !(one.isHidden() || asked.contains(Long.toString(one.producerId())))
-                || tracked.contains(
-                    new OpenTransaction(one.topic(), one.partition(), one.producerId(), -1)));
+    suspects.removeIf(one ->
+        !(one.isHidden() || asked.contains(Long.toString(one.producerId())))
+            || tracked.contains(
+                new OpenTransaction(one.topic(), one.partition(), one.producerId(), -1)));
     if (!suspects.isEmpty()) {
       List<NodeReport> leaders = askAll(running, this::reportOf);
       if (!areComplete(leaders)) {

@@ -118,11 +118,10 @@ final class Arrivals {
   private synchronized boolean isOutdated(PartitionLog log) {
     Led led = timelines.get(log);
     return leaderOf(log)
-        .map(
-            leader ->
-                led == null
-                    || led.leaderEpoch < leader.leaderEpoch()
-                    || !led.timeline.endsAt(leader.offsets().highWatermark()))
+        .map(leader ->
+            led == null
+                || led.leaderEpoch < leader.leaderEpoch()
+                || !led.timeline.endsAt(leader.offsets().highWatermark()))
         .orElse(led != null);
   }
 

@@ -62,9 +62,8 @@ record Coordinated(
   boolean has(String groupId) {
     return cache
         .find(Topic.GROUP_METADATA_TOPIC_NAME)
-        .flatMap(
-            offsets ->
-                offsets.partition(LazyCoordinator.partitionFor(groupId, offsets.partitionCount())))
+        .flatMap(offsets ->
+            offsets.partition(LazyCoordinator.partitionFor(groupId, offsets.partitionCount())))
         .map(Partition::isLeader)
         .orElse(true);
   }
@@ -204,10 +203,9 @@ record Coordinated(
     }
     return topics.stream()
         .sorted()
-        .flatMap(
-            topic ->
-                IntStream.range(0, partitionCount(topic))
-                    .mapToObj(index -> new TopicPartition(topic, index)))
+        .flatMap(topic ->
+            IntStream.range(0, partitionCount(topic))
+                .mapToObj(index -> new TopicPartition(topic, index)))
         .toList();
   }
 

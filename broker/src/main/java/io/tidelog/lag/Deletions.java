@@ -72,14 +72,13 @@ final class Deletions {
     }
     String name = Escape.of(group.group(), MAX_GROUP_CHARS, null);
     List<Problem> problems = new ArrayList<>();
-    byTopic.forEach(
-        (topic, offsets) ->
-            problems.add(
-                new Problem(
-                    Finding.Kind.GROUP_LOSING_RECORDS,
-                    topic,
-                    "topic %s has deleted %s that group %s had not read"
-                        .formatted(topic, Plural.grouped(offsets, "offset"), name))));
+    byTopic.forEach((topic, offsets) ->
+        problems.add(
+            new Problem(
+                Finding.Kind.GROUP_LOSING_RECORDS,
+                topic,
+                "topic %s has deleted %s that group %s had not read"
+                    .formatted(topic, Plural.grouped(offsets, "offset"), name))));
     return problems;
   }
 }

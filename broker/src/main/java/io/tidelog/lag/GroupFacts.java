@@ -200,17 +200,16 @@ public record GroupFacts(
         unowned.stream().filter(part -> showsTopic.test(part.topic)).toList(),
         isWhole ? history : List.of(),
         changes.stream()
-            .map(
-                one ->
-                    isWhole || one.kind() == Change.Kind.EXPELLED
-                        ? one
-                        : new Change(
-                            one.kind(),
-                            one.member(),
-                            one.caller(),
-                            null,
-                            one.agoMs(),
-                            one.mayHaveTimedOut()))
+            .map(one ->
+                isWhole || one.kind() == Change.Kind.EXPELLED
+                    ? one
+                    : new Change(
+                        one.kind(),
+                        one.member(),
+                        one.caller(),
+                        null,
+                        one.agoMs(),
+                        one.mayHaveTimedOut()))
             .toList(),
         losses.stream().filter(loss -> showsTopic.test(loss.topic())).toList(),
         errors.stream()

@@ -105,12 +105,11 @@ final class GroupSurvey {
     }
     Map<Wanted, LogFacts> logs = leaders.ask(behind, null).logs();
     return lags.stream()
-        .map(
-            group ->
-                new GroupAges(
-                    group.groupId(),
-                    commitAgoMs(group.groupId()),
-                    topicsOf(group).flatMap(topic -> agesOfWhole(topic, logs).stream()).toList()))
+        .map(group ->
+            new GroupAges(
+                group.groupId(),
+                commitAgoMs(group.groupId()),
+                topicsOf(group).flatMap(topic -> agesOfWhole(topic, logs).stream()).toList()))
         .toList();
   }
 
@@ -192,37 +191,33 @@ final class GroupSurvey {
     Map<TopicPartition, Long> ends = new HashMap<>();
     reports
         .logs()
-        .forEach(
-            (one, log) -> {
-              TopicPartition name = new TopicPartition(one.topic(), one.partition());
-              starts.put(name, log.start());
-              ends.put(name, log.end());
-            });
+        .forEach((one, log) -> {
+          TopicPartition name = new TopicPartition(one.topic(), one.partition());
+          starts.put(name, log.start());
+          ends.put(name, log.end());
+        });
     Map<Caller, List<Reader>> readers =
         reports.readers().stream().collect(Collectors.groupingBy(Reader::caller));
     long nowNanos = nowNanos();
-    groups.forEach(
-        (id, followed) -> {
-          GroupTrail trail = trails.get(id);
-          Set<Caller> callers =
-              readers.isEmpty() ? Set.of() : callersOf(trail.participants(nowNanos));
-          boolean hasLost =
-              trail.withProgress(
-                  nowNanos,
-                  progress -> {
-                    for (Caller caller : callers) {
-                      noteLosses(
-                          progress, followed, readers.getOrDefault(caller, List.of()), nowNanos);
-                    }
-                    new Lag(followed.committed, ends)
-                        .reading(followed.assigned)
-                        .ifPresent(reading -> progress.add(reading, nowNanos));
-                    return !progress.losses(nowNanos).isEmpty();
-                  });
-          if ((hasLost || isBelow(followed, starts)) && !Coordinated.isEmpty(listed.get(id))) {
-            suspects.add(id);
-          }
-        });
+    groups.forEach((id, followed) -> {
+      GroupTrail trail = trails.get(id);
+      Set<Caller> callers = readers.isEmpty() ? Set.of() : callersOf(trail.participants(nowNanos));
+      boolean hasLost =
+          trail.withProgress(
+              nowNanos,
+              progress -> {
+                for (Caller caller : callers) {
+                  noteLosses(progress, followed, readers.getOrDefault(caller, List.of()), nowNanos);
+                }
+                new Lag(followed.committed, ends)
+                    .reading(followed.assigned)
+                    .ifPresent(reading -> progress.add(reading, nowNanos));
+                return !progress.losses(nowNanos).isEmpty();
+              });
+      if ((hasLost || isBelow(followed, starts)) && !Coordinated.isEmpty(listed.get(id))) {
+        suspects.add(id);
+      }
+    });
   }
 
   private static boolean isBelow(Followed group, Map<TopicPartition, Long> starts) {

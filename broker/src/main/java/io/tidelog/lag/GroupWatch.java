@@ -76,14 +76,13 @@ public final class GroupWatch implements NodeFeature {
     } else if (isFollowing.compareAndSet(false, true)) {
       CompletableFuture<?> unused =
           survey(GroupWatch::problems)
-              .whenComplete(
-                  (problems, failure) -> {
-                    // A survey that failed does not show that the loss has ended.
-                    if (failure == null) {
-                      losing = problems;
-                    }
-                    isFollowing.set(false);
-                  });
+              .whenComplete((problems, failure) -> {
+                // A survey that failed does not show that the loss has ended.
+                if (failure == null) {
+                  losing = problems;
+                }
+                isFollowing.set(false);
+              });
     }
   }
 
@@ -186,11 +185,9 @@ public final class GroupWatch implements NodeFeature {
     if (!LeaderReport.CALL.isAskedBy(asked, self()) || !isNode(request)) {
       return Optional.empty();
     }
-    return Optional.of(
-        () ->
-            CompletableFuture.completedFuture(
-                LeaderReport.CALL.response(
-                    self(), reporter().report(LeaderReport.CALL.query(asked)))));
+    return Optional.of(() ->
+        CompletableFuture.completedFuture(
+            LeaderReport.CALL.response(self(), reporter().report(LeaderReport.CALL.query(asked)))));
   }
 
   private Optional<Supplier<CompletableFuture<DescribeConfigsResponseData>>> reportFacts(
@@ -205,12 +202,9 @@ public final class GroupWatch implements NodeFeature {
           () -> CompletableFuture.completedFuture(ReportConfigs.response(self(), List.of())));
     }
     Predicate<String> showsTopic = shown(Permission.DESCRIBE_TOPIC, request);
-    return Optional.of(
-        () ->
-            survey(
-                survey ->
-                    GroupFacts.CALL.response(
-                        self(), survey.facts(id, Depth.BATCHES).about(showsTopic))));
+    return Optional.of(() ->
+        survey(survey ->
+            GroupFacts.CALL.response(self(), survey.facts(id, Depth.BATCHES).about(showsTopic))));
   }
 
   private List<String> shownIn(GroupAges.Query query, Request request) {
@@ -227,10 +221,8 @@ public final class GroupWatch implements NodeFeature {
     }
     List<String> ids = shownIn(GroupFacts.LIST_CALL.query(asked), request);
     Predicate<String> showsTopic = shown(Permission.DESCRIBE_TOPIC, request);
-    return Optional.of(
-        () ->
-            survey(
-                survey -> GroupFacts.LIST_CALL.response(self(), survey.several(ids, showsTopic))));
+    return Optional.of(() ->
+        survey(survey -> GroupFacts.LIST_CALL.response(self(), survey.several(ids, showsTopic))));
   }
 
   /** Without a group in use, it does not start the coordinator. */
@@ -244,12 +236,11 @@ public final class GroupWatch implements NodeFeature {
             .filter(shown(Permission.DESCRIBE_GROUP, request))
             .toList();
     Predicate<String> showsTopic = shown(Permission.DESCRIBE_TOPIC, request);
-    return Optional.of(
-        () ->
-            (ids.isEmpty()
-                    ? CompletableFuture.completedFuture(GroupProblems.NONE)
-                    : survey(survey -> GroupProblems.of(survey.several(ids, showsTopic))))
-                .thenApply(found -> GroupProblems.CALL.response(self(), found)));
+    return Optional.of(() ->
+        (ids.isEmpty()
+                ? CompletableFuture.completedFuture(GroupProblems.NONE)
+                : survey(survey -> GroupProblems.of(survey.several(ids, showsTopic))))
+            .thenApply(found -> GroupProblems.CALL.response(self(), found)));
   }
 
   private Optional<Supplier<CompletableFuture<DescribeConfigsResponseData>>> reportAges(
@@ -259,13 +250,11 @@ public final class GroupWatch implements NodeFeature {
     }
     List<String> ids = shownIn(GroupAges.CALL.query(asked), request);
     Predicate<String> showsTopic = shown(Permission.DESCRIBE_TOPIC, request);
-    return Optional.of(
-        () ->
-            survey(
-                survey -> {
-                  var ages = survey.ages(ids).stream().map(one -> one.about(showsTopic)).toList();
-                  return GroupAges.CALL.response(self(), new GroupAges.Result(ages));
-                }));
+    return Optional.of(() ->
+        survey(survey -> {
+          var ages = survey.ages(ids).stream().map(one -> one.about(showsTopic)).toList();
+          return GroupAges.CALL.response(self(), new GroupAges.Result(ages));
+        }));
   }
 
   @Override

@@ -71,12 +71,11 @@ public record Lag(
   /** The lag in each topic that has a committed offset. */
   public SortedMap<String, Lag> byTopic() {
     SortedMap<String, Lag> topics = new TreeMap<>();
-    committed.forEach(
-        (name, offset) ->
-            topics
-                .computeIfAbsent(name.topic(), first -> new Lag(new HashMap<>(), ends, reported))
-                .committed
-                .put(name, offset));
+    committed.forEach((name, offset) ->
+        topics
+            .computeIfAbsent(name.topic(), first -> new Lag(new HashMap<>(), ends, reported))
+            .committed
+            .put(name, offset));
     return topics;
   }
 

@@ -102,9 +102,8 @@ final class LeaderRounds {
     CompletableFuture<AbstractResponse> sent = node.leaders().send(id, request, Leaders.Lane.USER);
     return cancelling(
         List.of(sent),
-        sent.thenApply(
-            one ->
-                LeaderReport.CALL.result((DescribeConfigsResponseData) one.data()).orElseThrow()));
+        sent.thenApply(one ->
+            LeaderReport.CALL.result((DescribeConfigsResponseData) one.data()).orElseThrow()));
   }
 
   /**
@@ -129,12 +128,10 @@ final class LeaderRounds {
     return cancelling(
         sent.values(),
         CompletableFuture.allOf(sent.values().toArray(CompletableFuture<?>[]::new))
-            .handle(
-                (done, someFailed) ->
-                    sent.entrySet().stream()
-                        .filter(one -> !one.getValue().isCompletedExceptionally())
-                        .collect(
-                            Collectors.toMap(Map.Entry::getKey, one -> one.getValue().join()))));
+            .handle((done, someFailed) ->
+                sent.entrySet().stream()
+                    .filter(one -> !one.getValue().isCompletedExceptionally())
+                    .collect(Collectors.toMap(Map.Entry::getKey, one -> one.getValue().join()))));
   }
 
   /** Cancelling the result cancels its requests. */

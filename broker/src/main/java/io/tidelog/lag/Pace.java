@@ -63,10 +63,9 @@ final class Pace {
           "The backlog of %s is unknown.".formatted(Plural.count(unknown.size(), "partition")),
           some(
               unknown.stream()
-                  .map(
-                      part ->
-                          "Node %d did not report on the records of %s."
-                              .formatted(part.leader(), part.name()))
+                  .map(part ->
+                      "Node %d did not report on the records of %s."
+                          .formatted(part.leader(), part.name()))
                   .toList()),
           "`tidelog health` shows whether that node responds, and which version it runs. With Kafka, you need Read on the topic.");
     }
@@ -83,12 +82,11 @@ final class Pace {
     return Trend.of(group.history(), now.patienceMs / 2)
         .filter(trend -> now.stalled.size() < now.late.size())
         .map(trend -> trend.cause(now))
-        .orElseGet(
-            () ->
-                undecided(
-                    "The group has a backlog, and too few commits were seen to say whether it shrinks.",
-                    List.of(now.backlog(), now.lastCommit()),
-                    "Ask again in a minute."));
+        .orElseGet(() ->
+            undecided(
+                "The group has a backlog, and too few commits were seen to say whether it shrinks.",
+                List.of(now.backlog(), now.lastCommit()),
+                "Ask again in a minute."));
   }
 
   private Cause withoutPartitions() {

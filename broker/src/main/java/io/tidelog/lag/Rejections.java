@@ -179,10 +179,9 @@ final class Rejections {
         isMetadata(one.trouble())
             && !reads(one.trouble())
             && group.members().stream()
-                .anyMatch(
-                    member ->
-                        member.caller().equals(one.caller())
-                            && agoMs < member.knownMs() + now.patienceMs);
+                .anyMatch(member ->
+                    member.caller().equals(one.caller())
+                        && agoMs < member.knownMs() + now.patienceMs);
     Long commitAgoMs = group.commitAgoMs();
     return agoMs < Situation.ERROR_MEMORY_MS
         && (isLeftOut || commitAgoMs == null || agoMs < Math.max(now.patienceMs, commitAgoMs));

@@ -34,14 +34,13 @@ public record GroupMember(
 
   public static List<GroupMember> of(DescribeGroupsResponseData.DescribedGroup group) {
     return group.members().stream()
-        .map(
-            m ->
-                new GroupMember(
-                    m.memberId(),
-                    m.groupInstanceId(),
-                    m.clientId(),
-                    m.clientHost(),
-                    classicAssignment(group.protocolType(), m.memberAssignment())))
+        .map(m ->
+            new GroupMember(
+                m.memberId(),
+                m.groupInstanceId(),
+                m.clientId(),
+                m.clientHost(),
+                classicAssignment(group.protocolType(), m.memberAssignment())))
         .toList();
   }
 

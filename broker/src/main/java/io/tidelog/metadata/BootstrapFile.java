@@ -33,11 +33,10 @@ public record BootstrapFile(Disk disk, Path directory) {
       records.addAll(Features.ofNewCluster());
     }
     for (UserScramCredentialRecord user : users) {
-      records.removeIf(
-          record ->
-              record.message() instanceof UserScramCredentialRecord old
-                  && old.name().equals(user.name())
-                  && old.mechanism() == user.mechanism());
+      records.removeIf(record ->
+          record.message() instanceof UserScramCredentialRecord old
+              && old.name().equals(user.name())
+              && old.mechanism() == user.mechanism());
       records.add(MetadataRecords.version0(user));
     }
     Path file = directory.resolve(MetadataDirectory.BOOTSTRAP_FILE);

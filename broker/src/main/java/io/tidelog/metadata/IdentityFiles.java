@@ -60,9 +60,8 @@ public final class IdentityFiles {
       return Optional.empty();
     }
     Map<Path, Uuid> ids = new LinkedHashMap<>();
-    found.forEach(
-        (directory, file) ->
-            ids.put(directory, file.directoryId().map(Ids::uuid).orElse(DirectoryId.UNASSIGNED)));
+    found.forEach((directory, file) ->
+        ids.put(directory, file.directoryId().map(Ids::uuid).orElse(DirectoryId.UNASSIGNED)));
     MetaProperties first = found.values().iterator().next();
     return Optional.of(new NodeIdentity(first.clusterId(), first.nodeId(), ids));
   }

@@ -124,10 +124,9 @@ public final class MetadataLoader {
     }
     return damage.isPresent() || replay.end() == 0
         ? orphanedPartition(withoutPending(disk, partitions))
-            .map(
-                partition ->
-                    "%s; %s holds records, but its topic is not in the metadata"
-                        .formatted(damage.orElse(logDirectory + " is empty"), partition))
+            .map(partition ->
+                "%s; %s holds records, but its topic is not in the metadata"
+                    .formatted(damage.orElse(logDirectory + " is empty"), partition))
         : Optional.empty();
   }
 

@@ -113,13 +113,11 @@ public final class MetadataRecords {
     for (TopicImage topic : image.topics().topicsById().values()) {
       topic
           .partitions()
-          .forEach(
-              (index, partition) -> {
-                if (!cleanShutdown || partition.leader != nodeId || !isOnlyIsr(partition, nodeId)) {
-                  records.add(
-                      partitionChange(image, topic.id(), index, election(partition, nodeId)));
-                }
-              });
+          .forEach((index, partition) -> {
+            if (!cleanShutdown || partition.leader != nodeId || !isOnlyIsr(partition, nodeId)) {
+              records.add(partitionChange(image, topic.id(), index, election(partition, nodeId)));
+            }
+          });
     }
     return records;
   }

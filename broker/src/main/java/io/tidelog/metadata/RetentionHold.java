@@ -138,10 +138,9 @@ public final class RetentionHold {
     ConfigLookup lookup = new ConfigLookup(settings(), node);
     return entries.keySet().stream()
         .filter(config -> entries.get(config).isHeld)
-        .filter(
-            config ->
-                lookup.ofTopic(configs, Map.of(), config).get(0).source()
-                    == ConfigSource.STATIC_BROKER_CONFIG)
+        .filter(config ->
+            lookup.ofTopic(configs, Map.of(), config).get(0).source()
+                == ConfigSource.STATIC_BROKER_CONFIG)
         .map(this::reason)
         .toList();
   }
@@ -158,12 +157,11 @@ public final class RetentionHold {
 
   private static Map<String, String> with(Map<String, Entry> entries, Map<String, String> given) {
     Map<String, String> settings = new HashMap<>(given);
-    entries.forEach(
-        (config, entry) -> {
-          if (!isSet(config, given)) {
-            settings.put(settingOf(config), entry.isHeld ? KEEP_MOST.get(config) : entry.value);
-          }
-        });
+    entries.forEach((config, entry) -> {
+      if (!isSet(config, given)) {
+        settings.put(settingOf(config), entry.isHeld ? KEEP_MOST.get(config) : entry.value);
+      }
+    });
     return settings;
   }
 
@@ -235,9 +233,8 @@ public final class RetentionHold {
   /** A node must start on a full disk. It then leaves no record, rather than an outdated one. */
   private void write(Disk disk, Path directory) {
     StringBuilder text = new StringBuilder("0\n");
-    entries.forEach(
-        (config, entry) ->
-            text.append(config + (entry.isHeld ? " held " : " set ") + entry.value + "\n"));
+    entries.forEach((config, entry) ->
+        text.append(config + (entry.isHeld ? " held " : " set ") + entry.value + "\n"));
     ByteBuffer bytes = UTF_8.encode(text + "end\n");
     StateFile file = fileIn(disk, directory);
     try {

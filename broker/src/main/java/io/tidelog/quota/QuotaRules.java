@@ -39,13 +39,12 @@ final class QuotaRules {
   QuotaRules(ClientQuotasImage image, String quota) {
     image
         .entities()
-        .forEach(
-            (entity, values) -> {
-              Double rate = values.quotas().get(quota);
-              if (rate != null && rate > 0) {
-                add(entity.entries(), rate);
-              }
-            });
+        .forEach((entity, values) -> {
+          Double rate = values.quotas().get(quota);
+          if (rate != null && rate > 0) {
+            add(entity.entries(), rate);
+          }
+        });
   }
 
   private void add(Map<String, String> entity, double rate) {

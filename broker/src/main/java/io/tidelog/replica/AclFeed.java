@@ -55,12 +55,11 @@ final class AclFeed implements TopicsListener, AclMutator {
       delta
           .aclsDelta()
           .changes()
-          .forEach(
-              (id, acl) -> {
-                if (acl.isPresent() != before.acls().containsKey(id)) {
-                  changes.changes().put(id, acl);
-                }
-              });
+          .forEach((id, acl) -> {
+            if (acl.isPresent() != before.acls().containsKey(id)) {
+              changes.changes().put(id, acl);
+            }
+          });
       authorizer.apply(changes);
     }
   }

@@ -90,15 +90,14 @@ public final class AutoTopicCreator {
         controller
             .createTopics(List.of(request), Controller.Mode.APPLY)
             .thenApply(outcomes -> created(request.name(), outcomes.get(0)))
-            .whenComplete(
-                (topic, failure) -> {
-                  inFlight.remove(request.name());
-                  if (failure == null) {
-                    creation.complete(topic);
-                  } else {
-                    creation.completeExceptionally(failure);
-                  }
-                });
+            .whenComplete((topic, failure) -> {
+              inFlight.remove(request.name());
+              if (failure == null) {
+                creation.complete(topic);
+              } else {
+                creation.completeExceptionally(failure);
+              }
+            });
     return creation;
   }
 

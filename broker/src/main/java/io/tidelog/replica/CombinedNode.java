@@ -146,11 +146,10 @@ public final class CombinedNode implements Closeable {
       // On a full disk the store defers this, and rejects appends until it has succeeded.
       store
           .space()
-          .payOrOwe(
-              () -> {
-                controller.activate(cleanShutdown, logDirs::directoryIdOf);
-                adoption.run(cache, controller);
-              });
+          .payOrOwe(() -> {
+            controller.activate(cleanShutdown, logDirs::directoryIdOf);
+            adoption.run(cache, controller);
+          });
     } catch (IOException | RuntimeException e) {
       controller.close();
       throw e;

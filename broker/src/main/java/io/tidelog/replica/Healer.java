@@ -332,14 +332,13 @@ public final class Healer {
       damaged.forEach(log -> tasks.computeIfAbsent(log, added -> new Task()));
       tasks.entrySet().removeIf(entry -> isObsolete(entry.getKey(), entry.getValue()));
       List<Idle> idle = new ArrayList<>();
-      tasks.forEach(
-          (log, task) -> {
-            Topic topic = cache.find(log.topicPartition().topic()).orElse(null);
-            Partition partition = cache.replicaOf(log).orElse(null);
-            if (topic != null && partition != null && !task.isRunning) {
-              idle.add(new Idle(topic, partition, task));
-            }
-          });
+      tasks.forEach((log, task) -> {
+        Topic topic = cache.find(log.topicPartition().topic()).orElse(null);
+        Partition partition = cache.replicaOf(log).orElse(null);
+        if (topic != null && partition != null && !task.isRunning) {
+          idle.add(new Idle(topic, partition, task));
+        }
+      });
       idle.sort(Comparator.comparingLong(each -> each.task.dueMs)); // So that none starves.
       idle.forEach(each -> startIfDue(each.topic, each.partition, each.task));
     }
@@ -394,26 +393,24 @@ public final class Healer {
     ReplicaReader reader = readers.of(topic.id(), partition.index());
     CompletableFuture.completedFuture(null)
         .thenCompose(
-            step(
-                none ->
-                    partition instanceof ElectedReplica
-                        ? settleEnd(topic, partition, reader, ordered)
-                        : heal(topic, partition, task, reader, ordered)))
-        .whenComplete(
-            (givenUp, failure) -> {
-              Throwable cause = failure == null ? null : Errors.maybeUnwrapException(failure);
-              for (Order order : orders) {
-                if (cause == null) {
-                  order.givenUp.complete(OffsetRanges.of(givenUp).intersect(List.of(order.range)));
-                } else {
-                  order.givenUp.completeExceptionally(cause);
-                }
-              }
-              ended(partition, task, before, startMs, cause);
-              if (!(partition instanceof ElectedReplica)) {
-                scan(Set.of());
-              }
-            });
+            step(none ->
+                partition instanceof ElectedReplica
+                    ? settleEnd(topic, partition, reader, ordered)
+                    : heal(topic, partition, task, reader, ordered)))
+        .whenComplete((givenUp, failure) -> {
+          Throwable cause = failure == null ? null : Errors.maybeUnwrapException(failure);
+          for (Order order : orders) {
+            if (cause == null) {
+              order.givenUp.complete(OffsetRanges.of(givenUp).intersect(List.of(order.range)));
+            } else {
+              order.givenUp.completeExceptionally(cause);
+            }
+          }
+          ended(partition, task, before, startMs, cause);
+          if (!(partition instanceof ElectedReplica)) {
+            scan(Set.of());
+          }
+        });
   }
 
   private CompletableFuture<List<OffsetRange>> settleEnd(
@@ -423,27 +420,25 @@ public final class Healer {
     return search
         .ask(sourcesOf(partition.state()))
         .thenCompose(
-            step(
-                silent -> {
-                  if (search.truncateDiverged(((ElectedReplica) partition).isForced())) {
-                    LOG.info(
-                        "{}: truncated to offset {}, because another replica has a later leader epoch there",
-                        partition.topicPartition(),
-                        partition.offsets().end());
-                    return settleEnd(topic, partition, reader, ordered);
-                  }
-                  Set<Silence> why = EnumSet.noneOf(Silence.class);
-                  silent.forEach(id -> why.add(silenceOf(id, !search.unreachable().contains(id))));
-                  if (HealingRules.mayLead(healing.end(), why, consent(topic, ordered))) {
-                    return search
-                        .settle()
-                        .thenCompose(gained -> lead(topic, (ElectedReplica) partition, gained));
-                  }
-                  List<SourceId> ids =
-                      silent.stream().<SourceId>map(SourceId.Replica::new).toList();
-                  healing.searched(new LogHealing.Search(List.of(), ids, -1));
-                  return CompletableFuture.completedFuture(List.of());
-                }));
+            step(silent -> {
+              if (search.truncateDiverged(((ElectedReplica) partition).isForced())) {
+                LOG.info(
+                    "{}: truncated to offset {}, because another replica has a later leader epoch there",
+                    partition.topicPartition(),
+                    partition.offsets().end());
+                return settleEnd(topic, partition, reader, ordered);
+              }
+              Set<Silence> why = EnumSet.noneOf(Silence.class);
+              silent.forEach(id -> why.add(silenceOf(id, !search.unreachable().contains(id))));
+              if (HealingRules.mayLead(healing.end(), why, consent(topic, ordered))) {
+                return search
+                    .settle()
+                    .thenCompose(gained -> lead(topic, (ElectedReplica) partition, gained));
+              }
+              List<SourceId> ids = silent.stream().<SourceId>map(SourceId.Replica::new).toList();
+              healing.searched(new LogHealing.Search(List.of(), ids, -1));
+              return CompletableFuture.completedFuture(List.of());
+            }));
   }
 
   private CompletableFuture<List<OffsetRange>> lead(
@@ -457,13 +452,12 @@ public final class Healer {
     elected.log().healing().searched(LogHealing.Search.NONE);
     return settleRemote(elected)
         .thenApply(
-            step(
-                settled -> {
-                  elected.log().healing().endIsKnown();
-                  elected.isSettled().set(true);
-                  giveRoles.accept(topic.id());
-                  return List.of();
-                }));
+            step(settled -> {
+              elected.log().healing().endIsKnown();
+              elected.isSettled().set(true);
+              giveRoles.accept(topic.id());
+              return List.of();
+            }));
   }
 
   /** The remote store may have records that no reachable replica has. */
@@ -493,32 +487,30 @@ public final class Healer {
         .restore()
         .thenCompose(none -> round.restoreFrom(copiesOf(partition.log()), partition.leaderEpoch()))
         .thenCompose(
-            step(
-                restored -> {
-                  Verdict verdict = rules.get();
-                  if (verdict.serves()) {
-                    healing.serve();
-                  }
-                  return round.splice(verdict.givesUp()).thenApply(spliced -> verdict.givesUp());
-                }))
+            step(restored -> {
+              Verdict verdict = rules.get();
+              if (verdict.serves()) {
+                healing.serve();
+              }
+              return round.splice(verdict.givesUp()).thenApply(spliced -> verdict.givesUp());
+            }))
         .thenApply(
-            step(
-                doomed -> {
-                  List<OffsetRange> givenUp = new ArrayList<>(round.giveUp(doomed));
-                  givenUp.addAll(partition.log().losses().accept(ordered));
-                  givenUp.forEach(range -> givenUpOffsets.add(range.end() - range.start()));
-                  int leader = partition.state().leader;
-                  boolean hasAskedLeader =
-                      leader >= 0 && !round.silent().contains(new SourceId.Replica(leader));
-                  OffsetRanges left = healing.ranges().intersect(asked);
-                  int epoch = hasAskedLeader ? partition.leaderEpoch() : -1;
-                  healing.searched(new LogHealing.Search(left, round.undecided(), epoch));
-                  if (!left.isEmpty() && rules.get().skips()) {
-                    healing.skipUnavailable();
-                  }
-                  task.haveAllResponded = round.silent().isEmpty();
-                  return givenUp;
-                }));
+            step(doomed -> {
+              List<OffsetRange> givenUp = new ArrayList<>(round.giveUp(doomed));
+              givenUp.addAll(partition.log().losses().accept(ordered));
+              givenUp.forEach(range -> givenUpOffsets.add(range.end() - range.start()));
+              int leader = partition.state().leader;
+              boolean hasAskedLeader =
+                  leader >= 0 && !round.silent().contains(new SourceId.Replica(leader));
+              OffsetRanges left = healing.ranges().intersect(asked);
+              int epoch = hasAskedLeader ? partition.leaderEpoch() : -1;
+              healing.searched(new LogHealing.Search(left, round.undecided(), epoch));
+              if (!left.isEmpty() && rules.get().skips()) {
+                healing.skipUnavailable();
+              }
+              task.haveAllResponded = round.silent().isEmpty();
+              return givenUp;
+            }));
   }
 
   private static Role roleOf(Partition partition) {
@@ -611,12 +603,11 @@ public final class Healer {
   public static String describe(List<OffsetRange> ranges) {
     return ranges.stream()
             .limit(3)
-            .map(
-                range ->
-                    range.isOpen()
-                        ? "any records from offset %d on, and does not lead yet"
-                            .formatted(range.start())
-                        : range.describe())
+            .map(range ->
+                range.isOpen()
+                    ? "any records from offset %d on, and does not lead yet"
+                        .formatted(range.start())
+                    : range.describe())
             .collect(Collectors.joining(", "))
         + (ranges.size() > 3 ? " and " + (ranges.size() - 3) + " more ranges" : "");
   }

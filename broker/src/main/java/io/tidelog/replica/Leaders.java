@@ -138,13 +138,10 @@ public final class Leaders {
     results.putAll(own);
     CompletableFuture<?> unused =
         sent.thenAccept(response -> complete(own, (ListOffsetsResponse) response))
-            .whenComplete(
-                (done, failure) ->
-                    own.values()
-                        .forEach(
-                            rest ->
-                                rest.completeExceptionally(
-                                    Errors.LEADER_NOT_AVAILABLE.exception())));
+            .whenComplete((done, failure) ->
+                own.values()
+                    .forEach(rest ->
+                        rest.completeExceptionally(Errors.LEADER_NOT_AVAILABLE.exception())));
   }
 
   private static void complete(

@@ -64,26 +64,24 @@ public final class LogDirAssignments {
 
   /** Call it at startup, once the throttle of moves is in effect. */
   void restartInterruptedMoves() {
-    store.forEachInterruptedMove(
-        (partition, directory) -> {
-          if (!isCordoned(directory)) {
-            move(partition, directory);
-          }
-        });
+    store.forEachInterruptedMove((partition, directory) -> {
+      if (!isCordoned(directory)) {
+        move(partition, directory);
+      }
+    });
   }
 
   private void recordMove(TopicPartition partition) {
     store.find(partition).ifPresent(log -> LOG.info("Moved {} to {}", partition, log.directory()));
     controller
         .assignDirectory(partition, this::directoryIdOf)
-        .exceptionally(
-            failure -> {
-              LOG.warn(
-                  "Could not record the new directory of {} in the metadata log: {}. The next startup records it.",
-                  partition,
-                  failure.getMessage());
-              return null;
-            });
+        .exceptionally(failure -> {
+          LOG.warn(
+              "Could not record the new directory of {} in the metadata log: {}. The next startup records it.",
+              partition,
+              failure.getMessage());
+          return null;
+        });
   }
 
   /** Sets the directory for a partition that does not exist yet. */

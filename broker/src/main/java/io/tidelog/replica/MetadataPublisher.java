@@ -66,9 +66,8 @@ final class MetadataPublisher implements ChangePublisher {
   @Override
   public boolean dependsOnEarlierChanges(MetadataDelta delta, MetadataImage next) {
     return changedTopics(delta, next).stream()
-        .anyMatch(
-            topic ->
-                cache.find(topic.name()).filter(old -> !old.id().equals(topic.id())).isPresent());
+        .anyMatch(topic ->
+            cache.find(topic.name()).filter(old -> !old.id().equals(topic.id())).isPresent());
   }
 
   @Override

@@ -52,13 +52,12 @@ record OtherLeader(
                         new ListOffsetsTopic()
                             .setName(topic.name())
                             .setPartitions(List.of(wanted)))))
-        .thenApply(
-            response -> {
-              ListOffsetsPartitionResponse result =
-                  ((ListOffsetsResponse) response).topics().get(0).partitions().get(0);
-              Errors.forCode(result.errorCode()).maybeThrow();
-              return result.offset();
-            });
+        .thenApply(response -> {
+          ListOffsetsPartitionResponse result =
+              ((ListOffsetsResponse) response).topics().get(0).partitions().get(0);
+          Errors.forCode(result.errorCode()).maybeThrow();
+          return result.offset();
+        });
   }
 
   @Override
@@ -103,29 +102,28 @@ record OtherLeader(
                         new PartitionProduceData().setIndex(partition.index()).setRecords(batch))));
     return network
         .apply(ProduceRequest.builder(request))
-        .thenAccept(
-            response -> {
-              PartitionProduceResponse result =
-                  ((ProduceResponse) response)
-                      .data()
-                      .responses()
-                      .iterator()
-                      .next()
-                      .partitionResponses()
-                      .get(0);
-              Errors error = Errors.forCode(result.errorCode());
-              if (error != Errors.NONE) {
-                throw error.exception(
-                    "Broker %d returned %s for %s-%d.%s"
-                        .formatted(
-                            partition.state().leader,
-                            error,
-                            topic.name(),
-                            partition.index(),
-                            error == Errors.TOPIC_AUTHORIZATION_FAILED
-                                ? " Allow the brokers' principal to write to the topic."
-                                : ""));
-              }
-            });
+        .thenAccept(response -> {
+          PartitionProduceResponse result =
+              ((ProduceResponse) response)
+                  .data()
+                  .responses()
+                  .iterator()
+                  .next()
+                  .partitionResponses()
+                  .get(0);
+          Errors error = Errors.forCode(result.errorCode());
+          if (error != Errors.NONE) {
+            throw error.exception(
+                "Broker %d returned %s for %s-%d.%s"
+                    .formatted(
+                        partition.state().leader,
+                        error,
+                        topic.name(),
+                        partition.index(),
+                        error == Errors.TOPIC_AUTHORIZATION_FAILED
+                            ? " Allow the brokers' principal to write to the topic."
+                            : ""));
+          }
+        });
   }
 }

@@ -240,11 +240,10 @@ public sealed interface Partition
       log().applyPlannedStartSoon();
       return CompletableFuture.failedFuture(e);
     }
-    return submit(
-        () -> {
-          advanceStart(offset);
-          return null;
-        });
+    return submit(() -> {
+      advanceStart(offset);
+      return null;
+    });
   }
 
   // ---- Committing

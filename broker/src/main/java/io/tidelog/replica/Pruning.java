@@ -11,13 +11,12 @@ public final class Pruning {
    * replacing records are synced first: a power failure would otherwise lose both.
    */
   public static CompletableFuture<Void> prune(Partition partition, long beforeOffset) {
-    return partition.submit(
-        () -> {
-          if (partition.isStillLeader() && beforeOffset > partition.offsets().start()) {
-            partition.log().flush();
-            partition.advanceStart(beforeOffset);
-          }
-          return null;
-        });
+    return partition.submit(() -> {
+      if (partition.isStillLeader() && beforeOffset > partition.offsets().start()) {
+        partition.log().flush();
+        partition.advanceStart(beforeOffset);
+      }
+      return null;
+    });
   }
 }

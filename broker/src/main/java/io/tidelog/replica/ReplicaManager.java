@@ -304,12 +304,11 @@ public final class ReplicaManager implements Closeable {
 
   private void giveRolesAfter(Partition truncating, Uuid topicId) {
     CompletableFuture<Void> unused =
-        truncating.submit(
-            () -> {
-              Roles.end(truncating);
-              giveRolesSoon(topicId);
-              return null;
-            });
+        truncating.submit(() -> {
+          Roles.end(truncating);
+          giveRolesSoon(topicId);
+          return null;
+        });
   }
 
   private static Partition partitionOf(Topic topic, int index) {

@@ -118,15 +118,14 @@ public final class ReplicationThrottle {
     Map<String, Set<String>> byTopic = new HashMap<>();
     configs
         .resourceData()
-        .forEach(
-            (resource, image) -> {
-              String list = image.data().get(replicasConfig);
-              if (resource.type() == ConfigResource.Type.TOPIC && list != null) {
-                byTopic.put(
-                    resource.name(),
-                    Arrays.stream(list.split(",")).map(String::trim).collect(Collectors.toSet()));
-              }
-            });
+        .forEach((resource, image) -> {
+          String list = image.data().get(replicasConfig);
+          if (resource.type() == ConfigResource.Type.TOPIC && list != null) {
+            byTopic.put(
+                resource.name(),
+                Arrays.stream(list.split(",")).map(String::trim).collect(Collectors.toSet()));
+          }
+        });
     return byTopic;
   }
 }

@@ -42,13 +42,12 @@ final class WithheldReplicas {
     for (TopicImage topic : image.topics().topicsById().values()) {
       topic
           .partitions()
-          .forEach(
-              (index, state) -> {
-                if (Replicas.contains(state.replicas, nodeId)
-                    && store.find(new TopicPartition(topic.name(), index)).isEmpty()) {
-                  places.put(new Key(topic.id(), index), placeOf(state.directory(nodeId), node));
-                }
-              });
+          .forEach((index, state) -> {
+            if (Replicas.contains(state.replicas, nodeId)
+                && store.find(new TopicPartition(topic.name(), index)).isEmpty()) {
+              places.put(new Key(topic.id(), index), placeOf(state.directory(nodeId), node));
+            }
+          });
     }
   }
 

@@ -169,13 +169,12 @@ public final class EndSearch {
     for (int id : others) {
       asked = asked.thenCompose(done -> walk(new Probe(id), leaderEpoch - 1));
     }
-    return asked.thenApply(
-        done -> {
-          if (continuations.isEmpty()) {
-            empty.forEach(this::consider);
-          }
-          return List.copyOf(silent);
-        });
+    return asked.thenApply(done -> {
+      if (continuations.isEmpty()) {
+        empty.forEach(this::consider);
+      }
+      return List.copyOf(silent);
+    });
   }
 
   /** Those of the silent replicas that may respond the next time, unlike one with a failed disk. */
@@ -352,15 +351,14 @@ public final class EndSearch {
     } else {
       copied.complete(view);
     }
-    return copied.thenApply(
-        seen -> {
-          try {
-            log.replica().settleEnd(seen, best.map(Continuation::history).orElse(List.of()), end);
-            return new OffsetRange(view.end(), end);
-          } catch (IOException e) {
-            throw new CompletionException(e);
-          }
-        });
+    return copied.thenApply(seen -> {
+      try {
+        log.replica().settleEnd(seen, best.map(Continuation::history).orElse(List.of()), end);
+        return new OffsetRange(view.end(), end);
+      } catch (IOException e) {
+        throw new CompletionException(e);
+      }
+    });
   }
 
   /** Completes a future with the log's view when no more batches can be copied. */
@@ -368,29 +366,27 @@ public final class EndSearch {
   private void copy(Continuation source, LogView seen, CompletableFuture<LogView> copied) {
     reader
         .fetch(source.replicaId, seen.end(), false)
-        .whenComplete(
-            (response, failure) -> {
-              try {
-                if (response == null) {
-                  throw new IOException(
-                      "broker " + source.replicaId + " stopped responding", failure);
-                }
-                ByteBuffer records =
-                    response.records() instanceof MemoryRecords memory
-                        ? memory.buffer()
-                        : ByteBuffer.allocate(0);
-                log.replica().appendAsElected(leaderEpoch, seen.end(), records, source::has);
-                LogView now = log.view();
-                if (seen.end() < now.end() && now.end() < source.end.endOffset()) {
-                  copy(source, now, copied);
-                } else {
-                  copied.complete(now);
-                }
-              } catch (InvalidBatchException | NoRoomException leftToHealing) {
-                copied.complete(seen);
-              } catch (IOException | RuntimeException e) {
-                copied.completeExceptionally(e);
-              }
-            });
+        .whenComplete((response, failure) -> {
+          try {
+            if (response == null) {
+              throw new IOException("broker " + source.replicaId + " stopped responding", failure);
+            }
+            ByteBuffer records =
+                response.records() instanceof MemoryRecords memory
+                    ? memory.buffer()
+                    : ByteBuffer.allocate(0);
+            log.replica().appendAsElected(leaderEpoch, seen.end(), records, source::has);
+            LogView now = log.view();
+            if (seen.end() < now.end() && now.end() < source.end.endOffset()) {
+              copy(source, now, copied);
+            } else {
+              copied.complete(now);
+            }
+          } catch (InvalidBatchException | NoRoomException leftToHealing) {
+            copied.complete(seen);
+          } catch (IOException | RuntimeException e) {
+            copied.completeExceptionally(e);
+          }
+        });
   }
 }

@@ -228,21 +228,20 @@ public final class Follower {
    * that they share a write of the checkpoint.
    */
   public Next sync() throws IOException {
-    return run(
-        () -> {
-          boolean isAtEnd = hasFoundEnd;
-          hasFoundEnd = false;
-          if (log.awaitsSync() || log.isFlushDue()) {
-            log.flush();
-          }
-          if (isAtEnd) {
-            log.healing().endIsKnown();
-          }
-          if (mustSaveStart()) {
-            log.applyPlannedStart();
-          }
-          return Next.FETCH;
-        });
+    return run(() -> {
+      boolean isAtEnd = hasFoundEnd;
+      hasFoundEnd = false;
+      if (log.awaitsSync() || log.isFlushDue()) {
+        log.flush();
+      }
+      if (isAtEnd) {
+        log.healing().endIsKnown();
+      }
+      if (mustSaveStart()) {
+        log.applyPlannedStart();
+      }
+      return Next.FETCH;
+    });
   }
 
   // ---- The response
@@ -578,22 +577,21 @@ public final class Follower {
 
   /** Continues after {@link Next#ASK_REMOTE}. */
   public Next onRemoteEnd(long leaderStart, RemoteEnd remote) throws IOException {
-    return run(
-        () -> {
-          long last = remote.offset() - 1;
-          int epoch = remote.epochs().get(remote.epochs().size() - 1).epoch();
-          if (log.view().end() > last && log.epochAt(last) == epoch) {
-            // The controller may count on its later records.
-            return backOff("it waits until its own lost offsets are restored");
-          }
-          LOG.info(
-              "{}: continuing at offset {}, after a remote segment; the log ended at {}",
-              log.topicPartition(),
-              remote.offset(),
-              log.view().end());
-          log.replica().restartAfter(leaderEpoch, leaderStart, remote);
-          return Next.FETCH;
-        });
+    return run(() -> {
+      long last = remote.offset() - 1;
+      int epoch = remote.epochs().get(remote.epochs().size() - 1).epoch();
+      if (log.view().end() > last && log.epochAt(last) == epoch) {
+        // The controller may count on its later records.
+        return backOff("it waits until its own lost offsets are restored");
+      }
+      LOG.info(
+          "{}: continuing at offset {}, after a remote segment; the log ended at {}",
+          log.topicPartition(),
+          remote.offset(),
+          log.view().end());
+      log.replica().restartAfter(leaderEpoch, leaderStart, remote);
+      return Next.FETCH;
+    });
   }
 
   /**

@@ -117,13 +117,12 @@ public final class HealingRound {
               .thenCompose(none -> copy.offsets())
               .thenAccept(offsets -> follow(copy, offsets, leaderEpoch));
     }
-    return followed.thenCompose(
-        none -> {
-          if (silent.isEmpty()) {
-            healing.serve();
-          }
-          return run(PROVING, copies, List.of(ALL));
-        });
+    return followed.thenCompose(none -> {
+      if (silent.isEmpty()) {
+        healing.serve();
+      }
+      return run(PROVING, copies, List.of(ALL));
+    });
   }
 
   private void follow(RestoreSource copy, OffsetRange offsets, int leaderEpoch) {

@@ -456,15 +456,14 @@ class LeaderRules {
 
   List<FollowerProgress> progress() {
     return Arrays.stream(followers)
-        .map(
-            each ->
-                new FollowerProgress(
-                    each.id,
-                    each.endOffset,
-                    each.startOffset,
-                    each.fetchedMs(),
-                    each.caughtUpMs(),
-                    each.isInIsr))
+        .map(each ->
+            new FollowerProgress(
+                each.id,
+                each.endOffset,
+                each.startOffset,
+                each.fetchedMs(),
+                each.caughtUpMs(),
+                each.isInIsr))
         .toList();
   }
 }

@@ -46,15 +46,14 @@ final class BatchReader {
       int bytes = Math.min(maxBytes, Math.max(MIN_REMOTE_BYTES, estimate(count, maxBytes)));
       CompletableFuture<LogSlice> remote = source.readRemote(offset, bytes, bound);
       CompletableFuture<?> unused =
-          remote.whenComplete(
-              (slice, failure) -> {
-                if (failure == null) {
-                  complete(result, () -> learn(ReadBatches.of(slice, offset, count)));
-                } else {
-                  result.completeExceptionally(
-                      failure instanceof CompletionException ? failure.getCause() : failure);
-                }
-              });
+          remote.whenComplete((slice, failure) -> {
+            if (failure == null) {
+              complete(result, () -> learn(ReadBatches.of(slice, offset, count)));
+            } else {
+              result.completeExceptionally(
+                  failure instanceof CompletionException ? failure.getCause() : failure);
+            }
+          });
       unused = result.whenComplete((read, failure) -> remote.cancel(false));
     } else {
       disk.execute(() -> complete(result, () -> readCold(offset, count, maxBytes, bound)));

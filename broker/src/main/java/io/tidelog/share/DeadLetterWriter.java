@@ -86,13 +86,12 @@ final class DeadLetterWriter {
               return settings.copiesDeadLetters() ? addCopies(background) : addBare(Long.MAX_VALUE);
             },
             background)
-        .thenCompose(
-            added ->
-                host.services()
-                    .appendDeadLetters(
-                        new TopicPartition(topic.name(), source.index() % topic.partitions()),
-                        MemoryRecords.withRecords(
-                            Compression.NONE, records.toArray(SimpleRecord[]::new))))
+        .thenCompose(added ->
+            host.services()
+                .appendDeadLetters(
+                    new TopicPartition(topic.name(), source.index() % topic.partitions()),
+                    MemoryRecords.withRecords(
+                        Compression.NONE, records.toArray(SimpleRecord[]::new))))
         .thenApply(appended -> finish());
   }
 

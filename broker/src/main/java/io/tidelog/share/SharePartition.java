@@ -199,22 +199,19 @@ public final class SharePartition implements PartitionListener {
             : CompletableFuture.completedFuture(Errors.NONE);
     CompletableFuture<?> unused =
         checked
-            .thenCompose(
-                error -> {
-                  forClient(error).maybeThrow();
-                  return host.services()
-                      .readState(group, id.topicId(), id.index(), source.leaderEpoch());
-                })
-            .thenCompose(
-                stored ->
-                    startOf(stored)
-                        .thenAccept(start -> loaded(stored, start, expectsBatches, minStart)))
-            .whenComplete(
-                (done, failure) -> {
-                  if (failure != null) {
-                    failLoad(Errors.maybeUnwrapException(failure));
-                  }
-                });
+            .thenCompose(error -> {
+              forClient(error).maybeThrow();
+              return host.services()
+                  .readState(group, id.topicId(), id.index(), source.leaderEpoch());
+            })
+            .thenCompose(stored ->
+                startOf(stored)
+                    .thenAccept(start -> loaded(stored, start, expectsBatches, minStart)))
+            .whenComplete((done, failure) -> {
+              if (failure != null) {
+                failLoad(Errors.maybeUnwrapException(failure));
+              }
+            });
   }
 
   private CompletableFuture<Long> startOf(PartitionResult stored) {
@@ -638,18 +635,17 @@ public final class SharePartition implements PartitionListener {
     CompletableFuture<?> unused =
         host.services()
             .writeState(group, id.topicId(), write)
-            .thenAccept(
-                result -> {
-                  int epoch = source.leaderEpoch();
-                  if (result == Errors.FENCED_LEADER_EPOCH
-                      && write.leaderEpoch() < epoch
-                      && !isClosed) {
-                    // Our own load has overtaken the write.
-                    store(write.duplicate().setLeaderEpoch(epoch), waiting);
-                  } else {
-                    stored(write.startOffset(), result, waiting);
-                  }
-                })
+            .thenAccept(result -> {
+              int epoch = source.leaderEpoch();
+              if (result == Errors.FENCED_LEADER_EPOCH
+                  && write.leaderEpoch() < epoch
+                  && !isClosed) {
+                // Our own load has overtaken the write.
+                store(write.duplicate().setLeaderEpoch(epoch), waiting);
+              } else {
+                stored(write.startOffset(), result, waiting);
+              }
+            })
             .exceptionally(this::closeAfterBug);
   }
 
@@ -683,12 +679,11 @@ public final class SharePartition implements PartitionListener {
     CompletableFuture<?> unused =
         new DeadLetterWriter(host, group, source, due)
             .write(settings)
-            .handle(
-                (last, failure) -> {
-                  lettersEnded(due, last, failure);
-                  proceed();
-                  return (Void) null;
-                })
+            .handle((last, failure) -> {
+              lettersEnded(due, last, failure);
+              proceed();
+              return (Void) null;
+            })
             .exceptionally(this::closeAfterBug);
   }
 

@@ -266,14 +266,13 @@ class BlockedWritesTest extends WithHeldWork {
   void so_do_hand_overs_that_race_with_the_end_of_a_write() throws Exception {
     AtomicBoolean isDone = new AtomicBoolean();
     Thread watcher =
-        new Thread(
-            () -> {
-              while (!isDone.get()) {
-                HandOvers.check(server);
-                HandOvers.check(server);
-                LockSupport.parkNanos(20_000);
-              }
-            });
+        new Thread(() -> {
+          while (!isDone.get()) {
+            HandOvers.check(server);
+            HandOvers.check(server);
+            LockSupport.parkNanos(20_000);
+          }
+        });
     watcher.start();
     int sent = 0;
     try {
@@ -291,13 +290,12 @@ class BlockedWritesTest extends WithHeldWork {
   /** Each connection alternates between the directories. Its last request always has a response. */
   private void pipeline(int acks, int from, int count) throws Exception {
     List<DataClient> clients =
-        inOneRound(
-            (sender, id) -> {
-              for (int i = from; i < from + count; i++) {
-                sender.acks(i == from + count - 1 ? 1 : acks);
-                send(sender, (i % 2 == 0 ? sick : healthy).get(0), id + ":" + i);
-              }
-            });
+        inOneRound((sender, id) -> {
+          for (int i = from; i < from + count; i++) {
+            sender.acks(i == from + count - 1 ? 1 : acks);
+            send(sender, (i % 2 == 0 ? sick : healthy).get(0), id + ":" + i);
+          }
+        });
     for (DataClient sender : clients) {
       for (int i = acks == 0 ? count - 1 : 0; i < count; i++) {
         assertThat(produced(sender).errorCode()).isZero();

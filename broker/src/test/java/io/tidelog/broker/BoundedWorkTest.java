@@ -271,11 +271,10 @@ class BoundedWorkTest {
   void unknown_topic_ids_do_not_collide() throws IOException {
     var ids =
         IntStream.range(0, 5_000)
-            .mapToObj(
-                i ->
-                    new MetadataRequestData.MetadataRequestTopic()
-                        .setName(null)
-                        .setTopicId(new Uuid(1, i)))
+            .mapToObj(i ->
+                new MetadataRequestData.MetadataRequestTopic()
+                    .setName(null)
+                    .setTopicId(new Uuid(1, i)))
             .toList();
     try (RawClient client = broker.connect()) {
       client.send(request(new MetadataRequestData().setTopics(ids)));

@@ -257,9 +257,8 @@ class BrokerMonitorTest {
     assertThat(monitor.fsyncs().count()).isGreaterThan(fsyncs);
     assertThat(monitor.readiness()).isEqualTo(new Health(true, "The broker is ready."));
 
-    disk.failWhen(
-        call ->
-            call.kind() == DiskCall.Kind.SYNC && call.path().toString().matches(".*/t-0/.*log"));
+    disk.failWhen(call ->
+        call.kind() == DiskCall.Kind.SYNC && call.path().toString().matches(".*/t-0/.*log"));
     client.produce(topic, 0, Batches.of("b"));
     assertThat(topic("t").partitions()).extracting("isOffline").containsExactly(true, false);
     Health offline =
@@ -277,11 +276,10 @@ class BrokerMonitorTest {
     CompletableFuture<Void> release = new CompletableFuture<>();
     broker
         .log(topic, 0)
-        .addListener(
-            log -> {
-              blocked.complete(null);
-              release.join();
-            });
+        .addListener(log -> {
+          blocked.complete(null);
+          release.join();
+        });
     try {
       client
           .wire()

@@ -85,22 +85,21 @@ final class BrokerSweep {
 
   private List<HeldBatch> batchesOf(String topic) {
     List<HeldBatch> found = new ArrayList<>();
-    files.forEach(
-        (path, bytes) -> {
-          if (path.toString().endsWith(".log") && path.getParent().endsWith(topic + "-0")) {
-            for (int at = 0; at < bytes.length; ) {
-              RecordBatch batch = RecordBatch.at(ByteBuffer.wrap(bytes), at);
-              found.add(
-                  new HeldBatch(
-                      path,
-                      at,
-                      Arrays.copyOfRange(bytes, at, at + batch.sizeBytes()),
-                      batch.baseOffset(),
-                      batch.lastOffset()));
-              at += batch.sizeBytes();
-            }
-          }
-        });
+    files.forEach((path, bytes) -> {
+      if (path.toString().endsWith(".log") && path.getParent().endsWith(topic + "-0")) {
+        for (int at = 0; at < bytes.length; ) {
+          RecordBatch batch = RecordBatch.at(ByteBuffer.wrap(bytes), at);
+          found.add(
+              new HeldBatch(
+                  path,
+                  at,
+                  Arrays.copyOfRange(bytes, at, at + batch.sizeBytes()),
+                  batch.baseOffset(),
+                  batch.lastOffset()));
+          at += batch.sizeBytes();
+        }
+      }
+    });
     return found;
   }
 
@@ -225,19 +224,17 @@ final class BrokerSweep {
         start.doubts(name, "delete them again") || damage.isRepaired() && damage.isOfStarts();
     long surelyShown = isInDoubt ? then.start() : 0;
     now.all()
-        .forEach(
-            (offset, line) -> {
-              if (offset >= surelyShown && !line.equals(then.all().get(offset))) {
-                faults.add("%s serves \"%s\" at %d".formatted(name, line, offset));
-              }
-            });
+        .forEach((offset, line) -> {
+          if (offset >= surelyShown && !line.equals(then.all().get(offset))) {
+            faults.add("%s serves \"%s\" at %d".formatted(name, line, offset));
+          }
+        });
     now.committed()
-        .forEach(
-            (offset, line) -> {
-              if (offset >= surelyShown && !line.equals(then.committed().get(offset))) {
-                faults.add("%s shows as committed \"%s\" at %d".formatted(name, line, offset));
-              }
-            });
+        .forEach((offset, line) -> {
+          if (offset >= surelyShown && !line.equals(then.committed().get(offset))) {
+            faults.add("%s shows as committed \"%s\" at %d".formatted(name, line, offset));
+          }
+        });
     for (HeldBatch held : batches.get(name)) {
       boolean isHeld =
           damage.isRepaired() ? held.isAnywhereIn(files.before()) : held.isIn(files.before());
@@ -291,17 +288,16 @@ final class BrokerSweep {
   private void checkCoordinated(Start start, List<String> faults) throws IOException {
     boolean isLog = SweepCase.kind(start.damage.file()).equals(".log");
     Map<String, String> now = CoordinatedState.of(start.broker, plain(start.broker));
-    now.forEach(
-        (name, said) -> {
-          boolean isRight = said.equals(coordinated.get(name));
-          boolean isOlder =
-              isLog && mayBeSaid(name, said) && (start.says("") || start.damage.isRepaired());
-          if (!isRight && !isOlder) {
-            faults.add(
-                "%s has %s instead of %s, said: %s"
-                    .formatted(name, said, coordinated.get(name), start.events));
-          }
-        });
+    now.forEach((name, said) -> {
+      boolean isRight = said.equals(coordinated.get(name));
+      boolean isOlder =
+          isLog && mayBeSaid(name, said) && (start.says("") || start.damage.isRepaired());
+      if (!isRight && !isOlder) {
+        faults.add(
+            "%s has %s instead of %s, said: %s"
+                .formatted(name, said, coordinated.get(name), start.events));
+      }
+    });
   }
 
   /** Whether it was so once: where records are damaged, what they said is not known. */

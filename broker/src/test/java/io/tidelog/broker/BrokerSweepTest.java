@@ -63,9 +63,8 @@ class BrokerSweepTest {
     Map<String, List<Path>> kinds = new TreeMap<>();
     files.keySet().stream()
         .filter(file -> !UNREAD.contains(SweepCase.kind(file)))
-        .forEach(
-            file ->
-                kinds.computeIfAbsent(SweepCase.kind(file), kind -> new ArrayList<>()).add(file));
+        .forEach(file ->
+            kinds.computeIfAbsent(SweepCase.kind(file), kind -> new ArrayList<>()).add(file));
     List<SweepCase> cases = new ArrayList<>();
     for (Stop stop : Stop.values()) {
       for (List<Path> ofKind : kinds.values()) {

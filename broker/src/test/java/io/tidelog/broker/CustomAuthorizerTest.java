@@ -85,11 +85,10 @@ class CustomAuthorizerTest {
     public List<AuthorizationResult> authorize(
         AuthorizableRequestContext client, List<Action> actions) {
       return actions.stream()
-          .map(
-              action ->
-                  allows(action.resourcePattern())
-                      ? AuthorizationResult.ALLOWED
-                      : AuthorizationResult.DENIED)
+          .map(action ->
+              allows(action.resourcePattern())
+                  ? AuthorizationResult.ALLOWED
+                  : AuthorizationResult.DENIED)
           .toList();
     }
 

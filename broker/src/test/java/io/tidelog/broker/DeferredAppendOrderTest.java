@@ -203,11 +203,10 @@ class DeferredAppendOrderTest extends WithHeldWork {
     read.awaitThreadOf(DISK_WORKER);
 
     FutureTask<Void> shutdown =
-        new FutureTask<>(
-            () -> {
-              broker.broker().close();
-              return null;
-            });
+        new FutureTask<>(() -> {
+          broker.broker().close();
+          return null;
+        });
     new Thread(shutdown).start();
     assertThat(idle.wire().isClosedByBroker()).isTrue();
     append.release();

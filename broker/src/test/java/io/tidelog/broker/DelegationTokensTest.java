@@ -186,9 +186,8 @@ class DelegationTokensTest {
             Errors.INVALID_REQUEST,
             options().owner(user("x".repeat(1_024))),
             Errors.INVALID_REQUEST);
-    cases.forEach(
-        (options, error) ->
-            assertFails(root.createDelegationToken(options).delegationToken(), error));
+    cases.forEach((options, error) ->
+        assertFails(root.createDelegationToken(options).delegationToken(), error));
     assertThat(visibleTo(root, null)).isEmpty();
   }
 

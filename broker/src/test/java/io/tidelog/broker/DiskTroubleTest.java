@@ -51,9 +51,8 @@ class DiskTroubleTest {
         DataClient client = broker.dataClient()) {
       Topic topic = broker.create("failing");
       client.produce(topic, 0, Batches.of("before"));
-      disk.failWhen(
-          call ->
-              call.kind() == DiskCall.Kind.WRITE && call.path().toString().contains("failing-0"));
+      disk.failWhen(call ->
+          call.kind() == DiskCall.Kind.WRITE && call.path().toString().contains("failing-0"));
       assertThat(Errors.forCode(client.produce(topic, 0, Batches.of("lost")).errorCode()))
           .isEqualTo(Errors.KAFKA_STORAGE_ERROR);
       disk.heal();
@@ -68,9 +67,8 @@ class DiskTroubleTest {
     try (DataClient client = broker.dataClient().timeoutMs(60_000)) {
       Topic topic = broker.create("unsynced", 1, Map.of("tidelog.durability", "fsync"));
       Topic other = broker.create("other");
-      disk.failWhen(
-          call ->
-              call.kind() == DiskCall.Kind.SYNC && call.path().toString().contains("unsynced-0"));
+      disk.failWhen(call ->
+          call.kind() == DiskCall.Kind.SYNC && call.path().toString().contains("unsynced-0"));
       for (String value : List.of("a", "b")) {
         assertThat(Errors.forCode(client.produce(topic, 0, Batches.of(value)).errorCode()))
             .isEqualTo(Errors.KAFKA_STORAGE_ERROR);

@@ -203,11 +203,10 @@ class FairLoopsTest extends WithHeldWork {
             .orElseThrow();
     Hold hold = hold("create", "__consumer_offsets-0/");
     FutureTask<Void> roll =
-        new FutureTask<>(
-            () -> {
-              log.rollIfNotEmpty();
-              return null;
-            });
+        new FutureTask<>(() -> {
+          log.rollIfNotEmpty();
+          return null;
+        });
     new Thread(roll, DISK_WORKER + "roll").start();
     hold.awaitThreadOf(DISK_WORKER);
 

@@ -38,27 +38,26 @@ class FourLoopsTest extends WithBroker {
     Topic topic = broker.create("shared");
     Set<Long> offsets = ConcurrentHashMap.newKeySet();
 
-    onAllLoops(
-        (number, connection) -> {
-          for (int round = 0; round < ROUNDS; round++) {
-            for (int i = 0; i < PIPELINED; i++) {
-              var batch = Batches.idempotent(number, 0, round * PIPELINED + i, "x");
-              connection.wire().send(connection.produceRequest(topic, 0, batch));
-            }
-            for (int i = 0; i < PIPELINED; i++) {
-              var response =
-                  ((ProduceResponse) connection.wire().receive())
-                      .data()
-                      .responses()
-                      .iterator()
-                      .next()
-                      .partitionResponses()
-                      .get(0);
-              assertThat(response.errorCode()).isZero();
-              offsets.add(response.baseOffset());
-            }
-          }
-        });
+    onAllLoops((number, connection) -> {
+      for (int round = 0; round < ROUNDS; round++) {
+        for (int i = 0; i < PIPELINED; i++) {
+          var batch = Batches.idempotent(number, 0, round * PIPELINED + i, "x");
+          connection.wire().send(connection.produceRequest(topic, 0, batch));
+        }
+        for (int i = 0; i < PIPELINED; i++) {
+          var response =
+              ((ProduceResponse) connection.wire().receive())
+                  .data()
+                  .responses()
+                  .iterator()
+                  .next()
+                  .partitionResponses()
+                  .get(0);
+          assertThat(response.errorCode()).isZero();
+          offsets.add(response.baseOffset());
+        }
+      }
+    });
 
     assertThat(offsets.size()).isEqualTo(CLIENTS * ROUNDS * PIPELINED);
     assertThat(broker.log(topic, 0).view().end()).isEqualTo(offsets.size());
@@ -68,23 +67,22 @@ class FourLoopsTest extends WithBroker {
   void no_producer_id_is_given_twice() throws Exception {
     Set<Long> ids = ConcurrentHashMap.newKeySet();
 
-    onAllLoops(
-        (number, connection) -> {
-          for (int round = 0; round < ROUNDS; round++) {
-            for (int i = 0; i < PIPELINED; i++) {
-              connection
-                  .wire()
-                  .send(
-                      new InitProducerIdRequestData()
-                          .setTransactionalId(null)
-                          .setTransactionTimeoutMs(60_000),
-                      4);
-            }
-            for (int i = 0; i < PIPELINED; i++) {
-              ids.add(((InitProducerIdResponse) connection.wire().receive()).data().producerId());
-            }
-          }
-        });
+    onAllLoops((number, connection) -> {
+      for (int round = 0; round < ROUNDS; round++) {
+        for (int i = 0; i < PIPELINED; i++) {
+          connection
+              .wire()
+              .send(
+                  new InitProducerIdRequestData()
+                      .setTransactionalId(null)
+                      .setTransactionTimeoutMs(60_000),
+                  4);
+        }
+        for (int i = 0; i < PIPELINED; i++) {
+          ids.add(((InitProducerIdResponse) connection.wire().receive()).data().producerId());
+        }
+      }
+    });
 
     assertThat(ids.size()).isEqualTo(CLIENTS * ROUNDS * PIPELINED);
   }
@@ -93,24 +91,22 @@ class FourLoopsTest extends WithBroker {
   void no_fetch_session_is_lost_or_left_behind() throws Exception {
     Topic topic = broker.create("shared");
 
-    onAllLoops(
-        (number, connection) -> {
-          SessionClient fetches = new SessionClient(connection.wire());
-          int[] sessions = new int[PIPELINED];
-          for (int round = 0; round < ROUNDS; round++) {
-            for (int epoch :
-                new int[] {FetchMetadata.INITIAL_EPOCH, 1, FetchMetadata.FINAL_EPOCH}) {
-              for (int session : sessions) {
-                fetches.session(session, epoch).name(topic, 0, 0).send();
-              }
-              for (int i = 0; i < PIPELINED; i++) {
-                FetchResponseData response = fetches.receive();
-                assertThat(response.errorCode()).isZero();
-                sessions[i] = response.sessionId();
-              }
-            }
+    onAllLoops((number, connection) -> {
+      SessionClient fetches = new SessionClient(connection.wire());
+      int[] sessions = new int[PIPELINED];
+      for (int round = 0; round < ROUNDS; round++) {
+        for (int epoch : new int[] {FetchMetadata.INITIAL_EPOCH, 1, FetchMetadata.FINAL_EPOCH}) {
+          for (int session : sessions) {
+            fetches.session(session, epoch).name(topic, 0, 0).send();
           }
-        });
+          for (int i = 0; i < PIPELINED; i++) {
+            FetchResponseData response = fetches.receive();
+            assertThat(response.errorCode()).isZero();
+            sessions[i] = response.sessionId();
+          }
+        }
+      }
+    });
 
     assertThat(broker.topics().limits().fetchSessions().used()).isZero();
   }
@@ -122,13 +118,12 @@ class FourLoopsTest extends WithBroker {
       for (int i = 0; i < CLIENTS; i++) {
         int number = i;
         clients.add(
-            threads.submit(
-                () -> {
-                  try (DataClient connection = broker.dataClient()) {
-                    work.run(number, connection);
-                  }
-                  return null;
-                }));
+            threads.submit(() -> {
+              try (DataClient connection = broker.dataClient()) {
+                work.run(number, connection);
+              }
+              return null;
+            }));
       }
       for (Future<?> running : clients) {
         running.get();

@@ -109,17 +109,16 @@ class KafkasSessionHandlerTest extends WithBroker {
 
   private FetchSessionHandler.FetchRequestData build() {
     FetchSessionHandler.Builder builder = handler.newBuilder();
-    read.forEach(
-        (partition, offset) ->
-            builder.add(
-                partition,
-                new FetchRequest.PartitionData(
-                    topics.get(partition.topic()).id(),
-                    offset,
-                    -1,
-                    1 << 20,
-                    Optional.of(0),
-                    Optional.empty())));
+    read.forEach((partition, offset) ->
+        builder.add(
+            partition,
+            new FetchRequest.PartitionData(
+                topics.get(partition.topic()).id(),
+                offset,
+                -1,
+                1 << 20,
+                Optional.of(0),
+                Optional.empty())));
     return builder.build();
   }
 

@@ -136,11 +136,10 @@ class LargeListingsTest {
     List<ResponseBudget.Claim> claims = new ArrayList<>();
     RequestHandler unfinished =
         new ResponseBudget(broker.topics().limits().requestMemoryBytes())
-            .handler(
-                (request, claim) -> {
-                  claims.add(claim);
-                  return new CompletableFuture<>();
-                });
+            .handler((request, claim) -> {
+              claims.add(claim);
+              return new CompletableFuture<>();
+            });
     for (int i = 0; i < 3; i++) {
       unfinished.handle(null, null);
     }

@@ -147,13 +147,12 @@ class LibraryAdoptionCrashTest {
     CrashSweep.<String>of((disk, acknowledge) -> write(disk, acknowledge, "a", "b"))
         .startingWith(disk -> prepare(disk, wasServed))
         .seeds(2)
-        .afterEachCut(
-            (disk, acknowledged) -> {
-              if (libraryRecovers) {
-                write(disk, name -> {}, "c");
-              }
-              assertServed(disk, acknowledged);
-            });
+        .afterEachCut((disk, acknowledged) -> {
+          if (libraryRecovers) {
+            write(disk, name -> {}, "c");
+          }
+          assertServed(disk, acknowledged);
+        });
   }
 
   @ParameterizedTest
@@ -168,16 +167,15 @@ class LibraryAdoptionCrashTest {
                 assertThat(disk.isPowerCut()).as("%s", e).isTrue();
               }
             })
-        .startingWith(
-            disk -> {
-              prepare(disk, wasServed);
-              if (wasServed) {
-                prepareChangedOptions(disk);
-              } else {
-                write(disk, name -> {}, "a");
-              }
-              write(disk, name -> {}, "b");
-            })
+        .startingWith(disk -> {
+          prepare(disk, wasServed);
+          if (wasServed) {
+            prepareChangedOptions(disk);
+          } else {
+            write(disk, name -> {}, "a");
+          }
+          write(disk, name -> {}, "b");
+        })
         .seeds(2)
         .afterEachCut((disk, acknowledged) -> assertServed(disk, List.of("a", "b")));
   }
@@ -309,12 +307,11 @@ class LibraryAdoptionCrashTest {
     CrashSweep.<String>of((disk, acknowledge) -> library(disk).close())
         .startingWith(LibraryAdoptionCrashTest::prepareRaisedRetention)
         .seeds(1)
-        .afterEachCut(
-            (disk, acknowledged) -> {
-              try (TestBroker broker = broker(disk)) {
-                assertThat(settingsOf(broker, "a")).containsEntry("retention.ms", CENTURIES);
-              }
-            });
+        .afterEachCut((disk, acknowledged) -> {
+          try (TestBroker broker = broker(disk)) {
+            assertThat(settingsOf(broker, "a")).containsEntry("retention.ms", CENTURIES);
+          }
+        });
   }
 
   @Test

@@ -91,13 +91,11 @@ class MixedRequestsTest extends WithBroker {
     assertThat(topics.get(0).partitions().get(1).errorCode())
         .isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
     List<String> values = new ArrayList<>();
-    topics.forEach(
-        topic ->
-            topic
-                .partitions()
-                .forEach(
-                    partition ->
-                        values.add(partition.partitionIndex() + " " + Batches.values(partition))));
+    topics.forEach(topic ->
+        topic
+            .partitions()
+            .forEach(partition ->
+                values.add(partition.partitionIndex() + " " + Batches.values(partition))));
     assertThat(values).containsExactly("1 [s1]", "7 []", "2 [f2]", "1 []", "0 [f0]");
   }
 

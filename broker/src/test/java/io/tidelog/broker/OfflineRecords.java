@@ -61,18 +61,17 @@ record OfflineRecords(Map<Long, Seen> read, Map<Long, Seen> explained) {
       RecordCursor record = new RecordCursor(codecs);
       while (cursor.offset() < partition.endOffset()) {
         try {
-          cursor.advance(
-              batch -> {
-                Fate fate = fate(outcomes.of(batch));
-                record.open(batch, UnpackLimits.DEFAULT);
-                while (!batch.isControl() && record.next()) {
-                  if (record.offset() >= partition.startOffset()) {
-                    String line = line(record.timestamp(), record.key(), record.value());
-                    read.put(record.offset(), new Seen(line, fate));
-                  }
-                }
-                return true;
-              });
+          cursor.advance(batch -> {
+            Fate fate = fate(outcomes.of(batch));
+            record.open(batch, UnpackLimits.DEFAULT);
+            while (!batch.isControl() && record.next()) {
+              if (record.offset() >= partition.startOffset()) {
+                String line = line(record.timestamp(), record.key(), record.value());
+                read.put(record.offset(), new Seen(line, fate));
+              }
+            }
+            return true;
+          });
         } catch (LostOffsetsException lost) {
           cursor.seek(lost.stretch().part().endOffset());
         }
@@ -110,20 +109,19 @@ record OfflineRecords(Map<Long, Seen> read, Map<Long, Seen> explained) {
     List<String> differences = new ArrayList<>();
     served
         .all()
-        .forEach(
-            (offset, line) -> {
-              Fate other = offset < served.stable() ? Fate.ABORTED : Fate.UNDECIDED;
-              Seen byBroker =
-                  new Seen(line, served.committed().containsKey(offset) ? Fate.COMMITTED : other);
-              for (Map<Long, Seen> offline : List.of(read, explained)) {
-                Seen seen = offline.get(offset);
-                if (seen == null ? areSegmentsIntact : !agree(seen, byBroker, areSegmentsIntact)) {
-                  differences.add(
-                      "offset %d is %s offline, and %s on the broker"
-                          .formatted(offset, seen, byBroker));
-                }
-              }
-            });
+        .forEach((offset, line) -> {
+          Fate other = offset < served.stable() ? Fate.ABORTED : Fate.UNDECIDED;
+          Seen byBroker =
+              new Seen(line, served.committed().containsKey(offset) ? Fate.COMMITTED : other);
+          for (Map<Long, Seen> offline : List.of(read, explained)) {
+            Seen seen = offline.get(offset);
+            if (seen == null ? areSegmentsIntact : !agree(seen, byBroker, areSegmentsIntact)) {
+              differences.add(
+                  "offset %d is %s offline, and %s on the broker"
+                      .formatted(offset, seen, byBroker));
+            }
+          }
+        });
     return differences;
   }
 

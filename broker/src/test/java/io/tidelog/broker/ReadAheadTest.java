@@ -68,10 +68,9 @@ class ReadAheadTest extends WithHeldWork {
   void a_failed_read_ahead_changes_no_response() throws Exception {
     Hold hold = holdReadAhead();
     AtomicInteger failures = new AtomicInteger();
-    disk.failWhen(
-        call ->
-            Thread.currentThread().getName().startsWith(DISK_WORKER)
-                && failures.getAndIncrement() == 0);
+    disk.failWhen(call ->
+        Thread.currentThread().getName().startsWith(DISK_WORKER)
+            && failures.getAndIncrement() == 0);
     hold.release();
     awaitIdleDiskWorkers();
 

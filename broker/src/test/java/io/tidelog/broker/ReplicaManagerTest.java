@@ -197,11 +197,10 @@ class ReplicaManagerTest {
     cluster.publish(change(slow).setLeader(2));
     Partition following = cluster.current(slow);
     CompletableFuture<Void> truncation =
-        following.submit(
-            () -> {
-              following.log().replica().truncateAsFollower(1, 0);
-              return null;
-            });
+        following.submit(() -> {
+          following.log().replica().truncateAsFollower(1, 0);
+          return null;
+        });
     try {
       TestBroker.await(held);
       assertTimeoutPreemptively(

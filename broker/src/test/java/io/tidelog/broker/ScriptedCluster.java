@@ -159,12 +159,11 @@ final class ScriptedCluster implements AutoCloseable {
     Map<ApiKeys, RequestHandler> handlers = new EnumMap<>(fetch.handlers());
     handlers.putAll(ProduceApis.handlers(cache, access, null, workers, node.features()));
     handlers.putAll(AdminApis.handlers(node, facts, address, around));
-    handlers.replaceAll(
-        (api, handler) ->
-            (request, responder) -> {
-              handler.handle(request, responder);
-              dispatched.release();
-            });
+    handlers.replaceAll((api, handler) ->
+        (request, responder) -> {
+          handler.handle(request, responder);
+          dispatched.release();
+        });
     InetSocketAddress loopback = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     server =
         Server.start(

@@ -140,9 +140,8 @@ class SettingsInEffectTest {
             .lastBatch()
             .orElseThrow();
     List<SimpleRecord> records = new ArrayList<>();
-    configs.forEach(
-        (name, value) ->
-            records.add(new SimpleRecord(last.maxTimestamp(), null, serialized(name, value))));
+    configs.forEach((name, value) ->
+        records.add(new SimpleRecord(last.maxTimestamp(), null, serialized(name, value))));
     ByteBuffer batch =
         MemoryRecords.withRecords(
                 last.nextOffset(),

@@ -132,14 +132,13 @@ class ShareFetchTest {
   }
 
   private static void until(Callable<Boolean> condition) {
-    await(
-        () -> {
-          try {
-            return condition.call();
-          } catch (Exception e) {
-            throw new AssertionError(e);
-          }
-        });
+    await(() -> {
+      try {
+        return condition.call();
+      } catch (Exception e) {
+        throw new AssertionError(e);
+      }
+    });
   }
 
   private void configure(String... namesAndValues) throws Exception {

@@ -151,11 +151,10 @@ class SyncedDecisionsTest {
       assertThat(run.producer.commitOffset("group-0", run.topic(ORDERS), 7)).isEqualTo(Errors.NONE);
       long states = run.commit().log(STATES).view().end();
       AtomicInteger queued = new AtomicInteger();
-      run.transactions.setOffsetMarkerWriter(
-          (partition, marker) -> {
-            queued.incrementAndGet();
-            return new CompletableFuture<>();
-          });
+      run.transactions.setOffsetMarkerWriter((partition, marker) -> {
+        queued.incrementAndGet();
+        return new CompletableFuture<>();
+      });
 
       PartitionLog offsets = run.log("__consumer_offsets");
       offsets.truncateTo(offsets.view().end() - 1);
@@ -339,11 +338,9 @@ class SyncedDecisionsTest {
       producer = new TransactionClient(broker.connect(), "id", version);
       producer.goOnAs(producerId, epoch);
       Partition orders = topic(ORDERS).partitions().get(0);
-      await(
-          () ->
-              orders.activeProducers().stream()
-                  .noneMatch(
-                      open -> open.mayHaveEnded() && !transactions.isUndecided(orders, open)));
+      await(() ->
+          orders.activeProducers().stream()
+              .noneMatch(open -> open.mayHaveEnded() && !transactions.isUndecided(orders, open)));
     }
 
     private boolean noteSync(DiskCall call) {
@@ -401,9 +398,8 @@ class SyncedDecisionsTest {
 
     private Run completed(Errors result) {
       assertThat(result).isEqualTo(Errors.NONE);
-      await(
-          () ->
-              TestBroker.await(transactions.describe("id")).transactionState().startsWith("Comp"));
+      await(() ->
+          TestBroker.await(transactions.describe("id")).transactionState().startsWith("Comp"));
       return this;
     }
 

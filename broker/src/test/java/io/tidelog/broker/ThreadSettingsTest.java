@@ -184,11 +184,10 @@ class ThreadSettingsTest {
     CountDownLatch started = new CountDownLatch(tasks);
     CompletableFuture<Void> released = new CompletableFuture<>();
     for (int i = 0; i < tasks; i++) {
-      executor.execute(
-          () -> {
-            started.countDown();
-            released.join();
-          });
+      executor.execute(() -> {
+        started.countDown();
+        released.join();
+      });
     }
     try {
       assertThat(started.await(30, TimeUnit.SECONDS)).as("%d tasks run at once", tasks).isTrue();

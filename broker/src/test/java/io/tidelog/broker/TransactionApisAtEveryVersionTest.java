@@ -75,10 +75,9 @@ class TransactionApisAtEveryVersionTest {
   @Test
   void no_version_of_these_apis_is_newer_than_the_newest_that_is_tried() {
     assertThat(APIS)
-        .allSatisfy(
-            api ->
-                assertThat(api.latestVersion(false))
-                    .isLessThanOrEqualTo(ApiKeys.PRODUCE.latestVersion()));
+        .allSatisfy(api ->
+            assertThat(api.latestVersion(false))
+                .isLessThanOrEqualTo(ApiKeys.PRODUCE.latestVersion()));
   }
 
   @ParameterizedTest
@@ -169,12 +168,11 @@ class TransactionApisAtEveryVersionTest {
     PartitionResponse producers = producers(client, partition);
     assertThat(producers.activeProducers())
         .singleElement()
-        .satisfies(
-            producer -> {
-              assertThat(producer.producerId()).isEqualTo(client.producerId());
-              assertThat(producer.lastSequence()).isEqualTo(1);
-              assertThat(producer.currentTxnStartOffset()).isZero();
-            });
+        .satisfies(producer -> {
+          assertThat(producer.producerId()).isEqualTo(client.producerId());
+          assertThat(producer.lastSequence()).isEqualTo(1);
+          assertThat(producer.currentTxnStartOffset()).isZero();
+        });
   }
 
   private static PartitionResponse producers(TransactionClient client, TopicPartition partition)

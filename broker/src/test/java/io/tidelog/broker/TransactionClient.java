@@ -118,15 +118,14 @@ final class TransactionClient implements Closeable {
 
   /** Waits until all partitions of the coordinator are loaded, not only that of this id. */
   private Errors awaitLoaded() throws IOException {
-    return patiently(
-        () ->
-            Errors.forCode(
-                ask(
-                        ApiKeys.LIST_TRANSACTIONS,
-                        new ListTransactionsRequestData(),
-                        ListTransactionsResponse.class)
-                    .data()
-                    .errorCode()));
+    return patiently(() ->
+        Errors.forCode(
+            ask(
+                    ApiKeys.LIST_TRANSACTIONS,
+                    new ListTransactionsRequestData(),
+                    ListTransactionsResponse.class)
+                .data()
+                .errorCode()));
   }
 
   private Errors tryToStart() throws IOException {

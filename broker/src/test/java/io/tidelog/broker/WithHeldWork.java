@@ -256,9 +256,8 @@ abstract class WithHeldWork {
 
   /** A task that a thread has just taken is neither queued nor active, so this counts tasks. */
   void awaitIdleDiskWorkers() {
-    await(
-        () ->
-            diskPool.getCompletedTaskCount() == diskTasks.get() && diskPool.getActiveCount() == 0);
+    await(() ->
+        diskPool.getCompletedTaskCount() == diskTasks.get() && diskPool.getActiveCount() == 0);
   }
 
   /** After these round trips the loop has also read what other connections sent before. */

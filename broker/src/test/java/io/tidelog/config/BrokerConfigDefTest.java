@@ -31,11 +31,10 @@ class BrokerConfigDefTest {
   @Test
   void names_and_types_are_kafkas() {
     assertThat(kafkaSettings())
-        .allSatisfy(
-            setting ->
-                assertThat(setting.type())
-                    .as(setting.name())
-                    .isEqualTo(KAFKA.get(setting.name()).type));
+        .allSatisfy(setting ->
+            assertThat(setting.type())
+                .as(setting.name())
+                .isEqualTo(KAFKA.get(setting.name()).type));
   }
 
   @Test
@@ -69,15 +68,14 @@ class BrokerConfigDefTest {
 
   @Test
   void synonyms_and_their_units_are_kafkas() {
-    ServerTopicConfigSynonyms.ALL_TOPIC_CONFIG_SYNONYMS.forEach(
-        (topicConfig, synonyms) -> {
-          assertThat(BrokerConfigDef.synonymsOf(topicConfig))
-              .isEqualTo(synonyms.stream().map(ConfigSynonym::name).toList());
-          for (ConfigSynonym synonym : synonyms) {
-            assertThat(BrokerConfigDef.find(synonym.name()).orElseThrow().toTopicValue("7"))
-                .isEqualTo(synonym.converter().apply("7"));
-          }
-        });
+    ServerTopicConfigSynonyms.ALL_TOPIC_CONFIG_SYNONYMS.forEach((topicConfig, synonyms) -> {
+      assertThat(BrokerConfigDef.synonymsOf(topicConfig))
+          .isEqualTo(synonyms.stream().map(ConfigSynonym::name).toList());
+      for (ConfigSynonym synonym : synonyms) {
+        assertThat(BrokerConfigDef.find(synonym.name()).orElseThrow().toTopicValue("7"))
+            .isEqualTo(synonym.converter().apply("7"));
+      }
+    });
   }
 
   @Test

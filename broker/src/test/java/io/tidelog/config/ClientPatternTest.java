@@ -54,9 +54,8 @@ class ClientPatternTest {
             "orders.new",
             "\\p{Greek}+[[:digit:]]{0,1000}",
             (char) 0x3b1 + "1")
-        .forEach(
-            (regex, name) ->
-                assertThat(ClientPattern.compile(regex).matches(name)).as(regex).isTrue());
+        .forEach((regex, name) ->
+            assertThat(ClientPattern.compile(regex).matches(name)).as(regex).isTrue());
   }
 
   @Test

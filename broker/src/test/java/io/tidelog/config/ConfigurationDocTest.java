@@ -88,27 +88,20 @@ class ConfigurationDocTest {
       }
       case TOPIC_DEFAULTS -> {
         table.append(header("Setting", "Type", "Default", "Dynamic", "Default of"));
-        settings.forEach(
-            s ->
-                table.append(
-                    row(
-                        code(s.name()),
-                        type(s.type()),
-                        defaultOf(s),
-                        dynamic(s),
-                        code(s.topicConfig()))));
+        settings.forEach(s ->
+            table.append(
+                row(
+                    code(s.name()),
+                    type(s.type()),
+                    defaultOf(s),
+                    dynamic(s),
+                    code(s.topicConfig()))));
       }
       default -> {
         table.append(header("Setting", "Type", "Default", "Dynamic", "Description"));
-        settings.forEach(
-            s ->
-                table.append(
-                    row(
-                        code(s.name()),
-                        type(s.type()) + range(s),
-                        defaultOf(s),
-                        dynamic(s),
-                        s.doc())));
+        settings.forEach(s ->
+            table.append(
+                row(code(s.name()), type(s.type()) + range(s), defaultOf(s), dynamic(s), s.doc())));
       }
     }
     return table.toString();

@@ -44,14 +44,13 @@ class TierRulesTest {
     MetadataDelta delta = new MetadataDelta.Builder().setImage(MetadataImage.EMPTY).build();
     delta.replay(new TopicRecord().setName("t").setTopicId(new Uuid(1, 2)));
     map(configs)
-        .forEach(
-            (name, value) ->
-                delta.replay(
-                    new ConfigRecord()
-                        .setResourceType(ConfigResource.Type.TOPIC.id())
-                        .setResourceName("t")
-                        .setName(name)
-                        .setValue(value)));
+        .forEach((name, value) ->
+            delta.replay(
+                new ConfigRecord()
+                    .setResourceType(ConfigResource.Type.TOPIC.id())
+                    .setResourceName("t")
+                    .setName(name)
+                    .setValue(value)));
     for (int i = 0; i < shareLevels.length; i++) {
       RegisterBrokerRecord broker = new RegisterBrokerRecord().setBrokerId(i + 1);
       if (shareLevels[i] > 0) {

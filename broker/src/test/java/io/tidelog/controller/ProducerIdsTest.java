@@ -14,12 +14,11 @@ import org.junit.jupiter.api.Test;
 class ProducerIdsTest {
   private final List<CompletableFuture<Block>> reservations = new ArrayList<>();
   private final ProducerIds ids =
-      new ProducerIds(
-          () -> {
-            CompletableFuture<Block> reservation = new CompletableFuture<>();
-            reservations.add(reservation);
-            return reservation;
-          });
+      new ProducerIds(() -> {
+        CompletableFuture<Block> reservation = new CompletableFuture<>();
+        reservations.add(reservation);
+        return reservation;
+      });
 
   @Test
   void producers_that_start_together_wait_only_while_no_block_is_reserved() {

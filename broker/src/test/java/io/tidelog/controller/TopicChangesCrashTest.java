@@ -37,12 +37,11 @@ class TopicChangesCrashTest {
   void changes_that_a_power_cut_tears_on_their_way_to_the_disk_need_no_repair() throws Exception {
     long cuts =
         CrashSweep.<Integer>of(TopicChangesCrashTest::alterTogether)
-            .startingWith(
-                disk -> {
-                  try (TestTopics topics = TestTopics.start(disk)) {
-                    topics.create(NewTopic.named("orders"));
-                  }
-                })
+            .startingWith(disk -> {
+              try (TestTopics topics = TestTopics.start(disk)) {
+                topics.create(NewTopic.named("orders"));
+              }
+            })
             .seeds(30)
             .sideBySide()
             .afterEachCut(TopicChangesCrashTest::checkWithoutRepair);
@@ -131,10 +130,9 @@ class TopicChangesCrashTest {
         .image()
         .topics()
         .topicsByName()
-        .forEach(
-            (name, image) ->
-                assertThat(topics.cache().find(name).orElseThrow().partitionCount())
-                    .isEqualTo(image.partitions().size()));
+        .forEach((name, image) ->
+            assertThat(topics.cache().find(name).orElseThrow().partitionCount())
+                .isEqualTo(image.partitions().size()));
     for (Topic topic : topics.cache().all()) {
       topic.partitions().forEach(partition -> assertThat(partition.log().isClosed()).isFalse());
     }

@@ -158,21 +158,20 @@ class EventQueuesTest {
     List<Thread> callers = new ArrayList<>();
     for (List<Integer> ofCaller : seen) {
       callers.add(
-          new Thread(
-              () -> {
-                for (int i = 0; i < perCaller; i++) {
-                  int number = i;
-                  Runnable work =
-                      () -> {
-                        unguarded[0]++;
-                        ofCaller.add(number);
-                      };
-                  Event event = queues.runOnCaller(0, () -> number % 7 > 0, () -> add(0, work));
-                  if (number % 3 == 0) {
-                    event.thread.join();
-                  }
-                }
-              }));
+          new Thread(() -> {
+            for (int i = 0; i < perCaller; i++) {
+              int number = i;
+              Runnable work =
+                  () -> {
+                    unguarded[0]++;
+                    ofCaller.add(number);
+                  };
+              Event event = queues.runOnCaller(0, () -> number % 7 > 0, () -> add(0, work));
+              if (number % 3 == 0) {
+                event.thread.join();
+              }
+            }
+          }));
     }
     callers.forEach(Thread::start);
     for (Thread caller : callers) {

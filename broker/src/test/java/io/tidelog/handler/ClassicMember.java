@@ -81,14 +81,13 @@ final class ClassicMember {
   /** Asks to join; a first answer that only gives the member its id is followed by a second try. */
   CompletableFuture<JoinGroupResponse> startJoining() {
     return sendJoin()
-        .thenCompose(
-            answer -> {
-              if (answer.error() == Errors.MEMBER_ID_REQUIRED) {
-                id = answer.data().memberId();
-                return sendJoin();
-              }
-              return CompletableFuture.completedFuture(answer);
-            })
+        .thenCompose(answer -> {
+          if (answer.error() == Errors.MEMBER_ID_REQUIRED) {
+            id = answer.data().memberId();
+            return sendJoin();
+          }
+          return CompletableFuture.completedFuture(answer);
+        })
         .thenApply(this::noteJoined);
   }
 
@@ -139,11 +138,10 @@ final class ClassicMember {
   CompletableFuture<SyncGroupResponse> startSync(Map<String, String> assignments) {
     List<SyncGroupRequestAssignment> given =
         assignments.entrySet().stream()
-            .map(
-                entry ->
-                    new SyncGroupRequestAssignment()
-                        .setMemberId(entry.getKey())
-                        .setAssignment(bytes(entry.getValue())))
+            .map(entry ->
+                new SyncGroupRequestAssignment()
+                    .setMemberId(entry.getKey())
+                    .setAssignment(bytes(entry.getValue())))
             .toList();
     return server.send(
         new SyncGroupRequest.Builder(

@@ -193,9 +193,8 @@ class ClientQuotasTest {
   private static Throwable failureOf(KafkaFutureImpl<Void> future) {
     CompletableFuture<Void> stage = future.toCompletionStage().toCompletableFuture();
     return stage
-        .handle(
-            (done, failure) ->
-                failure instanceof CompletionException ? failure.getCause() : failure)
+        .handle((done, failure) ->
+            failure instanceof CompletionException ? failure.getCause() : failure)
         .orTimeout(10, java.util.concurrent.TimeUnit.SECONDS)
         .join();
   }

@@ -124,16 +124,15 @@ class ConfigAnswersTest {
         .extracting(DescribeConfigsResourceResult::name)
         .isSorted()
         .containsAll(org.apache.kafka.storage.internals.log.LogConfig.nonInternalConfigNames());
-    LogSettings.NAMES.forEach(
-        (name, value) -> {
-          if (!List.of("retention.ms", "segment.bytes", "flush.ms", "producer.id.expiration.ms")
-              .contains(name)) {
-            assertThat(result.configs())
-                .filteredOn(row -> row.name().equals(name))
-                .extracting(DescribeConfigsResourceResult::value)
-                .containsExactly(value);
-          }
-        });
+    LogSettings.NAMES.forEach((name, value) -> {
+      if (!List.of("retention.ms", "segment.bytes", "flush.ms", "producer.id.expiration.ms")
+          .contains(name)) {
+        assertThat(result.configs())
+            .filteredOn(row -> row.name().equals(name))
+            .extracting(DescribeConfigsResourceResult::value)
+            .containsExactly(value);
+      }
+    });
   }
 
   @Test

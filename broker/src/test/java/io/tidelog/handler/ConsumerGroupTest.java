@@ -72,11 +72,10 @@ class ConsumerGroupTest {
 
     private List<ConsumerGroupHeartbeatRequestData.TopicPartitions> ownedAsRequest() {
       return owned.stream()
-          .map(
-              part ->
-                  new ConsumerGroupHeartbeatRequestData.TopicPartitions()
-                      .setTopicId(part.topicId())
-                      .setPartitions(part.partitions()))
+          .map(part ->
+              new ConsumerGroupHeartbeatRequestData.TopicPartitions()
+                  .setTopicId(part.topicId())
+                  .setPartitions(part.partitions()))
           .toList();
     }
 

@@ -222,12 +222,8 @@ class CoordinatorLimitsTest {
 
     server.time.advanceMs(60_001);
     server.join(server.transactions.expireNow());
-    server.await(
-        () ->
-            server
-                .join(server.transactions.describe("id"))
-                .transactionState()
-                .equals("CompleteAbort"));
+    server.await(() ->
+        server.join(server.transactions.describe("id")).transactionState().equals("CompleteAbort"));
     assertThat(limits.transactionPartitions().used()).isZero();
 
     server.time.setForwardMs(8 * DAY_MS);

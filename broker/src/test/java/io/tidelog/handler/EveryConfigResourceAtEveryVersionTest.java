@@ -99,15 +99,13 @@ class EveryConfigResourceAtEveryVersionTest {
 
   private static Stream<DynamicTest> each(ApiKeys api, Claim claim) {
     return SAMPLES.stream()
-        .flatMap(
-            sample ->
-                IntStream.rangeClosed(api.oldestVersion(), api.latestVersion(false))
-                    .mapToObj(
-                        version ->
-                            dynamicTest(
-                                "%s v%d of %s \"%s\""
-                                    .formatted(api.name, version, sample.type, sample.name),
-                                () -> claim.check(sample, (short) version))));
+        .flatMap(sample ->
+            IntStream.rangeClosed(api.oldestVersion(), api.latestVersion(false))
+                .mapToObj(version ->
+                    dynamicTest(
+                        "%s v%d of %s \"%s\""
+                            .formatted(api.name, version, sample.type, sample.name),
+                        () -> claim.check(sample, (short) version))));
   }
 
   @TestFactory

@@ -172,13 +172,12 @@ final class GroupServer implements AutoCloseable {
   /** Waits until no transaction of an earlier run is in doubt. */
   void resolveTransactions() {
     transactions.resume();
-    await(
-        () -> {
-          time.advanceMs(0);
-          return store.partitions().stream()
-              .flatMap(log -> log.activeProducers().stream())
-              .noneMatch(ActiveProducer::mayHaveEnded);
-        });
+    await(() -> {
+      time.advanceMs(0);
+      return store.partitions().stream()
+          .flatMap(log -> log.activeProducers().stream())
+          .noneMatch(ActiveProducer::mayHaveEnded);
+    });
   }
 
   /** Asks and waits for the answer. */

@@ -60,11 +60,10 @@ class MetadataAnswersTest {
       MetadataResponseData answer = metadata(server, asked);
       assertThat(answer.topics().find("orders").partitions()).hasSize(2);
       assertThat(answer.topics())
-          .anySatisfy(
-              topic -> {
-                assertThat(topic.topicId()).isEqualTo(new Uuid(1, 2));
-                assertThat(topic.errorCode()).isEqualTo(Errors.UNKNOWN_TOPIC_ID.code());
-              });
+          .anySatisfy(topic -> {
+            assertThat(topic.topicId()).isEqualTo(new Uuid(1, 2));
+            assertThat(topic.errorCode()).isEqualTo(Errors.UNKNOWN_TOPIC_ID.code());
+          });
     }
   }
 

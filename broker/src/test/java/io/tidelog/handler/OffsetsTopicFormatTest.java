@@ -75,10 +75,9 @@ class OffsetsTopicFormatTest {
     OffsetCommitValue commit =
         (OffsetCommitValue)
             only(records.stream()
-                    .filter(
-                        record ->
-                            record.key() instanceof OffsetCommitKey key
-                                && key.group().equals("members")))
+                    .filter(record ->
+                        record.key() instanceof OffsetCommitKey key
+                            && key.group().equals("members")))
                 .value()
                 .message();
     assertThat(commit.offset()).isEqualTo(42);
@@ -88,9 +87,8 @@ class OffsetsTopicFormatTest {
 
     GroupMetadataValue group =
         records.stream()
-            .filter(
-                record ->
-                    record.key() instanceof GroupMetadataKey key && key.group().equals("members"))
+            .filter(record ->
+                record.key() instanceof GroupMetadataKey key && key.group().equals("members"))
             .map(record -> (GroupMetadataValue) record.value().message())
             .reduce((earlier, later) -> later)
             .orElseThrow();
@@ -109,10 +107,9 @@ class OffsetsTopicFormatTest {
 
   private static CoordinatorRecord only(Stream<CoordinatorRecord> found) {
     return found
-        .reduce(
-            (one, other) -> {
-              throw new AssertionError("two records: " + one + " and " + other);
-            })
+        .reduce((one, other) -> {
+          throw new AssertionError("two records: " + one + " and " + other);
+        })
         .orElseThrow();
   }
 

@@ -35,10 +35,9 @@ class RequestDispatcherTest {
 
   @Test
   void an_api_cannot_have_two_handlers() {
-    assertThatThrownBy(
-            () ->
-                new RequestDispatcher(
-                    new Frames.NoFacts(), List.of(family(ApiKeys.FETCH), family(ApiKeys.FETCH))))
+    assertThatThrownBy(() ->
+            new RequestDispatcher(
+                new Frames.NoFacts(), List.of(family(ApiKeys.FETCH), family(ApiKeys.FETCH))))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("Fetch");
   }

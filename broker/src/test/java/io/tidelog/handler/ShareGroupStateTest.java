@@ -220,11 +220,10 @@ class ShareGroupStateTest {
     Partition log = server.topics.find(STATE).orElseThrow().partition(0).orElseThrow();
 
     server.time.advanceMs(300_000);
-    server.await(
-        () -> {
-          server.time.advanceMs(0); // Runs the job that the coordinator's thread submits.
-          return log.offsets().start() > 0;
-        });
+    server.await(() -> {
+      server.time.advanceMs(0); // Runs the job that the coordinator's thread submits.
+      return log.offsets().start() > 0;
+    });
     server = server.restart();
 
     assertThat(read(0).startOffset()).isEqualTo(8);
@@ -270,10 +269,8 @@ class ShareGroupStateTest {
             "does not exist",
             "dlq.closed",
             "group.enable=true")
-        .forEach(
-            (name, advice) ->
-                assertThatThrownBy(shares().deadLetterTopic(name)::join)
-                    .hasMessageContaining(advice));
+        .forEach((name, advice) ->
+            assertThatThrownBy(shares().deadLetterTopic(name)::join).hasMessageContaining(advice));
     assertThat(shares().deadLetterTopic("dlq.open").join())
         .isEqualTo(new ShareServices.DeadLetterTopic("dlq.open", 2, 500));
     assertThatThrownBy(() -> append("dlq.open", 100)).hasMessageContaining("500");

@@ -116,10 +116,9 @@ class StreamsGroupTest {
         .add(new KeyValue().setKey("no.such.config").setValue("1"));
     Status missing =
         beat((short) 0, asked).status().stream()
-            .filter(
-                status ->
-                    status.statusCode()
-                        == StreamsGroupHeartbeatResponse.Status.MISSING_INTERNAL_TOPICS.code())
+            .filter(status ->
+                status.statusCode()
+                    == StreamsGroupHeartbeatResponse.Status.MISSING_INTERNAL_TOPICS.code())
             .findFirst()
             .orElseThrow();
     assertThat(missing.statusDetail())

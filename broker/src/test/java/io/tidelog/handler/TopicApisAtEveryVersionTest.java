@@ -116,12 +116,11 @@ class TopicApisAtEveryVersionTest extends AtEveryVersion {
             assertThat(made.numPartitions()).isEqualTo(3);
             assertThat(made.replicationFactor()).isEqualTo((short) 1);
             assertThat(made.configs())
-                .anySatisfy(
-                    config -> {
-                      assertThat(config.name()).isEqualTo("segment.ms");
-                      assertThat(config.value()).isEqualTo("99");
-                      assertThat(config.configSource()).isEqualTo((byte) 1);
-                    });
+                .anySatisfy(config -> {
+                  assertThat(config.name()).isEqualTo("segment.ms");
+                  assertThat(config.value()).isEqualTo("99");
+                  assertThat(config.configSource()).isEqualTo((byte) 1);
+                });
           }
           if (version >= 7) {
             assertThat(made.topicId())

@@ -172,12 +172,11 @@ final class TransactionModel {
         .doesNotHaveDuplicates()
         .isSortedAccordingTo(
             Comparator.comparingInt(value -> Integer.parseInt(value.substring(1))));
-    seen.forEach(
-        (offset, value) -> {
-          if (acknowledged.contains(value)) {
-            assertThat(offset).as(value).isEqualTo(offsets.computeIfAbsent(value, first -> offset));
-          }
-        });
+    seen.forEach((offset, value) -> {
+      if (acknowledged.contains(value)) {
+        assertThat(offset).as(value).isEqualTo(offsets.computeIfAbsent(value, first -> offset));
+      }
+    });
   }
 
   private static void checkOutcome(Unit unit, List<Seen> seen) {

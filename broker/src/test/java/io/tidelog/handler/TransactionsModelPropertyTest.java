@@ -79,15 +79,14 @@ class TransactionsModelPropertyTest {
     Property.<Step>named("what was answered is what readers see")
         .runs(25)
         .operations(60, Step::random)
-        .holds(
-            steps -> {
-              try (Run run = new Run()) {
-                for (Step step : steps) {
-                  run.take(step);
-                }
-                run.finish();
-              }
-            });
+        .holds(steps -> {
+          try (Run run = new Run()) {
+            for (Step step : steps) {
+              run.take(step);
+            }
+            run.finish();
+          }
+        });
   }
 
   /** One run on one disk after the other. */
@@ -218,11 +217,10 @@ class TransactionsModelPropertyTest {
     private void acknowledge(int partition) {
       PartitionLog log = topic.partition(partition).orElseThrow().log();
       long end = log.view().end();
-      server.await(
-          () -> {
-            time.advanceMs(0);
-            return disk.isPowerCut() || log.view().highWatermark() >= end;
-          });
+      server.await(() -> {
+        time.advanceMs(0);
+        return disk.isPowerCut() || log.view().highWatermark() >= end;
+      });
     }
 
     private void end(int producer, TransactionResult result) {
@@ -264,11 +262,10 @@ class TransactionsModelPropertyTest {
       server.join(server.transactions.ready());
       for (int i = 0; producers != null && i < PRODUCERS; i++) {
         TransactionalProducer producer = producers[i];
-        server.await(
-            () -> {
-              time.advanceMs(1);
-              return disk.isPowerCut() || !producer.state().startsWith("Prepare");
-            });
+        server.await(() -> {
+          time.advanceMs(1);
+          return disk.isPowerCut() || !producer.state().startsWith("Prepare");
+        });
       }
     }
 

@@ -85,13 +85,12 @@ class FindingGroupTest {
         .containsExactlyInAnyOrderElementsOf(findings);
     return groups.stream()
         .filter(group -> group.status() != Status.OK)
-        .map(
-            group ->
-                "%s: %s %s"
-                    .formatted(
-                        Finding.nameOf(group.status()),
-                        name(group.finding()),
-                        group.consequences().stream().map(FindingGroupTest::name).toList()))
+        .map(group ->
+            "%s: %s %s"
+                .formatted(
+                    Finding.nameOf(group.status()),
+                    name(group.finding()),
+                    group.consequences().stream().map(FindingGroupTest::name).toList()))
         .toList();
   }
 
@@ -204,14 +203,13 @@ class FindingGroupTest {
   private static Broker writer(String error, OptionalInt awaited, int... lagging) {
     List<FeatureReport.Problem> lags =
         IntStream.of(lagging)
-            .mapToObj(
-                index ->
-                    new FeatureReport.Problem(
-                        BackupSpec.BACKUP_LAGGING,
-                        "orders",
-                        "the restore points have no complete copy of orders-" + index + ": why",
-                        "Remove the cause.",
-                        OptionalInt.of(index)))
+            .mapToObj(index ->
+                new FeatureReport.Problem(
+                    BackupSpec.BACKUP_LAGGING,
+                    "orders",
+                    "the restore points have no complete copy of orders-" + index + ": why",
+                    "Remove the cause.",
+                    OptionalInt.of(index)))
             .toList();
     BackupStatus status = new BackupStatus(1, 7, 20_000, false, error, awaited);
     return running(1, List.of(), new FeatureReport(Set.of(), lags, status), GOOD);

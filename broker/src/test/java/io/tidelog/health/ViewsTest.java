@@ -62,13 +62,12 @@ class ViewsTest implements ClientSurvey.Connections {
   private String health() {
     return Diagnosis.of(new ClientSurvey(this, new Survey(this, 5000, 1)).take()).stream()
         .filter(one -> one.check() == Finding.Check.BROKERS || one.check() == Finding.Check.QUORUM)
-        .map(
-            one ->
-                "%s: %s. %s"
-                    .formatted(
-                        Finding.nameOf(one.kind() == null ? one.status() : one.kind()),
-                        one.detail(),
-                        one.advice()))
+        .map(one ->
+            "%s: %s. %s"
+                .formatted(
+                    Finding.nameOf(one.kind() == null ? one.status() : one.kind()),
+                    one.detail(),
+                    one.advice()))
         .toList()
         .toString();
   }

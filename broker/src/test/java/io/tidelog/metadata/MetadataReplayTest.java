@@ -140,9 +140,8 @@ class MetadataReplayTest {
             store.find(TopicPartition.METADATA).orElseThrow(),
             codec.encode(
                 batch.stream()
-                    .map(
-                        record ->
-                            new ApiMessageAndVersion(record, record.highestSupportedVersion()))
+                    .map(record ->
+                        new ApiMessageAndVersion(record, record.highestSupportedVersion()))
                     .toList(),
                 1));
       }

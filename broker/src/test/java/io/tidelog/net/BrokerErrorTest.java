@@ -127,11 +127,10 @@ class BrokerErrorTest {
       asked
           .request()
           .loop()
-          .execute(
-              () -> {
-                asked.request().loop().schedule(() -> ran.complete(null), 1);
-                throw new StackOverflowError("pretended");
-              });
+          .execute(() -> {
+            asked.request().loop().schedule(() -> ran.complete(null), 1);
+            throw new StackOverflowError("pretended");
+          });
       ran.get();
       asked.answer().complete(new FindCoordinatorResponseData());
       client.receive();

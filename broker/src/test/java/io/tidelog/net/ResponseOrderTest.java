@@ -124,11 +124,10 @@ class ResponseOrderTest {
       held.get(0)
           .request()
           .loop()
-          .execute(
-              () -> {
-                isBusy.countDown();
-                await(mayGoOn);
-              });
+          .execute(() -> {
+            isBusy.countDown();
+            await(mayGoOn);
+          });
       await(isBusy);
       held.forEach(each -> each.answer().complete(new ProduceResponseData()));
       assertThat(server.events().sends.get()).isZero();

@@ -81,12 +81,11 @@ public final class ScriptedConnection implements AutoCloseable {
             () -> TimeUnit.MILLISECONDS.toNanos(nowMs));
     loops.start();
     Account account = TestGates.open().admit(peer).account();
-    onLoop(
-        () -> {
-          connection =
-              new Connection(loops.first(), channel, key, account, loops.first().load().add(0));
-          connection.start();
-        });
+    onLoop(() -> {
+      connection =
+          new Connection(loops.first(), channel, key, account, loops.first().load().add(0));
+      connection.start();
+    });
   }
 
   public long nowMs() {
@@ -130,12 +129,11 @@ public final class ScriptedConnection implements AutoCloseable {
     while (hasMoved) {
       int unread = input.remaining();
       long before = progress.get();
-      onLoop(
-          () -> {
-            if (isOpen() && input.hasRemaining() && key.isReadable()) {
-              connection.selected();
-            }
-          });
+      onLoop(() -> {
+        if (isOpen() && input.hasRemaining() && key.isReadable()) {
+          connection.selected();
+        }
+      });
       hasMoved = input.remaining() < unread || progress.get() > before;
       if (!holdsWorkers && !workerTasks.isEmpty()) {
         workerTasks.remove().run();
@@ -149,15 +147,14 @@ public final class ScriptedConnection implements AutoCloseable {
   private void onLoop(Runnable task) {
     Loop loop = loops.first();
     CompletableFuture<Void> done = new CompletableFuture<>();
-    loop.execute(
-        () -> {
-          try {
-            task.run();
-          } catch (RuntimeException | Error e) {
-            done.completeExceptionally(e);
-          }
-          loop.schedule(() -> loop.execute(() -> done.complete(null)), 0);
-        });
+    loop.execute(() -> {
+      try {
+        task.run();
+      } catch (RuntimeException | Error e) {
+        done.completeExceptionally(e);
+      }
+      loop.schedule(() -> loop.execute(() -> done.complete(null)), 0);
+    });
     done.join();
   }
 

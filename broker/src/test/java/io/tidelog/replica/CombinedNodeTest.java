@@ -70,15 +70,14 @@ class CombinedNodeTest {
         waiting.add(topics.autoCreator().findOrCreate("topic-" + i));
       }
       long[] syncs = new long[1];
-      disk.failWhen(
-          call -> {
-            boolean isSync =
-                call.kind() == DiskCall.Kind.SYNC
-                    && call.path().toString().contains("__cluster_metadata-0/")
-                    && call.path().toString().endsWith(".log");
-            syncs[0] += isSync ? 1 : 0;
-            return false;
-          });
+      disk.failWhen(call -> {
+        boolean isSync =
+            call.kind() == DiskCall.Kind.SYNC
+                && call.path().toString().contains("__cluster_metadata-0/")
+                && call.path().toString().endsWith(".log");
+        syncs[0] += isSync ? 1 : 0;
+        return false;
+      });
       gate.complete(null);
       TestTopics.await(first);
       for (CompletableFuture<Topic> topic : waiting) {
@@ -169,10 +168,9 @@ class CombinedNodeTest {
   @Test
   void a_metadata_log_that_cannot_be_synced_rejects_changes_until_a_restart() throws Exception {
     TestTopics topics = TestTopics.start(disk);
-    disk.failWhen(
-        call ->
-            call.kind() == DiskCall.Kind.SYNC
-                && call.path().startsWith(TestTopics.DATA.resolve("__cluster_metadata-0")));
+    disk.failWhen(call ->
+        call.kind() == DiskCall.Kind.SYNC
+            && call.path().startsWith(TestTopics.DATA.resolve("__cluster_metadata-0")));
     assertThatThrownBy(() -> topics.create(NewTopic.named("orders")))
         .isInstanceOf(KafkaStorageException.class);
     disk.heal();
@@ -223,11 +221,10 @@ class CombinedNodeTest {
       CompletableFuture<Void> gate = new CompletableFuture<>();
       topics
           .cache()
-          .addListener(
-              (delta, image) -> {
-                held.complete(null);
-                gate.join();
-              });
+          .addListener((delta, image) -> {
+            held.complete(null);
+            gate.join();
+          });
       CompletableFuture<Long> blocker = topics.controller().nextProducerId();
       TestTopics.await(held);
       CompletableFuture<Boolean> largeCameFirst =

@@ -214,13 +214,12 @@ final class ClusterGrowCommand implements Callable<Integer> {
   /** The lines of a settings file. */
   static String asProperties(Map<String, String> settings) {
     StringBuilder lines = new StringBuilder();
-    settings.forEach(
-        (name, value) ->
-            lines
-                .append(name)
-                .append('=')
-                .append(value.replace("\\", "\\\\").replace("\n", "\\n"))
-                .append('\n'));
+    settings.forEach((name, value) ->
+        lines
+            .append(name)
+            .append('=')
+            .append(value.replace("\\", "\\\\").replace("\n", "\\n"))
+            .append('\n'));
     return lines.toString();
   }
 }

@@ -18,11 +18,10 @@ final class OptionSynonyms {
   static void addTo(CommandLine command) {
     command.getSubcommands().values().forEach(OptionSynonyms::addTo);
     CommandSpec spec = command.getCommandSpec();
-    spec.preprocessor(
-        (stack, parsed, option, info) -> {
-          respell(stack, spec);
-          return false;
-        });
+    spec.preprocessor((stack, parsed, option, info) -> {
+      respell(stack, spec);
+      return false;
+    });
   }
 
   /** The stack has the first argument last. */

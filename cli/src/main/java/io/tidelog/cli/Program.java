@@ -164,10 +164,8 @@ final class Program {
         .setErr(new PrintWriter(streams.err(), true, StandardCharsets.UTF_8))
         .setUsageHelpWidth(HELP_COLUMNS)
         .setColorScheme(CommandLine.Help.defaultColorScheme(CommandLine.Help.Ansi.OFF))
-        .setExecutionExceptionHandler(
-            (thrown, command, parsed) ->
-                new Failures(streams.err())
-                    .exitCode(command.getCommandSpec().qualifiedName(), thrown));
+        .setExecutionExceptionHandler((thrown, command, parsed) ->
+            new Failures(streams.err()).exitCode(command.getCommandSpec().qualifiedName(), thrown));
   }
 
   private static CommandLine explain(Streams streams) {

@@ -104,11 +104,10 @@ class CliDocTest {
   @Test
   void every_command_has_an_example_of_itself() {
     assertThat(commands(program()))
-        .allSatisfy(
-            command ->
-                assertThat(examples(command))
-                    .as(command.qualifiedName())
-                    .anyMatch(line -> line.contains(command.qualifiedName() + " ")));
+        .allSatisfy(command ->
+            assertThat(examples(command))
+                .as(command.qualifiedName())
+                .anyMatch(line -> line.contains(command.qualifiedName() + " ")));
   }
 
   @Test
@@ -201,19 +200,18 @@ class CliDocTest {
     List<Row> own = new ArrayList<>(rows(command));
     own.removeAll(common);
     StringBuilder links = new StringBuilder();
-    tables.forEach(
-        (name, table) -> {
-          List<Row> same = own.stream().filter(table::contains).toList();
-          if (same.size() >= LINKED_FROM) {
-            own.removeAll(same);
-            links.append(
-                "\nAs in [`%s`](#%s): `%s`.\n"
-                    .formatted(
-                        name,
-                        name.replace(' ', '-'),
-                        same.stream().map(Row::name).collect(Collectors.joining("`, `"))));
-          }
-        });
+    tables.forEach((name, table) -> {
+      List<Row> same = own.stream().filter(table::contains).toList();
+      if (same.size() >= LINKED_FROM) {
+        own.removeAll(same);
+        links.append(
+            "\nAs in [`%s`](#%s): `%s`.\n"
+                .formatted(
+                    name,
+                    name.replace(' ', '-'),
+                    same.stream().map(Row::name).collect(Collectors.joining("`, `"))));
+      }
+    });
     tables.put(command.qualifiedName(), own);
     if (!own.isEmpty()) {
       page.append(TABLE);

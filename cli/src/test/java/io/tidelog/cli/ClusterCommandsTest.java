@@ -96,16 +96,15 @@ class ClusterCommandsTest {
       await()
           .atMost(Duration.ofMinutes(1))
           .ignoreExceptionsInstanceOf(IOException.class)
-          .untilAsserted(
-              () -> {
-                String described = ok(CommandRun.of("cluster", "describe", "--bootstrap", address));
-                String controller = described.replaceFirst("(?s).*controllerId=(\\d).*", "$1");
-                try (InputStream page = third.openStream()) {
-                  assertThat(page)
-                      .asString(StandardCharsets.UTF_8)
-                      .contains("\"activeController\":" + controller);
-                }
-              });
+          .untilAsserted(() -> {
+            String described = ok(CommandRun.of("cluster", "describe", "--bootstrap", address));
+            String controller = described.replaceFirst("(?s).*controllerId=(\\d).*", "$1");
+            try (InputStream page = third.openStream()) {
+              assertThat(page)
+                  .asString(StandardCharsets.UTF_8)
+                  .contains("\"activeController\":" + controller);
+            }
+          });
       assertThat(CommandRun.of("cluster", "drain", "3", "--execute", "--bootstrap", address).err())
           .contains("Add a broker first");
 

@@ -142,12 +142,11 @@ class ClusterHealthTest {
       admin.createTopics(List.of(topic("orders", 2, 3, 1, 2))).all().get();
     }
 
-    HealthViews.eventually(
-        () ->
-            assertThat(views.run("health").out())
-                .contains("finding=replication-failing")
-                .contains("broker 1: fetching from broker 3 at " + address(11))
-                .doesNotContain("under-", "replica-slow"));
+    HealthViews.eventually(() ->
+        assertThat(views.run("health").out())
+            .contains("finding=replication-failing")
+            .contains("broker 1: fetching from broker 3 at " + address(11))
+            .doesNotContain("under-", "replica-slow"));
 
     try (var producer =
         new KafkaProducer<>(
@@ -156,10 +155,9 @@ class ClusterHealthTest {
             new StringSerializer())) {
       producer.send(new ProducerRecord<>("orders", "v")).get();
     }
-    HealthViews.eventually(
-        () ->
-            assertThat(views.run("health").out())
-                .contains("finding=replica-slow", "broker 3: orders-0 waits for broker 1"));
+    HealthViews.eventually(() ->
+        assertThat(views.run("health").out())
+            .contains("finding=replica-slow", "broker 3: orders-0 waits for broker 1"));
   }
 
   @Test
@@ -230,30 +228,26 @@ class ClusterHealthTest {
     assertThat(
             printed
                 .lines()
-                .filter(
-                    line ->
-                        line.contains("\"finding\"")
-                            && !line.contains("\"cause\":\"broker-down\"")))
+                .filter(line ->
+                    line.contains("\"finding\"") && !line.contains("\"cause\":\"broker-down\"")))
         .satisfiesExactly(
             line -> assertThat(line).contains("broker-down"),
             line -> assertThat(line).contains("too-few-replicas"));
-    eventually(
-        () -> {
-          assertThat(views.onTerminal("health").out())
-              .containsPattern("2 +running +" + Build.VERSION + "\\R3 +down +unknown")
-              .containsPattern("(?m)^  -> partitions +failed +1 without a leader")
-              .doesNotContainPattern("(?m)^(quorum|partitions|voter-down)")
-              .containsOnlyOnce("remove-node");
-          assertThat(views.run("health").out()).doesNotContain("cause=", Build.VERSION);
-        });
+    eventually(() -> {
+      assertThat(views.onTerminal("health").out())
+          .containsPattern("2 +running +" + Build.VERSION + "\\R3 +down +unknown")
+          .containsPattern("(?m)^  -> partitions +failed +1 without a leader")
+          .doesNotContainPattern("(?m)^(quorum|partitions|voter-down)")
+          .containsOnlyOnce("remove-node");
+      assertThat(views.run("health").out()).doesNotContain("cause=", Build.VERSION);
+    });
     assertThat(views.get("/metrics"))
         .contains("tidelog_health_node_down{node=\"3\"} 1", "survivable_failures 0\n");
-    eventually(
-        () -> {
-          CommandRun described = views.run("cluster", "describe");
-          assertThat(described.out()).contains("survives=0", "voter=3 state=down", "state=leader");
-          assertThat(described.exitCode()).isEqualTo(ExitCode.OK);
-        });
+    eventually(() -> {
+      CommandRun described = views.run("cluster", "describe");
+      assertThat(described.out()).contains("survives=0", "voter=3 state=down", "state=leader");
+      assertThat(described.exitCode()).isEqualTo(ExitCode.OK);
+    });
   }
 
   /** Broker 3 is down, so the move does not end. */

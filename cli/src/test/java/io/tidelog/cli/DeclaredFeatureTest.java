@@ -68,15 +68,14 @@ class DeclaredFeatureTest {
     assertThat(FeatureSpecs.all())
         .filteredOn(spec -> !(spec instanceof Doorbell))
         .isNotEmpty()
-        .allSatisfy(
-            spec ->
-                assertThat(
-                        Path.of(
-                            "..",
-                            spec.artifact().replace("tidelog-", ""),
-                            "src/main/resources/META-INF/services/io.tidelog.feature.NodeFeature$Provider"))
-                    .content()
-                    .endsWith("Provider\n"));
+        .allSatisfy(spec ->
+            assertThat(
+                    Path.of(
+                        "..",
+                        spec.artifact().replace("tidelog-", ""),
+                        "src/main/resources/META-INF/services/io.tidelog.feature.NodeFeature$Provider"))
+                .content()
+                .endsWith("Provider\n"));
   }
 
   @Test
@@ -115,25 +114,23 @@ class DeclaredFeatureTest {
       start(grown);
     }
 
-    eventually(
-        () ->
-            assertThat(CommandRun.of("health", "--bootstrap", address).out())
-                .contains("check=doorbell", "finding=nobody-home", "Open the door.")
-                .contains(
-                    "broker 1: nobody responds at 127.0.0.1",
-                    "broker 3: nobody responds at 127.0.0.3"));
-    eventually(
-        () ->
-            assertThat(
-                    ok(
-                        "cluster",
-                        "add-node",
-                        "2",
-                        "3",
-                        "--replication-factor=3",
-                        "--bootstrap",
-                        address))
-                .contains("set min.insync.replicas=2 for " + Doorbell.TOPIC));
+    eventually(() ->
+        assertThat(CommandRun.of("health", "--bootstrap", address).out())
+            .contains("check=doorbell", "finding=nobody-home", "Open the door.")
+            .contains(
+                "broker 1: nobody responds at 127.0.0.1",
+                "broker 3: nobody responds at 127.0.0.3"));
+    eventually(() ->
+        assertThat(
+                ok(
+                    "cluster",
+                    "add-node",
+                    "2",
+                    "3",
+                    "--replication-factor=3",
+                    "--bootstrap",
+                    address))
+            .contains("set min.insync.replicas=2 for " + Doorbell.TOPIC));
   }
 
   @Test
@@ -162,11 +159,10 @@ class DeclaredFeatureTest {
       assertThatThrownBy(byName.get("_schemas")::get).hasMessageContaining("give its ids again");
       assertThatThrownBy(admin.deleteTopics(TopicCollection.ofTopicIds(List.of(id))).all()::get)
           .hasMessageContaining("give its ids again");
-      eventually(
-          () ->
-              assertThat(admin.listTopics().names().get())
-                  .contains("_schemas")
-                  .doesNotContain("orders"));
+      eventually(() ->
+          assertThat(admin.listTopics().names().get())
+              .contains("_schemas")
+              .doesNotContain("orders"));
     }
   }
 

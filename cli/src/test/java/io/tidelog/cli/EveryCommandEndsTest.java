@@ -204,12 +204,10 @@ class EveryCommandEndsTest {
         .extracting(CommandRun::exitCode, CommandRun::err)
         .containsExactly(0, "");
     assertThat(runs)
-        .allSatisfy(
-            (line, run) -> {
-              assertThat(run.err())
-                  .contains("no acknowledgement within 3,000 ms", "tidelog health");
-              assertThat(run.exitCode()).isEqualTo(3);
-            });
+        .allSatisfy((line, run) -> {
+          assertThat(run.err()).contains("no acknowledgement within 3,000 ms", "tidelog health");
+          assertThat(run.exitCode()).isEqualTo(3);
+        });
   }
 
   /** With TLS, no probe stands between the address and Kafka's clients. */
@@ -220,15 +218,14 @@ class EveryCommandEndsTest {
       String options = "-b 127.0.0.1:%d --client security.protocol=%s --timeout 1";
 
       assertThat(runAll(COMMANDS, options.formatted(silent.getLocalPort(), protocol)))
-          .allSatisfy(
-              (line, run) -> {
-                assertThat(run.out() + run.err())
-                    .as(line)
-                    .containsPattern("(?i)no response|timed out|timeout expired|do not respond");
-                assertThat(run.exitCode())
-                    .as(line + ": " + run.err())
-                    .isIn(line.matches(".*(can-stop|--encode).*") ? List.of(1, 3) : List.of(3));
-              });
+          .allSatisfy((line, run) -> {
+            assertThat(run.out() + run.err())
+                .as(line)
+                .containsPattern("(?i)no response|timed out|timeout expired|do not respond");
+            assertThat(run.exitCode())
+                .as(line + ": " + run.err())
+                .isIn(line.matches(".*(can-stop|--encode).*") ? List.of(1, 3) : List.of(3));
+          });
     }
   }
 
@@ -253,17 +250,16 @@ class EveryCommandEndsTest {
       assertThat(run("backup status " + broker).err()).contains("broker(s) [2, 3]");
       // What the last node knows by itself may succeed.
       assertThat(runAll(COMMANDS, broker + " --timeout 1"))
-          .allSatisfy(
-              (line, run) -> {
-                // The backup is of another cluster.
-                assertThat(run.exitCode() == 2)
-                    .as(line + ": " + run.err())
-                    .isEqualTo(line.startsWith("backup verify"));
-                assertThat(run.err()).as(line).doesNotContain("internal error");
-                if (run.exitCode() != 0) {
-                  assertThat(run.out() + run.err()).as(line).isNotBlank();
-                }
-              });
+          .allSatisfy((line, run) -> {
+            // The backup is of another cluster.
+            assertThat(run.exitCode() == 2)
+                .as(line + ": " + run.err())
+                .isEqualTo(line.startsWith("backup verify"));
+            assertThat(run.err()).as(line).doesNotContain("internal error");
+            if (run.exitCode() != 0) {
+              assertThat(run.out() + run.err()).as(line).isNotBlank();
+            }
+          });
     } finally {
       for (Broker node : nodes) {
         node.closeWithoutHandover();
@@ -283,10 +279,9 @@ class EveryCommandEndsTest {
 
       await()
           .atMost(HUNG_SECONDS, TimeUnit.SECONDS)
-          .untilAsserted(
-              () ->
-                  assertThat(run("cluster elect-leaders " + broker).err())
-                      .containsPattern("replica of orders-\\d is not in sync, so it cannot lead"));
+          .untilAsserted(() ->
+              assertThat(run("cluster elect-leaders " + broker).err())
+                  .containsPattern("replica of orders-\\d is not in sync, so it cannot lead"));
     } finally {
       for (Broker node : nodes) {
         node.closeWithoutHandover();

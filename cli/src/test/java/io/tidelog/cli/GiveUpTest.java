@@ -178,12 +178,11 @@ class GiveUpTest {
     assertThat(health.out()).contains("offsets status=failed", "offsets 2 to 3", COMMAND);
     assertThat(health.exitCode()).isEqualTo(ExitCode.FAILED);
     for (String finding : List.of("offsets-unavailable", "replica-unhealed")) {
-      eventually(
-          () -> {
-            assertThat(run("admin", "health").out()).contains("finding=" + finding);
-            assertThat(get(console, "/api/health/cluster")).contains(finding, COMMAND);
-            assertThat(get(console, "/metrics")).containsPattern(finding + "\",\\S+ 1\n");
-          });
+      eventually(() -> {
+        assertThat(run("admin", "health").out()).contains("finding=" + finding);
+        assertThat(get(console, "/api/health/cluster")).contains(finding, COMMAND);
+        assertThat(get(console, "/metrics")).containsPattern(finding + "\",\\S+ 1\n");
+      });
     }
     JsonNode shown =
         new ObjectMapper().readTree(get(console, "/api/overview")).at("/unavailable/0");

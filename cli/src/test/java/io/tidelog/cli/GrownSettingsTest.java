@@ -36,13 +36,12 @@ class GrownSettingsTest {
 
     assertThat(nodes.values())
         .hasSize(3)
-        .allSatisfy(
-            settings ->
-                assertThat(settings)
-                    .containsEntry("default.replication.factor", "3")
-                    .containsEntry("offsets.topic.replication.factor", "3")
-                    .containsEntry("controller.quorum.bootstrap.servers", "a:9093,b:9093,c:9093")
-                    .doesNotContainKey("min.insync.replicas"));
+        .allSatisfy(settings ->
+            assertThat(settings)
+                .containsEntry("default.replication.factor", "3")
+                .containsEntry("offsets.topic.replication.factor", "3")
+                .containsEntry("controller.quorum.bootstrap.servers", "a:9093,b:9093,c:9093")
+                .doesNotContainKey("min.insync.replicas"));
     assertThat(nodes.get("a")).containsEntry("node.id", "7").containsEntry("log.dirs", "/old");
     assertThat(nodes.get("c"))
         .containsEntry("node.id", "9")

@@ -55,21 +55,20 @@ record HealthViews(Console console, String login, List<String> options) {
   /** Waits until all views have exactly these findings, and returns what the command printed. */
   String show(int exitCode, String... findings) {
     List<CommandRun> runs = new ArrayList<>();
-    eventually(
-        () -> {
-          JsonNode api = api();
-          assertThat(findingsOf(api.get("findings"))).as("%s", api).containsExactly(findings);
-          assertThat(api.get("status").asText())
-              .isEqualTo(exitCode != 0 ? "failed" : findings.length > 0 ? "warning" : "ok");
-          assertThat(FOUND.matcher(get("/metrics")).results().map(found -> found.group(1)))
-              .containsExactlyInAnyOrder(findings);
-          CommandRun run = run("health", "--json");
-          assertThat(findingsOf(JSON.readTree("[" + String.join(",", run.lines()) + "]")))
-              .as(run.out() + run.err())
-              .containsExactly(findings);
-          assertThat(run.exitCode()).isEqualTo(exitCode);
-          runs.add(run);
-        });
+    eventually(() -> {
+      JsonNode api = api();
+      assertThat(findingsOf(api.get("findings"))).as("%s", api).containsExactly(findings);
+      assertThat(api.get("status").asText())
+          .isEqualTo(exitCode != 0 ? "failed" : findings.length > 0 ? "warning" : "ok");
+      assertThat(FOUND.matcher(get("/metrics")).results().map(found -> found.group(1)))
+          .containsExactlyInAnyOrder(findings);
+      CommandRun run = run("health", "--json");
+      assertThat(findingsOf(JSON.readTree("[" + String.join(",", run.lines()) + "]")))
+          .as(run.out() + run.err())
+          .containsExactly(findings);
+      assertThat(run.exitCode()).isEqualTo(exitCode);
+      runs.add(run);
+    });
     return runs.get(0).out();
   }
 

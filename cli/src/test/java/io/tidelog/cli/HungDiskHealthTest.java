@@ -138,11 +138,10 @@ class HungDiskHealthTest {
       // As a worker does, which marks nothing as blocked.
       var write = broker.internals().node().store().health().pendingWrites().in(directory).begin();
 
-      eventually(
-          () -> {
-            skippedMs += 10_000;
-            assertThat(log.linesWith("A write or sync in " + directory)).hasSize(1);
-          });
+      eventually(() -> {
+        skippedMs += 10_000;
+        assertThat(log.linesWith("A write or sync in " + directory)).hasSize(1);
+      });
 
       assertThat(health()).as("the first survey").contains("a write or sync in " + directory);
       write.decrementAndGet();
@@ -167,18 +166,17 @@ class HungDiskHealthTest {
   }
 
   private void assertNamesTheDirectory(String bootstrap) {
-    eventually(
-        () -> {
-          CommandRun run = CommandRun.of("health", "--bootstrap", bootstrap, "--timeout", "2");
+    eventually(() -> {
+      CommandRun run = CommandRun.of("health", "--bootstrap", bootstrap, "--timeout", "2");
 
-          assertThat(run.out())
-              .as(run.err())
-              .containsOnlyOnce("a write or sync in")
-              .contains("broker 1: a write or sync in " + hungDirectory + " has been pending")
-              .contains("broker 1: it leads 1 partition whose writes are blocked")
-              .doesNotContain("0 offline");
-          assertThat(run.exitCode()).isEqualTo(ExitCode.FAILED);
-        });
+      assertThat(run.out())
+          .as(run.err())
+          .containsOnlyOnce("a write or sync in")
+          .contains("broker 1: a write or sync in " + hungDirectory + " has been pending")
+          .contains("broker 1: it leads 1 partition whose writes are blocked")
+          .doesNotContain("0 offline");
+      assertThat(run.exitCode()).isEqualTo(ExitCode.FAILED);
+    });
   }
 
   private void blockLoopOf(Broker broker) throws Exception {

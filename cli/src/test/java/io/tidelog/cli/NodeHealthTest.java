@@ -556,12 +556,11 @@ class NodeHealthTest {
   }
 
   private void calls_without_describe_on_the_cluster_share_a_survey(HealthViews user) {
-    HealthViews.eventually(
-        () -> {
-          int before = spaceQueries.get();
-          user.api();
-          assertThat(spaceQueries).hasValue(before);
-        });
+    HealthViews.eventually(() -> {
+      int before = spaceQueries.get();
+      user.api();
+      assertThat(spaceQueries).hasValue(before);
+    });
   }
 
   private static AclBinding mayDescribe(String user, ResourceType type, String name) {

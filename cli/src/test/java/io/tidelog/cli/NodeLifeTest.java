@@ -78,16 +78,15 @@ class NodeLifeTest {
     assertThat(ok("topics create fresh")).contains("replication factor: 3");
     assertThat(ok("topics create other --json"))
         .containsPattern("\"replicas\":\\[\\d,\\d,\\d],\"isr\":\\[\\d,\\d,\\d]");
-    eventually(
-        () -> {
-          assertThat(ok("topics describe orders"))
-              .contains("replicationFactor=3", "leader=1", "leader=2", "leader=3")
-              .containsPattern("replicas=\\[2,\\d,\\d] isr=\\[\\d,\\d,\\d]");
-          for (String topic : List.of("fresh", "__transaction_state")) {
-            assertThat(ok("configs describe --all --topic " + topic))
-                .containsPattern("name=min.insync.replicas \\S+ value=2");
-          }
-        });
+    eventually(() -> {
+      assertThat(ok("topics describe orders"))
+          .contains("replicationFactor=3", "leader=1", "leader=2", "leader=3")
+          .containsPattern("replicas=\\[2,\\d,\\d] isr=\\[\\d,\\d,\\d]");
+      for (String topic : List.of("fresh", "__transaction_state")) {
+        assertThat(ok("configs describe --all --topic " + topic))
+            .containsPattern("name=min.insync.replicas \\S+ value=2");
+      }
+    });
 
     start(Map.of(4, combined(4, false)));
     // As tidelog serve does when its node is unregistered.
@@ -197,11 +196,10 @@ class NodeLifeTest {
     assertThat(ok("configs describe --all --topic large"))
         .containsPattern("name=min.insync.replicas \\S+ value=2");
     produce("large", "during");
-    eventually(
-        () ->
-            assertThat(run("health").out())
-                .contains("too-few-replicas")
-                .doesNotContain("under-min-isr"));
+    eventually(() ->
+        assertThat(run("health").out())
+            .contains("too-few-replicas")
+            .doesNotContain("under-min-isr"));
     ok("cluster cancel-moves --execute");
     adding.join();
   }
@@ -282,10 +280,9 @@ class NodeLifeTest {
     stop(4);
     eventually(() -> assertThat(ok("cluster elect-leaders --execute")).contains("not in sync"));
     start(Map.of(4, BrokerSettings.of(brokerOnly)));
-    eventually(
-        () ->
-            assertThat(ok("cluster elect-leaders"))
-                .contains("partition=0 leader=3 newLeader=4 status=planned"));
+    eventually(() ->
+        assertThat(ok("cluster elect-leaders"))
+            .contains("partition=0 leader=3 newLeader=4 status=planned"));
     assertThat(ok("cluster elect-leaders --topic orders --execute")).contains("status=done");
     eventually(() -> assertThat(ok("topics describe orders")).contains("leader=4"));
 
@@ -296,10 +293,9 @@ class NodeLifeTest {
     start(Map.of(3, combined(3, false)));
     assertThat(run("cluster elect-leaders --unclean --execute").exitCode())
         .isEqualTo(ExitCode.USAGE);
-    eventually(
-        () ->
-            assertThat(ok("cluster elect-leaders --unclean --topic orders"))
-                .contains("newLeader=3 completeReplicas=[4] status=planned", "loses every record"));
+    eventually(() ->
+        assertThat(ok("cluster elect-leaders --unclean --topic orders"))
+            .contains("newLeader=3 completeReplicas=[4] status=planned", "loses every record"));
     assertThat(ok("topics describe orders")).contains("leader=none");
     ok("cluster elect-leaders --unclean --topic orders --execute");
     eventually(() -> assertThat(ok("consume orders --exit-at-end")).isEqualTo("first\n"));
@@ -391,11 +387,9 @@ class NodeLifeTest {
     // At 1 KiB/s, the move would take an hour.
     produce("orders", ("x".repeat(99_999) + "\n").repeat(40));
     CompletableFuture<Void> rebalance =
-        onNewThread(
-            () ->
-                assertThat(
-                        refused("cluster rebalance --replication-factor 2 --throttle 1K --execute"))
-                    .contains("orders-0 were cancelled"));
+        onNewThread(() ->
+            assertThat(refused("cluster rebalance --replication-factor 2 --throttle 1K --execute"))
+                .contains("orders-0 were cancelled"));
 
     eventually(() -> assertThat(ok("cluster cancel-moves --execute")).contains("status=done"));
     rebalance.join();
@@ -565,25 +559,23 @@ class NodeLifeTest {
     try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap()))) {
       admin.createTopics(List.of(new NewTopic(topic, Map.of(0, replicas)))).all().get();
     }
-    eventually(
-        () ->
-            assertThat(running.values())
-                .allMatch(node -> node.internals().node().cache().find(topic).isPresent()));
+    eventually(() ->
+        assertThat(running.values())
+            .allMatch(node -> node.internals().node().cache().find(topic).isPresent()));
     produce(topic, "first");
   }
 
   private void assertMembers(List<Integer> brokers, List<Integer> voters) {
     try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap()))) {
       DescribeClusterOptions all = new DescribeClusterOptions().includeFencedBrokers(true);
-      eventually(
-          () -> {
-            assertThat(admin.describeCluster(all).nodes().get())
-                .map(Node::id)
-                .containsExactlyInAnyOrderElementsOf(brokers);
-            assertThat(admin.describeMetadataQuorum().quorumInfo().get().voters())
-                .map(QuorumInfo.ReplicaState::replicaId)
-                .containsExactlyInAnyOrderElementsOf(voters);
-          });
+      eventually(() -> {
+        assertThat(admin.describeCluster(all).nodes().get())
+            .map(Node::id)
+            .containsExactlyInAnyOrderElementsOf(brokers);
+        assertThat(admin.describeMetadataQuorum().quorumInfo().get().voters())
+            .map(QuorumInfo.ReplicaState::replicaId)
+            .containsExactlyInAnyOrderElementsOf(voters);
+      });
     }
   }
 

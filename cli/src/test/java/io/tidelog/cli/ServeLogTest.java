@@ -76,10 +76,8 @@ class ServeLogTest {
     }
 
     assertThat(events())
-        .allSatisfy(
-            event ->
-                assertThat(Instant.parse(event.get("time").asText()))
-                    .isBetween(start, Instant.now()));
+        .allSatisfy(event ->
+            assertThat(Instant.parse(event.get("time").asText())).isBetween(start, Instant.now()));
     assertThat(events())
         .filteredOn(event -> event.get("level").asText().equals("WARN"))
         .extracting(event -> event.get("message").asText())

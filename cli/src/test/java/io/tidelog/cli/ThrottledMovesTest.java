@@ -52,12 +52,10 @@ class ThrottledMovesTest {
         .describeConfigs(RESOURCES)
         .all()
         .get()
-        .forEach(
-            (resource, config) ->
-                config.entries().stream()
-                    .filter(entry -> entry.name().contains(".throttled.") && !entry.isDefault())
-                    .forEach(
-                        entry -> found.put(resource.name() + " " + entry.name(), entry.value())));
+        .forEach((resource, config) ->
+            config.entries().stream()
+                .filter(entry -> entry.name().contains(".throttled.") && !entry.isDefault())
+                .forEach(entry -> found.put(resource.name() + " " + entry.name(), entry.value())));
     return found;
   }
 

@@ -147,9 +147,8 @@ final class NodeDirectories implements Closeable {
     Path named = Path.of(setting);
     Path chosen =
         candidates.stream()
-            .filter(
-                each ->
-                    each.toAbsolutePath().normalize().equals(named.toAbsolutePath().normalize()))
+            .filter(each ->
+                each.toAbsolutePath().normalize().equals(named.toAbsolutePath().normalize()))
             .findFirst()
             .orElse(named);
     if (cluster.isBroker() && withLog.isPresent() && !withLog.get().equals(chosen)) {

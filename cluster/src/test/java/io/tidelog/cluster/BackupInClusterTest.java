@@ -75,22 +75,19 @@ class BackupInClusterTest {
       cluster.start(2);
       await()
           .ignoreExceptions()
-          .untilAsserted(
-              () ->
-                  cluster
-                      .admin()
-                      .createTopics(List.of(new NewTopic("orders", Map.of(0, List.of(1, 2)))))
-                      .all()
-                      .get());
+          .untilAsserted(() ->
+              cluster
+                  .admin()
+                  .createTopics(List.of(new NewTopic("orders", Map.of(0, List.of(1, 2)))))
+                  .all()
+                  .get());
       try (var producer = TestClients.producer(cluster.address(1))) {
         producer.send(new ProducerRecord<>("orders", "in the point")).get();
         writePoint(cluster.broker(1));
         await()
-            .until(
-                () ->
-                    Files.readString(
-                            cluster.directory(2).resolve("recovery-point-offset-checkpoint"))
-                        .contains("orders 0 1"));
+            .until(() ->
+                Files.readString(cluster.directory(2).resolve("recovery-point-offset-checkpoint"))
+                    .contains("orders 0 1"));
         producer.send(new ProducerRecord<>("orders", "after it")).get();
       }
       for (int id : List.of(2, 1)) {
@@ -131,10 +128,9 @@ class BackupInClusterTest {
     await()
         .atMost(Duration.ofMinutes(1))
         .ignoreExceptions()
-        .untilAsserted(
-            () -> {
-              assertThat(backupOf(broker).isWriter()).isTrue();
-              backupOf(broker).runNow().get();
-            });
+        .untilAsserted(() -> {
+          assertThat(backupOf(broker).isWriter()).isTrue();
+          backupOf(broker).runNow().get();
+        });
   }
 }

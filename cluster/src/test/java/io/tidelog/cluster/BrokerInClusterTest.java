@@ -173,12 +173,11 @@ class BrokerInClusterTest {
     Map<Path, String> before = NodeDirectoriesTest.contentsOf(cluster.directory(12));
 
     Map.of("cluster.id", "AAAAAAAAAAAAAAAAAAAAAg", "node.id", "13")
-        .forEach(
-            (name, value) -> {
-              Map<String, String> settings = cluster.settingsOf(12);
-              settings.put(name, value);
-              assertThat(rejectionOf(settings).error()).isEqualTo(StartupError.IDENTITY_MISMATCH);
-            });
+        .forEach((name, value) -> {
+          Map<String, String> settings = cluster.settingsOf(12);
+          settings.put(name, value);
+          assertThat(rejectionOf(settings).error()).isEqualTo(StartupError.IDENTITY_MISMATCH);
+        });
     assertThat(NodeDirectoriesTest.contentsOf(cluster.directory(12))).isEqualTo(before);
   }
 

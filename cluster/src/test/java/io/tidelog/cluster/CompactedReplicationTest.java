@@ -149,15 +149,14 @@ class CompactedReplicationTest {
     // The last batch of the first producer stays, empty.
     try (KafkaProducer<String, String> other = Clients.producer(cluster.address(1), Map.of())) {
       eventually()
-          .untilAsserted(
-              () -> {
-                other.send(new ProducerRecord<>("t", "filler", "1")).get();
-                commit("filler");
-                for (TopicPartition partition : BOTH) {
-                  assertThat(batches(partition)).noneMatch(CompactedReplicationTest::deletes);
-                }
-                assertThat(batches(DATA)).anyMatch(batch -> batch.countOrNull() == 0);
-              });
+          .untilAsserted(() -> {
+            other.send(new ProducerRecord<>("t", "filler", "1")).get();
+            commit("filler");
+            for (TopicPartition partition : BOTH) {
+              assertThat(batches(partition)).noneMatch(CompactedReplicationTest::deletes);
+            }
+            assertThat(batches(DATA)).anyMatch(batch -> batch.countOrNull() == 0);
+          });
     }
   }
 

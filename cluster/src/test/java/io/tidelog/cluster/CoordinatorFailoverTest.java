@@ -335,11 +335,10 @@ class CoordinatorFailoverTest {
   }
 
   private static boolean noTransactionIsOpen() {
-    return allPartitionsMatch(
-        partition ->
-            !partition.isLocal()
-                || partition.log().activeProducers().stream()
-                    .allMatch(producer -> producer.transactionStart().isEmpty()));
+    return allPartitionsMatch(partition ->
+        !partition.isLocal()
+            || partition.log().activeProducers().stream()
+                .allMatch(producer -> producer.transactionStart().isEmpty()));
   }
 
   private static List<TopicPartition> createTopic(String name, int partitions, int replicas)

@@ -46,14 +46,12 @@ class CordonedDirectoriesTest {
         Awaitility.await()
             .pollDelay(Duration.ZERO)
             .atMost(Duration.ofMinutes(1))
-            .untilAsserted(
-                () -> {
-                  var directories =
-                      admin.describeLogDirs(List.of(1)).allDescriptions().get().get(1);
-                  assertThat(directories.get(first).replicaInfos()).hasSize(3);
-                  assertThat(directories.get(first).isCordoned()).isFalse();
-                  assertThat(directories.get(second).isCordoned()).isTrue();
-                });
+            .untilAsserted(() -> {
+              var directories = admin.describeLogDirs(List.of(1)).allDescriptions().get().get(1);
+              assertThat(directories.get(first).replicaInfos()).hasSize(3);
+              assertThat(directories.get(first).isCordoned()).isFalse();
+              assertThat(directories.get(second).isCordoned()).isTrue();
+            });
         assertThatThrownBy(
                 admin
                         .alterReplicaLogDirs(Map.of(new TopicPartitionReplica("t", 0, 1), second))
@@ -71,14 +69,11 @@ class CordonedDirectoriesTest {
         Awaitility.await()
             .pollDelay(Duration.ZERO)
             .atMost(Duration.ofMinutes(1))
-            .untilAsserted(
-                () ->
-                    assertThatThrownBy(
-                            admin
-                                    .createTopics(List.of(new NewTopic("u", 1, (short) 1)), trial)
-                                    .all()
-                                ::get)
-                        .hasCauseInstanceOf(InvalidReplicationFactorException.class));
+            .untilAsserted(() ->
+                assertThatThrownBy(
+                        admin.createTopics(List.of(new NewTopic("u", 1, (short) 1)), trial).all()
+                            ::get)
+                    .hasCauseInstanceOf(InvalidReplicationFactorException.class));
         assertThatThrownBy(
                 admin
                         .createPartitions(

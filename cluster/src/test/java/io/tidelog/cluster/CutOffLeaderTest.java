@@ -108,11 +108,10 @@ class CutOffLeaderTest {
     for (int round = 0; round < 2; round++) {
       RawClient consumer = connect();
       eventually()
-          .until(
-              () -> {
-                sent.addAndGet(pipeline(acksZero, acksOne));
-                return isClosed(consumer);
-              });
+          .until(() -> {
+            sent.addAndGet(pipeline(acksZero, acksOne));
+            return isClosed(consumer);
+          });
     }
 
     assertThat(offsetOf(acksZero.call(produce(1, 10_000), VERSION)))

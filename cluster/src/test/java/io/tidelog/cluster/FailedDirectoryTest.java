@@ -108,11 +108,10 @@ class FailedDirectoryTest {
 
     assertThat(values("t")).containsExactly("first", "second");
     eventually()
-        .untilAsserted(
-            () -> {
-              assertThat(state().isr).containsExactly(3);
-              assertThat(image().cluster().broker(2).directories()).hasSize(1);
-            });
+        .untilAsserted(() -> {
+          assertThat(state().isr).containsExactly(3);
+          assertThat(image().cluster().broker(2).directories()).hasSize(1);
+        });
     assertThat(errorOfSecond()).isInstanceOf(KafkaStorageException.class);
     for (String topic : List.of("a", "b")) {
       create(topic, 2);

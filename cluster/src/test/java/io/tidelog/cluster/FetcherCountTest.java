@@ -36,10 +36,9 @@ class FetcherCountTest {
           cluster.admin().incrementalAlterConfigs(Map.of(follower, List.of(set))).all().get();
 
           eventually()
-              .until(
-                  () ->
-                      LiveThreads.named(name -> name.startsWith("tidelog-node-17-fetcher-")).size()
-                          == count);
+              .until(() ->
+                  LiveThreads.named(name -> name.startsWith("tidelog-node-17-fetcher-")).size()
+                      == count);
           producer.send(new ProducerRecord<>("orders", 0, null, "v")).get();
           producer.send(new ProducerRecord<>("orders", 1, null, "v")).get();
         }

@@ -58,10 +58,8 @@ class FullLeaderTest {
 
       disk.sim().limitSpace(1L << 40);
       eventually()
-          .until(
-              () ->
-                  state(cluster).isr.length == 2
-                      && !DirectoryId.reserved(state(cluster).directory(2)));
+          .until(() ->
+              state(cluster).isr.length == 2 && !DirectoryId.reserved(state(cluster).directory(2)));
       assertThat(Clients.values(cluster.address(1), new TopicPartition("t", 0))).hasSize(3);
     }
   }

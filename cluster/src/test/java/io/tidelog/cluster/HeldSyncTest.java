@@ -170,10 +170,9 @@ class HeldSyncTest {
       try {
         Reporter reporter = new Reporter(stuck.node(), stuck.transactions(), stuck.around());
         eventually()
-            .until(
-                () ->
-                    reporter.report(List.of()).features().problems().stream()
-                        .anyMatch(problem -> problem.kind().equals(Finding.Kind.SYNC_STALLED)));
+            .until(() ->
+                reporter.report(List.of()).features().problems().stream()
+                    .anyMatch(problem -> problem.kind().equals(Finding.Kind.SYNC_STALLED)));
 
         ClusterControl other =
             cluster.broker(active % 3 + 1).internals().node().cluster().orElseThrow();

@@ -146,11 +146,10 @@ class HungDiskTest {
           holdsWritesOf = delaysFollowers;
           producer.send(new ProducerRecord<>("t", "acknowledged")).get();
           holdsWritesOf =
-              delaysFollowers.or(
-                  file ->
-                      file.startsWith(led)
-                          && file.toString().endsWith(".log")
-                          && reached.complete(null));
+              delaysFollowers.or(file ->
+                  file.startsWith(led)
+                      && file.toString().endsWith(".log")
+                      && reached.complete(null));
           Future<?> unused = producer.send(new ProducerRecord<>("t", "blocked"));
           reached.get();
           hung = 1;

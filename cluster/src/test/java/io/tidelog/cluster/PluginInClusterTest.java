@@ -22,9 +22,8 @@ class PluginInClusterTest {
     public void configure(Map<String, ?> settings) {
       boolean isOfController =
           StackWalker.getInstance()
-              .walk(
-                  frames ->
-                      frames.anyMatch(frame -> frame.getClassName().endsWith("ControllerServer")));
+              .walk(frames ->
+                  frames.anyMatch(frame -> frame.getClassName().endsWith("ControllerServer")));
       ROLES.add(isOfController ? "controller" : "broker");
       super.configure(settings);
     }

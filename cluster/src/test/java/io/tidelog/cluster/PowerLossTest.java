@@ -129,10 +129,9 @@ class PowerLossTest {
 
   private static void awaitReused(TestCluster cluster, int id) {
     eventually()
-        .untilAsserted(
-            () ->
-                assertThat(partition(cluster, id, "lost", id - 1).log().losses().reused())
-                    .containsExactly(FIRST));
+        .untilAsserted(() ->
+            assertThat(partition(cluster, id, "lost", id - 1).log().losses().reused())
+                .containsExactly(FIRST));
   }
 
   private static Partition partition(TestCluster cluster, int id, String topic, int index) {

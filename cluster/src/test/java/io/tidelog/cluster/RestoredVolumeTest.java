@@ -45,10 +45,9 @@ class RestoredVolumeTest {
       cluster.start(1, 2);
 
       eventually()
-          .untilAsserted(
-              () ->
-                  assertThat(Clients.values(cluster.address(last), new TopicPartition("later", 0)))
-                      .containsExactly("kept"));
+          .untilAsserted(() ->
+              assertThat(Clients.values(cluster.address(last), new TopicPartition("later", 0)))
+                  .containsExactly("kept"));
     }
   }
 

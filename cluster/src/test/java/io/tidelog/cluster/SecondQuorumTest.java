@@ -71,13 +71,12 @@ class SecondQuorumTest {
     startListing(List.of(1, 2, 3), 2, 3);
     startListing(List.of(1, 2, 3), 1);
     eventually()
-        .until(
-            () -> {
-              Admin admin = cluster.admin();
-              admin.electLeaders(ElectionType.UNCLEAN, Set.of(ORDERS)).partitions().get();
-              var orders = admin.describeTopics(List.of("orders")).allTopicNames().get();
-              return orders.get("orders").partitions().get(0).isr().size() == 3;
-            });
+        .until(() -> {
+          Admin admin = cluster.admin();
+          admin.electLeaders(ElectionType.UNCLEAN, Set.of(ORDERS)).partitions().get();
+          var orders = admin.describeTopics(List.of("orders")).allTopicNames().get();
+          return orders.get("orders").partitions().get(0).isr().size() == 3;
+        });
     for (String value : saved) {
       produce(1, value);
     }

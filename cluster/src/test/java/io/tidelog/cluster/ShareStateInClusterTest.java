@@ -79,12 +79,11 @@ class ShareStateInClusterTest {
     List<TopicPartition> jobs =
         List.of(new TopicPartition("jobs", 0), new TopicPartition("jobs", 1));
     eventually()
-        .untilAsserted(
-            () ->
-                admin
-                    .alterShareGroupOffsets("workers", Map.of(jobs.get(0), 0L, jobs.get(1), 0L))
-                    .all()
-                    .get());
+        .untilAsserted(() ->
+            admin
+                .alterShareGroupOffsets("workers", Map.of(jobs.get(0), 0L, jobs.get(1), 0L))
+                .all()
+                .get());
     int stateEpoch = sharesOf(1).readState("workers", id, 0, 0).get().stateEpoch();
     SimpleRecord record = new SimpleRecord("job".getBytes(StandardCharsets.UTF_8));
 
@@ -105,14 +104,10 @@ class ShareStateInClusterTest {
       // At once, so that they share requests, with several for one partition.
       List<CompletableFuture<Errors>> writes =
           IntStream.range(0, 6)
-              .mapToObj(
-                  i ->
-                      new PartitionData()
-                          .setPartition(i % 2)
-                          .setLeaderEpoch(i < 4 ? leaderEpoch : 0))
-              .map(
-                  state ->
-                      state.setStateEpoch(stateEpoch).setStartOffset(1).setDeliveryCompleteCount(0))
+              .mapToObj(i ->
+                  new PartitionData().setPartition(i % 2).setLeaderEpoch(i < 4 ? leaderEpoch : 0))
+              .map(state ->
+                  state.setStateEpoch(stateEpoch).setStartOffset(1).setDeliveryCompleteCount(0))
               .map(state -> shares.writeState("workers", id, state))
               .toList();
       assertThat(writes.subList(0, 4)).map(CompletableFuture::join).containsOnly(Errors.NONE);
@@ -186,17 +181,16 @@ class ShareStateInClusterTest {
     for (int id : cluster.ids()) {
       var cache = cluster.broker(id).internals().node().cache();
       eventually()
-          .untilAsserted(
-              () ->
-                  assertThat(
-                          cache
-                              .image()
-                              .topics()
-                              .getTopic(partition.topic())
-                              .partitions()
-                              .get(0)
-                              .replicas)
-                      .containsExactly(node));
+          .untilAsserted(() ->
+              assertThat(
+                      cache
+                          .image()
+                          .topics()
+                          .getTopic(partition.topic())
+                          .partitions()
+                          .get(0)
+                          .replicas)
+                  .containsExactly(node));
     }
   }
 

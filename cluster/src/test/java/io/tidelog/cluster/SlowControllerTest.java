@@ -51,11 +51,10 @@ class SlowControllerTest {
       int leaving = active % 3 + 1;
       int staying = leaving % 3 + 1;
       FutureTask<Void> shutdown =
-          new FutureTask<>(
-              () -> {
-                cluster.stop(leaving);
-                return null;
-              });
+          new FutureTask<>(() -> {
+            cluster.stop(leaving);
+            return null;
+          });
       try {
         cluster.admin().createTopics(List.of(new NewTopic("slow", 1, (short) 3)));
         HELD.get();

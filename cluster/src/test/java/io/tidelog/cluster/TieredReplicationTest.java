@@ -55,9 +55,8 @@ class TieredReplicationTest {
     try (TestCluster nodes = new TestCluster(root, 1, settings)) {
       nodes.start(1);
       nodes.start(2);
-      until(
-          () ->
-              nodes.broker(2).internals().node().cache().find("__remote_log_metadata").isPresent());
+      until(() ->
+          nodes.broker(2).internals().node().cache().find("__remote_log_metadata").isPresent());
     }
   }
 
@@ -126,13 +125,11 @@ class TieredReplicationTest {
       assertThat(partitionOn(3).log().losses().skipped()).containsExactly(new OffsetRange(15, 17));
 
       cluster.admin().deleteTopics(List.of("orders")).all().get();
-      until(
-          () -> {
-            try (Stream<Path> files = Files.walk(bucket)) {
-              return files.noneMatch(
-                  file -> bucket.relativize(file).toString().startsWith("orders-"));
-            }
-          });
+      until(() -> {
+        try (Stream<Path> files = Files.walk(bucket)) {
+          return files.noneMatch(file -> bucket.relativize(file).toString().startsWith("orders-"));
+        }
+      });
     }
   }
 
@@ -190,10 +187,8 @@ class TieredReplicationTest {
                 cluster.broker(id).internals().node().store().directories())
             .takeOver(NodeClaims.lastFor(store, id).orElseThrow());
       }
-      until(
-          () ->
-              cluster.ids().stream()
-                  .allMatch(id -> partitionOn(id).leaderEpoch() > abandonedEpoch));
+      until(() ->
+          cluster.ids().stream().allMatch(id -> partitionOn(id).leaderEpoch() > abandonedEpoch));
       produce(4, 10);
 
       until(

@@ -143,13 +143,12 @@ class BackupWaitsTest {
         BackupWorkload.simulation(
             new Scenario(seed, 3, false, 4000, true, false, -1, 900, Set.of()), slowReads);
     backup = (BackupWorkload) sim.workload;
-    sim.run(
-        () -> {
-          backup.look();
-          sim.operator.run();
-          sim.checkHealthy(1);
-          script.run();
-        });
+    sim.run(() -> {
+      backup.look();
+      sim.operator.run();
+      sim.checkHealthy(1);
+      script.run();
+    });
   }
 
   private History partition(String topic) {

@@ -220,12 +220,11 @@ final class BackupWorkload implements Workload {
   @Override
   public String awaited() {
     return behind()
-        .map(
-            one ->
-                "a point with all of "
-                    + one
-                    + ", but the newest has the lags "
-                    + (newest == null ? null : newest.lags()))
+        .map(one ->
+            "a point with all of "
+                + one
+                + ", but the newest has the lags "
+                + (newest == null ? null : newest.lags()))
         .findFirst()
         .orElse(null);
   }
@@ -252,11 +251,10 @@ final class BackupWorkload implements Workload {
 
   private boolean areReplicasFlushed() {
     return sim.partitions.stream()
-        .allMatch(
-            partition ->
-                sim.machines.stream()
-                    .map(machine -> machine.log(partition))
-                    .allMatch(log -> log == null || log.recoveryPoint() >= partition.end()));
+        .allMatch(partition ->
+            sim.machines.stream()
+                .map(machine -> machine.log(partition))
+                .allMatch(log -> log == null || log.recoveryPoint() >= partition.end()));
   }
 
   /** Commits get stuck in a partition without a leader. The points of the others go on. */

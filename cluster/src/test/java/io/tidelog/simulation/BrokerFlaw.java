@@ -152,12 +152,11 @@ enum BrokerFlaw implements Flaw {
     public void afterEvent(Simulation sim, Machine machine) {
       machine
           .replicas()
-          .forEach(
-              partition ->
-                  Fields.set(
-                      Fields.get(Fields.get(partition.log(), "state"), "producers"),
-                      "reloadedAt",
-                      -1L));
+          .forEach(partition ->
+              Fields.set(
+                  Fields.get(Fields.get(partition.log(), "state"), "producers"),
+                  "reloadedAt",
+                  -1L));
     }
   },
 
@@ -225,10 +224,8 @@ enum BrokerFlaw implements Flaw {
     public void afterEvent(Simulation sim, Machine machine) {
       machine
           .replicas()
-          .forEach(
-              partition ->
-                  Fields.set(
-                      Fields.get(partition.log().replica(), "batchEpochs"), "currentEpoch", -1));
+          .forEach(partition ->
+              Fields.set(Fields.get(partition.log().replica(), "batchEpochs"), "currentEpoch", -1));
     }
   },
 

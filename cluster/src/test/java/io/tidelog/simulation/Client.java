@@ -58,18 +58,17 @@ abstract class Client {
     Network.Call call = sim.network.send(null, leader, request, (short) version, TIMEOUT_MS);
     sent(call);
     CompletableFuture<?> unused =
-        call.response.whenComplete(
-            (response, failure) -> {
-              if (response instanceof FetchResponse && response.throttleTimeMs() > 0) {
-                events.count("throttled fetch");
-                progressed(partition); // A quota needs no finding of health.
-                events.after(response.throttleTimeMs(), retry);
-              } else if (failure == null) {
-                events.after(0, () -> then.accept(type.cast(response.data())));
-              } else {
-                backOff(retry);
-              }
-            });
+        call.response.whenComplete((response, failure) -> {
+          if (response instanceof FetchResponse && response.throttleTimeMs() > 0) {
+            events.count("throttled fetch");
+            progressed(partition); // A quota needs no finding of health.
+            events.after(response.throttleTimeMs(), retry);
+          } else if (failure == null) {
+            events.after(0, () -> then.accept(type.cast(response.data())));
+          } else {
+            backOff(retry);
+          }
+        });
   }
 
   void sent(Network.Call call) {}

@@ -84,13 +84,12 @@ final class Connection {
   /** Starts the requests that can no longer overtake an earlier one. */
   void resume() {
     if (!arrived.isEmpty()) {
-      server.loop.execute(
-          () -> {
-            while (!arrived.isEmpty() && (lastStarted == null || lastStarted.admitsNext())) {
-              lastStarted = arrived.remove();
-              lastStarted.dispatch();
-            }
-          });
+      server.loop.execute(() -> {
+        while (!arrived.isEmpty() && (lastStarted == null || lastStarted.admitsNext())) {
+          lastStarted = arrived.remove();
+          lastStarted.dispatch();
+        }
+      });
     }
   }
 }

@@ -55,71 +55,67 @@ class CoordinatorCostTest {
 
   @Test
   void a_replicated_commit_and_a_heartbeat_need_no_thread_of_the_coordinator() {
-    sim.run(
-        () -> {
-          awaitSuccess(this::commitOffset);
-          HeartbeatRequestData heartbeat =
-              new HeartbeatRequestData().setGroupId(ID).setMemberId("unknown");
-          int before = handOffs(offsets(), GROUP_THREADS);
+    sim.run(() -> {
+      awaitSuccess(this::commitOffset);
+      HeartbeatRequestData heartbeat =
+          new HeartbeatRequestData().setGroupId(ID).setMemberId("unknown");
+      int before = handOffs(offsets(), GROUP_THREADS);
 
-          requireSuccess(commitOffset());
-          assertThat(call(offsets(), heartbeat, 4).errorCounts())
-              .containsOnlyKeys(Errors.UNKNOWN_MEMBER_ID);
+      requireSuccess(commitOffset());
+      assertThat(call(offsets(), heartbeat, 4).errorCounts())
+          .containsOnlyKeys(Errors.UNKNOWN_MEMBER_ID);
 
-          assertThat(handOffs(offsets(), GROUP_THREADS)).isEqualTo(before);
-        });
+      assertThat(handOffs(offsets(), GROUP_THREADS)).isEqualTo(before);
+    });
   }
 
   /** Each batch is a replication round. A retry is a request and a pause of the client. */
   @Test
   void consecutive_transactions_take_two_batches_and_three_hand_offs_each_and_no_retry() {
-    sim.run(
-        () -> {
-          startProducer();
-          long from = stateLog().view().end();
-          int before = handOffs(states(), TRANSACTION_THREADS);
+    sim.run(() -> {
+      startProducer();
+      long from = stateLog().view().end();
+      int before = handOffs(states(), TRANSACTION_THREADS);
 
-          for (int i = 0; i < 3; i++) {
-            requireSuccess(addPartition());
-            requireSuccess(askAsBroker(/* isVerifyOnly= */ true));
-            requireSuccess(commitTransaction());
-          }
+      for (int i = 0; i < 3; i++) {
+        requireSuccess(addPartition());
+        requireSuccess(askAsBroker(/* isVerifyOnly= */ true));
+        requireSuccess(commitTransaction());
+      }
 
-          assertThat(handOffs(states(), TRANSACTION_THREADS) - before).isEqualTo(3 * 3);
-          assertThat(recordsOfBatches(from)).containsExactly(1, 1, 2, 1, 2, 1);
-        });
+      assertThat(handOffs(states(), TRANSACTION_THREADS) - before).isEqualTo(3 * 3);
+      assertThat(recordsOfBatches(from)).containsExactly(1, 1, 2, 1, 2, 1);
+    });
   }
 
   @Test
   void a_broker_that_is_ahead_of_the_markers_is_rejected_without_a_hand_off() {
-    sim.run(
-        () -> {
-          startProducer();
-          requireSuccess(addPartition());
-          requireSuccess(commitTransaction());
-          int before = handOffs(states(), TRANSACTION_THREADS);
+    sim.run(() -> {
+      startProducer();
+      requireSuccess(addPartition());
+      requireSuccess(commitTransaction());
+      int before = handOffs(states(), TRANSACTION_THREADS);
 
-          assertThat(askAsBroker(/* isVerifyOnly= */ false).errorCounts())
-              .containsKey(Errors.CONCURRENT_TRANSACTIONS);
-          assertThat(handOffs(states(), TRANSACTION_THREADS)).isEqualTo(before);
-        });
+      assertThat(askAsBroker(/* isVerifyOnly= */ false).errorCounts())
+          .containsKey(Errors.CONCURRENT_TRANSACTIONS);
+      assertThat(handOffs(states(), TRANSACTION_THREADS)).isEqualTo(before);
+    });
   }
 
   @Test
   void the_last_transaction_completes_without_a_further_request() {
-    sim.run(
-        () -> {
-          startProducer();
-          requireSuccess(addPartition());
-          requireSuccess(commitTransaction());
-          long prepared = stateLog().view().end();
-          long decidedMs = sim.events.nowMs();
+    sim.run(() -> {
+      startProducer();
+      requireSuccess(addPartition());
+      requireSuccess(commitTransaction());
+      long prepared = stateLog().view().end();
+      long decidedMs = sim.events.nowMs();
 
-          while (stateLog().view().highWatermark() == prepared) {
-            sim.events.runNext();
-            assertThat(sim.events.nowMs() - decidedMs).as("simulated time").isLessThan(200);
-          }
-        });
+      while (stateLog().view().highWatermark() == prepared) {
+        sim.events.runNext();
+        assertThat(sim.events.nowMs() - decidedMs).as("simulated time").isLessThan(200);
+      }
+    });
   }
 
   private History data() {

@@ -125,10 +125,9 @@ final class Damage {
   private void loseTail(long flushedTo) throws IOException {
     List<ReplicaFiles.Stored> tail =
         files.batches.stream()
-            .filter(
-                stored ->
-                    stored.batch().baseOffset() >= flushedTo
-                        && stored.segment().equals(files.segments.get(files.segments.size() - 1)))
+            .filter(stored ->
+                stored.batch().baseOffset() >= flushedTo
+                    && stored.segment().equals(files.segments.get(files.segments.size() - 1)))
             .toList();
     if (tail.isEmpty()) {
       return;
@@ -179,11 +178,10 @@ final class Damage {
     boolean isAtSamePlace = events.percent(50);
     ReplicaFiles.Stored target =
         files.batches.stream()
-            .filter(
-                stored ->
-                    isAtSamePlace
-                        && stored.batch().lastOffset() >= partition.damagedAt
-                        && partition.damagedAt >= 0)
+            .filter(stored ->
+                isAtSamePlace
+                    && stored.batch().lastOffset() >= partition.damagedAt
+                    && partition.damagedAt >= 0)
             .findFirst()
             .orElseGet(() -> events.oneOf(files.batches));
     partition.damagedAt = target.batch().baseOffset();
@@ -373,9 +371,8 @@ final class Damage {
     }
     partition.destroyed.addAll(lastCopies);
     hit.stream()
-        .filter(
-            stored ->
-                ReplicaFiles.placesOf(List.of(stored)).stream().anyMatch(lastCopies::contains))
+        .filter(stored ->
+            ReplicaFiles.placesOf(List.of(stored)).stream().anyMatch(lastCopies::contains))
         .forEach(stored -> partition.producersOfDestroyed.add(stored.batch().producerId()));
     if (partition.isSole()) {
       hit.stream()

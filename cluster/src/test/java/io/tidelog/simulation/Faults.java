@@ -497,12 +497,11 @@ final class Faults {
     sim.machines.stream()
         .filter(machine -> !replicas.contains(machine.id))
         .findFirst()
-        .ifPresent(
-            spare -> {
-              replicas.set(events.random.nextInt(replicas.size()), spare.id);
-              events.count("reassignment");
-              sim.controller.reassign(partition, replicas);
-            });
+        .ifPresent(spare -> {
+          replicas.set(events.random.nextInt(replicas.size()), spare.id);
+          events.count("reassignment");
+          sim.controller.reassign(partition, replicas);
+        });
   }
 
   private void shrinkAndGrow(History partition) {

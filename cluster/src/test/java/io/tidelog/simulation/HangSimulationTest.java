@@ -52,17 +52,16 @@ class HangSimulationTest {
     Simulation sim = new Simulation(only(0), Flaw.NONE);
     List<Long> awayMs = new ArrayList<>();
 
-    sim.run(
-        () -> {
-          for (int i = 0; i < 3; i++) {
-            sim.writeTo(sim.partitions);
-            long respondsMs = sim.events.nowMs() + 3000;
-            sim.hangs.hang(sim.machine(1), 3000, false);
-            sim.await("the hand-over", () -> sim.partitions.stream().noneMatch(sim::isInSync));
-            sim.await("the return", () -> sim.partitions.stream().allMatch(sim::isInSync));
-            awayMs.add(sim.events.nowMs() - respondsMs);
-          }
-        });
+    sim.run(() -> {
+      for (int i = 0; i < 3; i++) {
+        sim.writeTo(sim.partitions);
+        long respondsMs = sim.events.nowMs() + 3000;
+        sim.hangs.hang(sim.machine(1), 3000, false);
+        sim.await("the hand-over", () -> sim.partitions.stream().noneMatch(sim::isInSync));
+        sim.await("the return", () -> sim.partitions.stream().allMatch(sim::isInSync));
+        awayMs.add(sim.events.nowMs() - respondsMs);
+      }
+    });
 
     assertThat(awayMs.get(0)).isBetween(0L, 3 * Hangs.TIMEOUT_MS);
     assertThat(awayMs.get(1)).isBetween(3 * Hangs.TIMEOUT_MS, 6 * Hangs.TIMEOUT_MS);
@@ -73,58 +72,55 @@ class HangSimulationTest {
   void a_broker_that_stays_away_catches_up_and_rejoins_before_one_replica_is_left() {
     Simulation sim = new Simulation(only(0, Scenario.Extra.MIN_ISR_1), Flaw.NONE);
 
-    sim.run(
-        () -> {
-          History partition = sim.partitions.get(0);
-          Machine sick = sim.machine(1);
-          long respondsMs = 0;
-          for (int i = 0; i < 4; i++) {
-            sim.await("the return", () -> sim.partitions.stream().allMatch(sim::isInSync));
-            sim.writeTo(sim.partitions);
-            respondsMs = sim.events.nowMs() + 3000;
-            sim.hangs.hang(sick, 3000, false);
-            sim.await("the hand-over", () -> sim.controller.image().cluster().broker(1).fenced());
-          }
-          sim.writeTo(sim.partitions);
+    sim.run(() -> {
+      History partition = sim.partitions.get(0);
+      Machine sick = sim.machine(1);
+      long respondsMs = 0;
+      for (int i = 0; i < 4; i++) {
+        sim.await("the return", () -> sim.partitions.stream().allMatch(sim::isInSync));
+        sim.writeTo(sim.partitions);
+        respondsMs = sim.events.nowMs() + 3000;
+        sim.hangs.hang(sick, 3000, false);
+        sim.await("the hand-over", () -> sim.controller.image().cluster().broker(1).fenced());
+      }
+      sim.writeTo(sim.partitions);
 
-          sim.await("the copy", () -> sick.log(partition).view().end() == partition.end());
-          assertThat(sim.controller.state(partition).isr).doesNotContain(1);
-          sim.machine(2).staysDown = true;
-          sim.machine(2).shutDown();
-          sim.await("the rejoin", () -> Replicas.contains(sim.controller.state(partition).isr, 1));
+      sim.await("the copy", () -> sick.log(partition).view().end() == partition.end());
+      assertThat(sim.controller.state(partition).isr).doesNotContain(1);
+      sim.machine(2).staysDown = true;
+      sim.machine(2).shutDown();
+      sim.await("the rejoin", () -> Replicas.contains(sim.controller.state(partition).isr, 1));
 
-          // Without the shutdown, it would stay away for 16 timeouts.
-          assertThat(sim.events.nowMs() - respondsMs).isLessThan(8 * Hangs.TIMEOUT_MS);
-        });
+      // Without the shutdown, it would stay away for 16 timeouts.
+      assertThat(sim.events.nowMs() - respondsMs).isLessThan(8 * Hangs.TIMEOUT_MS);
+    });
   }
 
   @Test
   void the_last_member_of_an_isr_stays_and_only_delays_acks_1() {
     Simulation sim = new Simulation(only(0), Flaw.NONE);
 
-    sim.run(
-        () -> {
-          History partition = sim.partitions.get(0);
-          sim.writeTo(sim.partitions);
-          for (Machine other : sim.machines.subList(1, 3)) {
-            other.staysDown = true;
-            other.shutDown();
-            sim.await("a shutdown", () -> other.process == null);
-          }
-          int epoch = sim.controller.state(partition).leaderEpoch;
-          long respondsMs = sim.events.nowMs() + 2000;
-          sim.hangs.hang(sim.machine(1), 2000, false);
-          sim.await(
-              "the stall",
-              sim.machine(1).components.node().cluster().orElseThrow()::isMetadataStalled);
-          AtomicBoolean isAcknowledged = new AtomicBoolean();
+    sim.run(() -> {
+      History partition = sim.partitions.get(0);
+      sim.writeTo(sim.partitions);
+      for (Machine other : sim.machines.subList(1, 3)) {
+        other.staysDown = true;
+        other.shutDown();
+        sim.await("a shutdown", () -> other.process == null);
+      }
+      int epoch = sim.controller.state(partition).leaderEpoch;
+      long respondsMs = sim.events.nowMs() + 2000;
+      sim.hangs.hang(sim.machine(1), 2000, false);
+      sim.await(
+          "the stall", sim.machine(1).components.node().cluster().orElseThrow()::isMetadataStalled);
+      AtomicBoolean isAcknowledged = new AtomicBoolean();
 
-          new PlainProducer(sim, partition, 1).writeOne(() -> isAcknowledged.set(true));
+      new PlainProducer(sim, partition, 1).writeOne(() -> isAcknowledged.set(true));
 
-          sim.await("the acknowledgement", isAcknowledged::get);
-          assertThat(sim.events.nowMs()).isGreaterThanOrEqualTo(respondsMs);
-          assertThat(sim.controller.state(partition).leaderEpoch).isEqualTo(epoch);
-        });
+      sim.await("the acknowledgement", isAcknowledged::get);
+      assertThat(sim.events.nowMs()).isGreaterThanOrEqualTo(respondsMs);
+      assertThat(sim.controller.state(partition).leaderEpoch).isEqualTo(epoch);
+    });
   }
 
   @Test
@@ -199,10 +195,8 @@ class HangSimulationTest {
     Scenario found =
         LongStream.range(0, 300)
             .mapToObj(seed -> only(seed, Scenario.Extra.SOLE_REPLICA))
-            .filter(
-                scenario ->
-                    String.valueOf(Seeds.violationOf(new Simulation(scenario, flaw)))
-                        .contains(symptom))
+            .filter(scenario ->
+                String.valueOf(Seeds.violationOf(new Simulation(scenario, flaw))).contains(symptom))
             .findFirst()
             .orElseThrow();
 

@@ -184,13 +184,11 @@ final class Hangs {
         partition);
     long healthy =
         change.isr().stream()
-            .filter(
-                id ->
-                    !isOnlyFault()
-                        || !watches(sim.machine(id))
-                        || hangsOf(id)
-                            .noneMatch(
-                                hang -> hang.fromMs + NOTICE_MS < nowMs && nowMs < hang.untilMs))
+            .filter(id ->
+                !isOnlyFault()
+                    || !watches(sim.machine(id))
+                    || hangsOf(id)
+                        .noneMatch(hang -> hang.fromMs + NOTICE_MS < nowMs && nowMs < hang.untilMs))
             .count();
     events.check(
         healthy >= Integer.parseInt(partition.topic.configs().get("min.insync.replicas")),
@@ -230,9 +228,8 @@ final class Hangs {
     for (Record record : ((MemoryRecords) topic.partitionData().get(0).records()).records()) {
       long offset = result.baseOffset() + record.offset();
       acknowledgedEnds.merge(term, offset + 1, Math::max);
-      finalChecks.add(
-          () ->
-              partition.acknowledged(offset, Utils.utf8(record.key()), Utils.utf8(record.value())));
+      finalChecks.add(() ->
+          partition.acknowledged(offset, Utils.utf8(record.key()), Utils.utf8(record.value())));
     }
     checkNoLoss(term);
     Long untilMs = blockAfterAck.remove(machine.process);
@@ -265,15 +262,14 @@ final class Hangs {
         () ->
             sim.partitions.stream().allMatch(sim::isInSync)
                 && sim.machines.stream()
-                    .allMatch(
-                        machine ->
-                            machine.isServing()
-                                && !machine
-                                    .components
-                                    .node()
-                                    .cluster()
-                                    .orElseThrow()
-                                    .isMetadataStalled()));
+                    .allMatch(machine ->
+                        machine.isServing()
+                            && !machine
+                                .components
+                                .node()
+                                .cluster()
+                                .orElseThrow()
+                                .isMetadataStalled()));
     sim.writeTo(sim.userPartitions());
     if (isOnlyFault()) {
       finalChecks.forEach(Runnable::run);

@@ -61,14 +61,13 @@ final class HealthOracle {
     if (startMs - sinceMs >= limitMs()) {
       sim.health
           .failingSince(startMs - limitMs())
-          .ifPresent(
-              client ->
-                  events.check(
-                      false,
-                      "%s, but health through broker %d has been all ok since %d",
-                      client,
-                      machine.id,
-                      sinceMs));
+          .ifPresent(client ->
+              events.check(
+                  false,
+                  "%s, but health through broker %d has been all ok since %d",
+                  client,
+                  machine.id,
+                  sinceMs));
     }
   }
 

@@ -108,29 +108,22 @@ final class HealthRun implements ClientSurvey.Connections {
   }
 
   private CompletableFuture<AbstractResponse> send(int to, AbstractRequest.Builder<?> request) {
-    return step(
-        () -> {
-          AbstractRequest built = request.build();
-          List<Network.Call> sent = new ArrayList<>();
-          Runnable send =
-              () ->
-                  sent.add(
-                      sim.network.send(
-                          null,
-                          Survey.CLIENT_ID,
-                          null,
-                          to,
-                          built.data(),
-                          built.version(),
-                          TIMEOUT_MS));
-          if (built.data() instanceof DescribeConfigsRequestData configs
-              && ReportConfigs.startsWith(configs, to, "tidelog.health.tracked")) {
-            sim.events.asUsual(send); // The coordinator's turn also runs the clients' requests.
-          } else {
-            send.run();
-          }
-          return sent.get(0).response;
-        });
+    return step(() -> {
+      AbstractRequest built = request.build();
+      List<Network.Call> sent = new ArrayList<>();
+      Runnable send =
+          () ->
+              sent.add(
+                  sim.network.send(
+                      null, Survey.CLIENT_ID, null, to, built.data(), built.version(), TIMEOUT_MS));
+      if (built.data() instanceof DescribeConfigsRequestData configs
+          && ReportConfigs.startsWith(configs, to, "tidelog.health.tracked")) {
+        sim.events.asUsual(send); // The coordinator's turn also runs the clients' requests.
+      } else {
+        send.run();
+      }
+      return sent.get(0).response;
+    });
   }
 
   @Override

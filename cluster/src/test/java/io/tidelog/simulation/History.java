@@ -239,12 +239,11 @@ final class History {
     List.of(latest, open, ended, idempotent, newest).forEach(Map::clear);
     committed.clear();
     kept.forEach(this::commit);
-    endedBefore.forEach(
-        (transaction, isCommit) -> {
-          if (isCommit && !ended.containsKey(transaction)) {
-            lostCommits.add(transaction);
-          }
-        });
+    endedBefore.forEach((transaction, isCommit) -> {
+      if (isCommit && !ended.containsKey(transaction)) {
+        lostCommits.add(transaction);
+      }
+    });
     whenTruncated.forEach(listener -> listener.accept(end));
   }
 
@@ -532,20 +531,17 @@ final class History {
     Entry entry = at(offset);
     return (isGivenUp || isSole())
         && destroyed.stream()
-            .anyMatch(
-                place ->
-                    place.offset == offset
-                        && (entry == null
-                            || place.leaderEpoch == entry.leaderEpoch()
-                            || !isOnAnyDisk(new Place(offset, entry.leaderEpoch()))));
+            .anyMatch(place ->
+                place.offset == offset
+                    && (entry == null
+                        || place.leaderEpoch == entry.leaderEpoch()
+                        || !isOnAnyDisk(new Place(offset, entry.leaderEpoch()))));
   }
 
   private boolean isOnAnyDisk(Place place) {
     return machines.stream()
-        .anyMatch(
-            machine ->
-                ReplicaFiles.placesOf(ReplicaFiles.of(machine.disks, this).batches)
-                    .contains(place));
+        .anyMatch(machine ->
+            ReplicaFiles.placesOf(ReplicaFiles.of(machine.disks, this).batches).contains(place));
   }
 
   /** For an offset whose record was destroyed before it was committed. */
@@ -589,11 +585,10 @@ final class History {
   private boolean isSupersededByOpen(Entry entry) {
     return open.values().stream()
         .flatMap(List::stream)
-        .anyMatch(
-            later ->
-                later.offset() > entry.offset()
-                    && later.key().equals(entry.key())
-                    && outcomes.mayBeCommitted(later.transaction()));
+        .anyMatch(later ->
+            later.offset() > entry.offset()
+                && later.key().equals(entry.key())
+                && outcomes.mayBeCommitted(later.transaction()));
   }
 
   private long ageMs(Entry entry) {

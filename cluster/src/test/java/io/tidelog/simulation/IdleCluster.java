@@ -74,12 +74,11 @@ public final class IdleCluster implements IntFunction<Map<String, Map.Entry<Long
 
   @Override
   public Map<String, Map.Entry<Long, String>> apply(int partitions) {
-    sim.run(
-        () -> {
-          sim.machines.forEach(IdleCluster::watchGroups);
-          createIdle(partitions);
-          measureAll(sim.partitions.get(0), sim.partitions.get(1), sim.partitions.get(2));
-        });
+    sim.run(() -> {
+      sim.machines.forEach(IdleCluster::watchGroups);
+      createIdle(partitions);
+      measureAll(sim.partitions.get(0), sim.partitions.get(1), sim.partitions.get(2));
+    });
     return costs;
   }
 

@@ -23,18 +23,17 @@ class IdlePartitionsCostTest {
 
     assertThat(costs.keySet()).containsExactlyInAnyOrderElementsOf(table.keySet());
     List<String> exceeded = new ArrayList<>();
-    costs.forEach(
-        (operation, cost) -> {
-          long bound =
-              CostBounds.evaluate(table.get(operation).get(0), Map.of("replicas", 3L * partitions));
-          String line =
-              "%s | %d partitions | visited %d of %d%s"
-                  .formatted(operation, partitions, cost.getKey(), bound, cost.getValue());
-          System.out.println((cost.getKey() > bound ? "EXCEEDS | " : "within | ") + line);
-          if (cost.getKey() > bound) {
-            exceeded.add(line);
-          }
-        });
+    costs.forEach((operation, cost) -> {
+      long bound =
+          CostBounds.evaluate(table.get(operation).get(0), Map.of("replicas", 3L * partitions));
+      String line =
+          "%s | %d partitions | visited %d of %d%s"
+              .formatted(operation, partitions, cost.getKey(), bound, cost.getValue());
+      System.out.println((cost.getKey() > bound ? "EXCEEDS | " : "within | ") + line);
+      if (cost.getKey() > bound) {
+        exceeded.add(line);
+      }
+    });
     assertThat(exceeded).isEmpty();
   }
 

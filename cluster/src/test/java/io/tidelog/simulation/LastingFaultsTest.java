@@ -84,11 +84,10 @@ class LastingFaultsTest {
   /** A bootstrap address that does not respond is a failure without a kind. */
   private static boolean name(List<Finding> findings, Machine victim, History led) {
     return findings.stream()
-        .anyMatch(
-            one ->
-                one.kind() == null
-                    ? one.status() == Finding.Status.FAILED
-                    : one.nodes().contains(victim.id) || one.detail().contains(led.toString()));
+        .anyMatch(one ->
+            one.kind() == null
+                ? one.status() == Finding.Status.FAILED
+                : one.nodes().contains(victim.id) || one.detail().contains(led.toString()));
   }
 
   /** Some faults end by themselves. */

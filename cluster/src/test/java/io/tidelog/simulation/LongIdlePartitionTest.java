@@ -43,32 +43,30 @@ class LongIdlePartitionTest {
   @ValueSource(longs = {0, 11})
   void a_record_an_election_and_a_reassignment_take_no_longer(long idleMinutes) {
     long idleMs = TimeUnit.MINUTES.toMillis(idleMinutes);
-    sim.run(
-        () -> {
-          History partition = sim.partitions.get(0);
-          int[] replicas = state(partition).replicas;
-          Machine spare =
-              sim.machines.stream()
-                  .filter(machine -> !Replicas.contains(replicas, machine.id))
-                  .findAny()
-                  .orElseThrow();
-          sim.writeTo(List.of(partition));
+    sim.run(() -> {
+      History partition = sim.partitions.get(0);
+      int[] replicas = state(partition).replicas;
+      Machine spare =
+          sim.machines.stream()
+              .filter(machine -> !Replicas.contains(replicas, machine.id))
+              .findAny()
+              .orElseThrow();
+      sim.writeTo(List.of(partition));
 
-          pass(idleMs);
-          writeWithin(AT_ONCE_MS, partition);
+      pass(idleMs);
+      writeWithin(AT_ONCE_MS, partition);
 
-          pass(idleMs);
-          sim.controller.elect(partition, replicas[1]);
-          within(
-              AT_ONCE_MS, () -> sim.machine(replicas[1]).log(partition).replica().ledEpoch() > 0);
-          writeWithin(NEW_FETCHES_MS, partition);
+      pass(idleMs);
+      sim.controller.elect(partition, replicas[1]);
+      within(AT_ONCE_MS, () -> sim.machine(replicas[1]).log(partition).replica().ledEpoch() > 0);
+      writeWithin(NEW_FETCHES_MS, partition);
 
-          pass(idleMs);
-          sim.controller.reassign(partition, List.of(replicas[1], replicas[2], spare.id));
-          within(NEW_FETCHES_MS, () -> !Replicas.contains(state(partition).replicas, replicas[0]));
-          within(NEW_FETCHES_MS, () -> isSettledOn(spare, partition));
-          assertThat(Arrays.stream(state(partition).isr)).hasSize(3);
-        });
+      pass(idleMs);
+      sim.controller.reassign(partition, List.of(replicas[1], replicas[2], spare.id));
+      within(NEW_FETCHES_MS, () -> !Replicas.contains(state(partition).replicas, replicas[0]));
+      within(NEW_FETCHES_MS, () -> isSettledOn(spare, partition));
+      assertThat(Arrays.stream(state(partition).isr)).hasSize(3);
+    });
   }
 
   private PartitionRegistration state(History partition) {

@@ -204,9 +204,8 @@ final class Machine {
     @Override
     public Optional<ClusterMember.Provider> clusterProvider() {
       Network.Adapter network = sim.network.adapterOf(owner);
-      return Optional.of(
-          host ->
-              SimulatedMember.of(host, owner, network, network, sim.controller.sourceFor(owner)));
+      return Optional.of(host ->
+          SimulatedMember.of(host, owner, network, network, sim.controller.sourceFor(owner)));
     }
 
     @Override
@@ -294,11 +293,10 @@ final class Machine {
   }
 
   private NodeDisks disksAfter(Ending ending) {
-    return disks.next(
-        disk ->
-            ending == Ending.POWER_CUT
-                ? disk.crash(events.random.nextLong())
-                : disk.restart(events.random.nextLong()));
+    return disks.next(disk ->
+        ending == Ending.POWER_CUT
+            ? disk.crash(events.random.nextLong())
+            : disk.restart(events.random.nextLong()));
   }
 
   // ---- Disk trouble, which outlasts a process

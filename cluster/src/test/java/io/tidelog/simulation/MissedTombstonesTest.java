@@ -26,38 +26,36 @@ class MissedTombstonesTest {
   @ParameterizedTest
   @EnumSource
   void a_replica_that_has_missed_expired_tombstones_serves_no_deleted_key(Disguise disguise) {
-    sim.run(
-        () -> {
-          begin();
-          producer.eventTimeShiftMs = disguise == Disguise.A_RECORD_IS_DATED_AHEAD ? 1_800_000 : 0;
-          writeFor(500);
-          producer.eventTimeShiftMs = 0;
-          writeWithoutBroker3(4 * Scenario.DELETE_RETENTION_MS);
-          if (disguise == Disguise.RETENTION_IS_RAISED) {
-            sim.controller.configure(table.topic, "delete.retention.ms", "86400000");
-          } else if (disguise == Disguise.COMPACTION_IS_TURNED_OFF) {
-            sim.controller.configure(table.topic, "cleanup.policy", "delete");
-          }
+    sim.run(() -> {
+      begin();
+      producer.eventTimeShiftMs = disguise == Disguise.A_RECORD_IS_DATED_AHEAD ? 1_800_000 : 0;
+      writeFor(500);
+      producer.eventTimeShiftMs = 0;
+      writeWithoutBroker3(4 * Scenario.DELETE_RETENTION_MS);
+      if (disguise == Disguise.RETENTION_IS_RAISED) {
+        sim.controller.configure(table.topic, "delete.retention.ms", "86400000");
+      } else if (disguise == Disguise.COMPACTION_IS_TURNED_OFF) {
+        sim.controller.configure(table.topic, "cleanup.policy", "delete");
+      }
 
-          sim.checkAllReplicas();
+      sim.checkAllReplicas();
 
-          assertThat(newCopies()).isOne();
-        });
+      assertThat(newCopies()).isOne();
+    });
   }
 
   @Test
   void a_replica_that_has_missed_only_a_compaction_keeps_its_log() {
-    sim.run(
-        () -> {
-          begin();
-          writeFor(3 * Scenario.DELETE_RETENTION_MS);
-          sim.controller.configure(table.topic, "delete.retention.ms", "86400000");
-          writeWithoutBroker3(2 * Scenario.DELETE_RETENTION_MS);
+    sim.run(() -> {
+      begin();
+      writeFor(3 * Scenario.DELETE_RETENTION_MS);
+      sim.controller.configure(table.topic, "delete.retention.ms", "86400000");
+      writeWithoutBroker3(2 * Scenario.DELETE_RETENTION_MS);
 
-          sim.checkAllReplicas();
+      sim.checkAllReplicas();
 
-          assertThat(newCopies()).isZero();
-        });
+      assertThat(newCopies()).isZero();
+    });
   }
 
   private void begin() {

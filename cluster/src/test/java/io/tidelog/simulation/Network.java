@@ -409,10 +409,9 @@ final class Network {
         Node leader, ApiMessage request, short version, long timeoutMs, Consumer<ApiMessage> then) {
       Call call = send(process, leader.id(), request, version, timeoutMs);
       CompletableFuture<?> unused =
-          call.response.whenComplete(
-              (response, failure) ->
-                  events.after(
-                      process, 0, () -> then.accept(failure == null ? response.data() : null)));
+          call.response.whenComplete((response, failure) ->
+              events.after(
+                  process, 0, () -> then.accept(failure == null ? response.data() : null)));
       return () -> call.abandon(disconnected);
     }
 

@@ -61,19 +61,18 @@ final class Operator {
       return;
     }
     long startMs = events.nowMs();
-    sim.health.survey(
-        found -> {
-          if (report == null || !found.problems().equals(report.problems())) {
-            events.note("health: " + found);
-          }
-          report = found;
-          surveyedMs = startMs;
-          sim.partitions.forEach(this::giveUpIfAdvised);
-          if (mayGiveUp && found.facts().hanging() != null) {
-            found.facts().hanging().forEach(this::end);
-          }
-          events.after(INTERVAL_MS, this::run);
-        });
+    sim.health.survey(found -> {
+      if (report == null || !found.problems().equals(report.problems())) {
+        events.note("health: " + found);
+      }
+      report = found;
+      surveyedMs = startMs;
+      sim.partitions.forEach(this::giveUpIfAdvised);
+      if (mayGiveUp && found.facts().hanging() != null) {
+        found.facts().hanging().forEach(this::end);
+      }
+      events.after(INTERVAL_MS, this::run);
+    });
   }
 
   private boolean isImpatient() {

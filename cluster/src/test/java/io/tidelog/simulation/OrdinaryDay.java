@@ -141,11 +141,10 @@ final class OrdinaryDay {
     hadPowerCut = true;
     NodeDisks before = machine.disks.next(SimDisk::snapshot);
     NodeDisks after =
-        machine.disks.next(
-            disk ->
-                events.percent(70)
-                    ? disk.crashBetweenWriteBacks(events.random.nextLong())
-                    : disk.crash(events.random.nextLong()));
+        machine.disks.next(disk ->
+            events.percent(70)
+                ? disk.crashBetweenWriteBacks(events.random.nextLong())
+                : disk.crash(events.random.nextLong()));
     sim.partitionsOf(machine).forEach(partition -> tailOf(partition).cut(machine, before, after));
     return after;
   }
@@ -180,10 +179,9 @@ final class OrdinaryDay {
         () -> "the controller to fence only broker " + down.id,
         () ->
             sim.machines.stream()
-                .allMatch(
-                    machine ->
-                        sim.controller.image().cluster().broker(machine.id).fenced()
-                            == machine.staysDown));
+                .allMatch(machine ->
+                    sim.controller.image().cluster().broker(machine.id).fenced()
+                        == machine.staysDown));
     for (History partition : sim.partitions) {
       if (sim.controller.state(partition).leader < 0) {
         events.note("The operator forces an election for " + partition);
@@ -198,9 +196,8 @@ final class OrdinaryDay {
 
   private List<History> withoutLeader() {
     return sim.partitions.stream()
-        .filter(
-            partition ->
-                sim.controller.state(partition).leader < 0 || tailOf(partition).isUndecided())
+        .filter(partition ->
+            sim.controller.state(partition).leader < 0 || tailOf(partition).isUndecided())
         .toList();
   }
 
@@ -216,11 +213,10 @@ final class OrdinaryDay {
     return sim.scenario.has(Scenario.Extra.WRONG_CLOCK)
         && sim.partitions.stream()
             .filter(each -> each.toString().equals(open.topic() + "-" + open.partition()))
-            .anyMatch(
-                each ->
-                    sim.outcomes.isVersion1(each.transactionAt(open.startOffset()))
-                        || (tailOf(each).hasLostCommit(open.producerId(), open.startOffset())
-                            && hasCompactedTransactionState()));
+            .anyMatch(each ->
+                sim.outcomes.isVersion1(each.transactionAt(open.startOffset()))
+                    || (tailOf(each).hasLostCommit(open.producerId(), open.startOffset())
+                        && hasCompactedTransactionState()));
   }
 
   private boolean hasCompactedTransactionState() {
@@ -232,26 +228,24 @@ final class OrdinaryDay {
 
   private void survey() {
     long startMs = events.nowMs();
-    sim.health.survey(
-        found -> {
-          if (report == null || !found.problems().equals(report.problems())) {
-            events.note("health: " + found);
-          }
-          report = found;
-          findings =
-              found.problems().stream()
-                  .filter(
-                      finding -> tails.values().stream().noneMatch(tail -> tail.explains(finding)))
-                  .toList();
-          surveyedMs = startMs;
-          if (found.facts().hanging() != null) {
-            for (NodeReport.OpenTransaction open : found.facts().hanging()) {
-              events.check(mayHang(open), "A transaction waits for an operator: %s", report);
-              sim.operator.end(open);
-            }
-          }
-          events.after(SURVEY_INTERVAL_MS, this::survey);
-        });
+    sim.health.survey(found -> {
+      if (report == null || !found.problems().equals(report.problems())) {
+        events.note("health: " + found);
+      }
+      report = found;
+      findings =
+          found.problems().stream()
+              .filter(finding -> tails.values().stream().noneMatch(tail -> tail.explains(finding)))
+              .toList();
+      surveyedMs = startMs;
+      if (found.facts().hanging() != null) {
+        for (NodeReport.OpenTransaction open : found.facts().hanging()) {
+          events.check(mayHang(open), "A transaction waits for an operator: %s", report);
+          sim.operator.end(open);
+        }
+      }
+      events.after(SURVEY_INTERVAL_MS, this::survey);
+    });
   }
 
   /** All power cuts together may leave one warning about offsets. */
@@ -262,11 +256,10 @@ final class OrdinaryDay {
             surveyedMs >= sinceMs
                 && findings.size() <= (hadPowerCut ? 1 : 0)
                 && findings.stream()
-                    .allMatch(
-                        finding ->
-                            finding.check() == Finding.Check.OFFSETS
-                                && finding.status() == Finding.Status.WARNING
-                                && finding.kind() != Finding.Kind.REPLICA_UNHEALED));
+                    .allMatch(finding ->
+                        finding.check() == Finding.Check.OFFSETS
+                            && finding.status() == Finding.Status.WARNING
+                            && finding.kind() != Finding.Kind.REPLICA_UNHEALED));
     sim.partitions.forEach(partition -> tailOf(partition).checkReported(report));
   }
 }

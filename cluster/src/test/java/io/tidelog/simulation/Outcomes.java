@@ -29,11 +29,10 @@ final class Outcomes {
   /** Whether a later transaction of the same version 1 producer may have been aborted. */
   boolean mayShareLaterAbort(Entry.Transaction transaction) {
     return version1.stream()
-        .anyMatch(
-            later ->
-                later.producerId() == transaction.producerId()
-                    && later.number() > transaction.number()
-                    && !isCommitted.getOrDefault(later, false));
+        .anyMatch(later ->
+            later.producerId() == transaction.producerId()
+                && later.number() > transaction.number()
+                && !isCommitted.getOrDefault(later, false));
   }
 
   void commitRequested(Entry.Transaction transaction) {

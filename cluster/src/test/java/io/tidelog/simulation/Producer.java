@@ -260,11 +260,10 @@ abstract class Producer extends Client {
   private void backOff(Lane lane) {
     if (!lane.isBackingOff) {
       lane.isBackingOff = true;
-      backOff(
-          () -> {
-            lane.isBackingOff = false;
-            drain(lane);
-          });
+      backOff(() -> {
+        lane.isBackingOff = false;
+        drain(lane);
+      });
     }
   }
 

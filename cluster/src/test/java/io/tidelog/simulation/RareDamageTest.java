@@ -108,12 +108,11 @@ class RareDamageTest {
           }
         };
     sim = new Simulation(scenario, slowFetches);
-    sim.run(
-        () -> {
-          sim.operator.run();
-          sim.checkHealthy(1);
-          script.run();
-        });
+    sim.run(() -> {
+      sim.operator.run();
+      sim.checkHealthy(1);
+      script.run();
+    });
   }
 
   private void restart(Machine machine, Runnable... damages) {

@@ -100,14 +100,13 @@ final class ShareWorkload extends Client implements Workload {
         new FeatureLevelRecord()
             .setName(ShareVersion.FEATURE_NAME)
             .setFeatureLevel(ShareVersion.SV_2.featureLevel()));
-    configs.forEach(
-        (name, value) ->
-            records.add(
-                new ConfigRecord()
-                    .setResourceType(ConfigResource.Type.GROUP.id())
-                    .setResourceName(GROUP)
-                    .setName(name)
-                    .setValue(value)));
+    configs.forEach((name, value) ->
+        records.add(
+            new ConfigRecord()
+                .setResourceType(ConfigResource.Type.GROUP.id())
+                .setResourceName(GROUP)
+                .setName(name)
+                .setValue(value)));
     sim.controller.write(records);
     for (History partition : sim.partitions) {
       if (!partition.topic.isInternal()) {

@@ -141,13 +141,11 @@ final class SimController {
           .ifPresent(tag -> TierRollback.raiseEpochs(sim, tag, altered));
       altered
           .topics()
-          .forEach(
-              topic ->
-                  topic
-                      .partitions()
-                      .forEach(
-                          each ->
-                              events.count("AlterPartition: " + Errors.forCode(each.errorCode()))));
+          .forEach(topic ->
+              topic
+                  .partitions()
+                  .forEach(
+                      each -> events.count("AlterPartition: " + Errors.forCode(each.errorCode()))));
     }
     return response;
   }
@@ -283,19 +281,12 @@ final class SimController {
           .topicsDelta()
           .changedTopics()
           .values()
-          .forEach(
-              topic ->
-                  topic
-                      .partitionChanges()
-                      .forEach(
-                          (index, state) ->
-                              events.note(
-                                  "controller: "
-                                      + topic.name()
-                                      + "-"
-                                      + index
-                                      + " "
-                                      + describe(state))));
+          .forEach(topic ->
+              topic
+                  .partitionChanges()
+                  .forEach((index, state) ->
+                      events.note(
+                          "controller: " + topic.name() + "-" + index + " " + describe(state))));
     }
   }
 

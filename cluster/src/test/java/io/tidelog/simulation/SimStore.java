@@ -46,17 +46,15 @@ final class SimStore implements ObjectStore {
   @Override
   public void put(String key, Content content) throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    content.digest(
-        part -> {
-          byte[] copy = new byte[part.remaining()];
-          part.get(copy);
-          bytes.writeBytes(copy);
-        });
-    change(
-        () -> {
-          objects.put(key, bytes.toByteArray());
-          putMs.put(key, events.nowMs());
-        });
+    content.digest(part -> {
+      byte[] copy = new byte[part.remaining()];
+      part.get(copy);
+      bytes.writeBytes(copy);
+    });
+    change(() -> {
+      objects.put(key, bytes.toByteArray());
+      putMs.put(key, events.nowMs());
+    });
   }
 
   @Override

@@ -244,21 +244,19 @@ final class Simulation {
         "the brokers to start",
         () ->
             machines.stream()
-                .allMatch(
-                    machine ->
-                        machine == faults.broken
-                            || (machine.isServing()
-                                && machine.whenDown == null
-                                && !machine.hasDiskTrouble())));
+                .allMatch(machine ->
+                    machine == faults.broken
+                        || (machine.isServing()
+                            && machine.whenDown == null
+                            && !machine.hasDiskTrouble())));
     // A follower cannot copy a range that nobody has.
     writeTo(
         userPartitions().stream()
             .filter(partition -> partition.destroyed.isEmpty())
-            .filter(
-                partition ->
-                    !partition.isSole()
-                        || faults.broken == null
-                        || !partitionsOf(faults.broken).contains(partition))
+            .filter(partition ->
+                !partition.isSole()
+                    || faults.broken == null
+                    || !partitionsOf(faults.broken).contains(partition))
             .toList(),
         partition -> workload.waitsForOperator(partition) || awaitsBrokenReplica(partition));
     if (events.percent(25)) {
@@ -290,9 +288,8 @@ final class Simulation {
 
   private void writeTo(List<History> targets, Predicate<History> mayWait) {
     Set<History> waiting = new LinkedHashSet<>(targets);
-    targets.forEach(
-        partition ->
-            new PlainProducer(this, partition, -1).writeOne(() -> waiting.remove(partition)));
+    targets.forEach(partition ->
+        new PlainProducer(this, partition, -1).writeOne(() -> waiting.remove(partition)));
     await(() -> "a write to " + waiting, () -> waiting.stream().allMatch(mayWait));
   }
 
@@ -394,14 +391,13 @@ final class Simulation {
         () ->
             "a complete read of "
                 + passes.entrySet().stream()
-                    .map(
-                        pass ->
-                            pass.getKey()
-                                + " from broker "
-                                + controller.state(pass.getKey()).replicas[turn]
-                                + (pass.getValue() == null
-                                    ? ""
-                                    : ", which is at offset " + pass.getValue().position))
+                    .map(pass ->
+                        pass.getKey()
+                            + " from broker "
+                            + controller.state(pass.getKey()).replicas[turn]
+                            + (pass.getValue() == null
+                                ? ""
+                                : ", which is at offset " + pass.getValue().position))
                     .toList(),
         () -> {
           passes

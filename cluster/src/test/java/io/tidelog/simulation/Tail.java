@@ -277,11 +277,10 @@ final class Tail {
     return start < partition.end()
         && sim.outcomes.isCommitted(partition.transactionAt(start))
         && partition.lostRecords.stream()
-            .anyMatch(
-                lost ->
-                    lost.marker() == ControlRecordType.COMMIT
-                        && lost.producerId() == producerId
-                        && lost.offset() > start);
+            .anyMatch(lost ->
+                lost.marker() == ControlRecordType.COMMIT
+                    && lost.producerId() == producerId
+                    && lost.offset() > start);
   }
 
   /**

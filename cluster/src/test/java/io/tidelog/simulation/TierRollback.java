@@ -88,10 +88,9 @@ final class TierRollback implements Workload {
     SimDisk shared = new SimDisk(sim.scenario.seed(), events.clock);
     this.store = new DirectoryStore(shared, NodeDisks.SHARED);
     sim.machines.forEach(machine -> machine.disks.mount(shared));
-    shared.failWhen(
-        call ->
-            events.current != null
-                && (!events.current.isAlive() || events.current.machine.disks.isPowerCut()));
+    shared.failWhen(call ->
+        events.current != null
+            && (!events.current.isAlive() || events.current.machine.disks.isPowerCut()));
   }
 
   static Simulation simulation(long seed, Flaw flaw) {
@@ -111,10 +110,9 @@ final class TierRollback implements Workload {
 
   private static List<ApiMessage> partitionsOf(MetadataImage image, int moreEpochs) {
     return image.topics().topicsById().keySet().stream()
-        .flatMap(
-            id ->
-                MetadataRecords.raisedEpochs(image, id, image.topics()::getPartition, moreEpochs)
-                    .stream())
+        .flatMap(id ->
+            MetadataRecords.raisedEpochs(image, id, image.topics()::getPartition, moreEpochs)
+                .stream())
         .map(ApiMessageAndVersion::message)
         .toList();
   }
@@ -196,9 +194,8 @@ final class TierRollback implements Workload {
         return; // The operator sees no reason to repeat the command.
       }
     }
-    sim.machines.forEach(
-        machine ->
-            events.check(takeOver(machine), "The take-over of broker %d failed", machine.id));
+    sim.machines.forEach(machine ->
+        events.check(takeOver(machine), "The take-over of broker %d failed", machine.id));
     if (events.percent(50)) {
       sim.await(() -> "startup", () -> holder.process != null);
       pause(events.random.nextInt(1, 600));
@@ -282,10 +279,9 @@ final class TierRollback implements Workload {
                   Compression.NONE, new SimpleRecord(events.clock.millis(), value.getBytes(UTF_8)))
               .buffer();
       written.put(
-          onHolder(
-                  () ->
-                      CompletableFuture.completedFuture(
-                          partition().appendState(batch, TransactionGuard.NONE)))
+          onHolder(() ->
+                  CompletableFuture.completedFuture(
+                      partition().appendState(batch, TransactionGuard.NONE)))
               .join()
               .lastOffset(),
           value);

@@ -164,9 +164,8 @@ class TierSimulationTest {
                 .mapToObj(
                     seed -> TierRollback.simulation(seed, TierFlaw.TAKES_OVER_IN_THE_OLD_EPOCH))
                 .map(Seeds::violationOf)
-                .filter(
-                    found ->
-                        found != null && found.getMessage().contains("has the abandoned record"))
+                .filter(found ->
+                    found != null && found.getMessage().contains("has the abandoned record"))
                 .findFirst())
         .isPresent();
   }

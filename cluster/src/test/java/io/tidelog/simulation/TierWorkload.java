@@ -168,17 +168,16 @@ final class TierWorkload implements Workload {
    * process ends first, the objects are orphans, which {@code verify} reports to an operator.
    */
   private void removeOrphans() {
-    deletedMs.forEach(
-        (id, atMs) -> {
-          if (hasUploaderEnded.getOrDefault(id, () -> false).getAsBoolean()
-              && !isReadable(id)
-              && store
-                  .objects
-                  .keySet()
-                  .removeIf(key -> key.contains(id.toString()) && store.putMs.get(key) > atMs)) {
-            events.count("orphan of an ended upload");
-          }
-        });
+    deletedMs.forEach((id, atMs) -> {
+      if (hasUploaderEnded.getOrDefault(id, () -> false).getAsBoolean()
+          && !isReadable(id)
+          && store
+              .objects
+              .keySet()
+              .removeIf(key -> key.contains(id.toString()) && store.putMs.get(key) > atMs)) {
+        events.count("orphan of an ended upload");
+      }
+    });
   }
 
   /** A retried announcement can follow the deletion, and then the upload finishes as usual. */

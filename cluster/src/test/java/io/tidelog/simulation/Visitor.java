@@ -83,10 +83,9 @@ final class Visitor extends Client {
         sim.network
             .send(null, to, request, version, TIMEOUT_MS)
             .response
-            .whenComplete(
-                (response, failure) ->
-                    events.after(
-                        failure == null ? 0 : PAUSE_MS,
-                        failure == null ? () -> then.accept(response) : this::run));
+            .whenComplete((response, failure) ->
+                events.after(
+                    failure == null ? 0 : PAUSE_MS,
+                    failure == null ? () -> then.accept(response) : this::run));
   }
 }

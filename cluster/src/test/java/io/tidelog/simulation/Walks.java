@@ -42,16 +42,12 @@ public final class Walks {
   private static String caller() {
     List<String> frames =
         StackWalker.getInstance()
-            .walk(
-                stack ->
-                    stack
-                        .filter(frame -> ReadCountingLoader.isProduct(frame.getClassName()))
-                        .map(
-                            frame ->
-                                frame.getClassName().replaceAll(".*\\.", "")
-                                    + "."
-                                    + frame.getMethodName())
-                        .toList());
+            .walk(stack ->
+                stack
+                    .filter(frame -> ReadCountingLoader.isProduct(frame.getClassName()))
+                    .map(frame ->
+                        frame.getClassName().replaceAll(".*\\.", "") + "." + frame.getMethodName())
+                    .toList());
     return frames.size() <= 2 * NAMED_FRAMES
         ? String.join(" < ", frames)
         : String.join(" < ", frames.subList(0, NAMED_FRAMES))

@@ -53,11 +53,10 @@ final class WrongClock {
 
   private void survey(Machine wrong) {
     if (wrong.clockShiftMs != 0) {
-      sim.health.survey(
-          found -> {
-            report = found;
-            events.after(1000, () -> survey(wrong));
-          });
+      sim.health.survey(found -> {
+        report = found;
+        events.after(1000, () -> survey(wrong));
+      });
     }
   }
 

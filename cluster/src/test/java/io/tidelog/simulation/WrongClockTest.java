@@ -72,62 +72,57 @@ class WrongClockTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void a_clock_that_is_ahead_deletes_nothing_by_time(boolean restarts) {
-    sim.run(
-        () -> {
-          fill();
-          first.shiftClock(EIGHT_DAYS);
-          if (restarts) {
-            restart(first);
-          }
-          assertThat(keptAfterAWhile()).isEqualTo(ALL);
-          new WrongClock(sim).requireNamedAndRepair();
-        });
+    sim.run(() -> {
+      fill();
+      first.shiftClock(EIGHT_DAYS);
+      if (restarts) {
+        restart(first);
+      }
+      assertThat(keptAfterAWhile()).isEqualTo(ALL);
+      new WrongClock(sim).requireNamedAndRepair();
+    });
   }
 
   @Test
   void retention_by_size_continues_beside_a_wrong_clock() {
-    sim.run(
-        () -> {
-          fill();
-          first.shiftClock(EIGHT_DAYS);
-          sim.controller.configure(plain().topic, "retention.bytes", "1");
-          sim.await("retention", () -> first.log(plain()).view().start() > 0);
-        });
+    sim.run(() -> {
+      fill();
+      first.shiftClock(EIGHT_DAYS);
+      sim.controller.configure(plain().topic, "retention.bytes", "1");
+      sim.await("retention", () -> first.log(plain()).view().start() > 0);
+    });
   }
 
   @Test
   void a_clock_that_is_behind_does_not_shorten_the_life_of_a_tombstone() {
-    sim.run(
-        () -> {
-          first.shiftClock(EIGHT_DAYS.negated());
-          fill();
-          new WrongClock(sim).requireNamedAndRepair();
-          assertThat(keptAfterAWhile().tombstones).isTrue();
-        });
+    sim.run(() -> {
+      first.shiftClock(EIGHT_DAYS.negated());
+      fill();
+      new WrongClock(sim).requireNamedAndRepair();
+      assertThat(keptAfterAWhile().tombstones).isTrue();
+    });
   }
 
   @Test
   void everything_expires_if_all_clocks_advance_although_a_broker_is_down() {
-    sim.run(
-        () -> {
-          fill();
-          sim.machine(3).staysDown = true;
-          sim.machine(3).shutDown();
-          sim.machines.forEach(machine -> machine.shiftClock(EIGHT_DAYS));
-          restart(sim.machine(2));
-          assertThat(keptAfterAWhile()).isEqualTo(NOTHING);
-        });
+    sim.run(() -> {
+      fill();
+      sim.machine(3).staysDown = true;
+      sim.machine(3).shutDown();
+      sim.machines.forEach(machine -> machine.shiftClock(EIGHT_DAYS));
+      restart(sim.machine(2));
+      assertThat(keptAfterAWhile()).isEqualTo(NOTHING);
+    });
   }
 
   @Test
   void a_broker_trusts_its_clock_if_the_others_cannot_report_theirs() {
     arePeersOld = true;
-    sim.run(
-        () -> {
-          fill();
-          first.shiftClock(EIGHT_DAYS);
-          assertThat(keptAfterAWhile()).isEqualTo(NOTHING);
-        });
+    sim.run(() -> {
+      fill();
+      first.shiftClock(EIGHT_DAYS);
+      assertThat(keptAfterAWhile()).isEqualTo(NOTHING);
+    });
   }
 
   @Test

@@ -77,11 +77,10 @@ public final class BrokerStub extends ServerStub {
     applied.putAll(altered.onThis());
     applied
         .keySet()
-        .removeIf(
-            name ->
-                BrokerConfigDef.find(name)
-                    .filter(setting -> setting.effect() == Setting.Effect.DYNAMIC)
-                    .isEmpty());
+        .removeIf(name ->
+            BrokerConfigDef.find(name)
+                .filter(setting -> setting.effect() == Setting.Effect.DYNAMIC)
+                .isEmpty());
     Map<String, Object> values = new HashMap<>(node.config().originals());
     values.putAll(applied);
     return applied.isEmpty() ? node.config() : new KafkaConfig(values, false);
@@ -144,9 +143,8 @@ public final class BrokerStub extends ServerStub {
             .find(partition.topic())
             .flatMap(topic -> topic.partition(partition.partition()))
             .filter(replica -> node.isRunning() && replica.isLocal())
-            .map(
-                replica ->
-                    Stubs.of(kafka.cluster.Partition.class, new PartitionStub(node, replica))));
+            .map(replica ->
+                Stubs.of(kafka.cluster.Partition.class, new PartitionStub(node, replica))));
   }
 
   public HostedPartition<kafka.cluster.Partition> getPartition(TopicPartition partition) {
@@ -204,9 +202,8 @@ public final class BrokerStub extends ServerStub {
     for (var users : node.image().scram().mechanisms().entrySet()) {
       users
           .getValue()
-          .forEach(
-              (user, data) ->
-                  credentials.updateCredential(users.getKey(), user, data.toCredential()));
+          .forEach((user, data) ->
+              credentials.updateCredential(users.getKey(), user, data.toCredential()));
     }
     return credentials;
   }

@@ -77,10 +77,9 @@ record Job(String jar, String className, List<String> methods) {
         testsOf(type)
             .filter(method -> hasHarness || isClusterTest(method))
             .map(Method::getName)
-            .filter(
-                method ->
-                    chosen.stream()
-                        .anyMatch(pattern -> pattern.matchesMethod(type.getName() + "#" + method)))
+            .filter(method ->
+                chosen.stream()
+                    .anyMatch(pattern -> pattern.matchesMethod(type.getName() + "#" + method)))
             .distinct()
             .sorted()
             .toList();

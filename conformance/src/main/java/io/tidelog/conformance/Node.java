@@ -149,12 +149,8 @@ public final class Node {
     stopped =
         broker
             .failure()
-            .thenAccept(
-                reason ->
-                    shared
-                        .faultHandlerFactory()
-                        .build("Tidelog", true, () -> {})
-                        .handleFault(reason));
+            .thenAccept(reason ->
+                shared.faultHandlerFactory().build("Tidelog", true, () -> {}).handleFault(reason));
   }
 
   /** The test kit gives Kafka a directory id in memory, and formats the disk with another one. */

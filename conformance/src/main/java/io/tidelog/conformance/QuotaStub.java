@@ -37,15 +37,13 @@ record QuotaStub(Quotas quotas) {
     return Quota.upperBound(
         field(quotas, "clients")
             .flatMap(clients -> field(clients, "mutations"))
-            .map(
-                quota ->
-                    ReflectionSupport.invokeMethod(
-                        ReflectionSupport.findMethod(
-                                quota.getClass(), "of", String.class, String.class)
-                            .orElseThrow(),
-                        quota,
-                        user,
-                        clientId))
+            .map(quota ->
+                ReflectionSupport.invokeMethod(
+                    ReflectionSupport.findMethod(quota.getClass(), "of", String.class, String.class)
+                        .orElseThrow(),
+                    quota,
+                    user,
+                    clientId))
             .flatMap(account -> field(account, "limit"))
             .flatMap(limit -> field(limit, "rate"))
             .map(Double.class::cast)

@@ -46,18 +46,17 @@ record Report(Exceptions exceptions) {
   List<String> unexpected(List<Result> results) {
     return results.stream()
         .filter(result -> columnOf(result) == Column.UNEXPECTED)
-        .map(
-            result ->
-                "%s (%s) %s%s: %s"
-                    .formatted(
-                        result.name(),
-                        result.mode().label(),
-                        result.outcome(),
-                        exceptions
-                            .find(result.name(), result.mode())
-                            .map(line -> ", against its line in exceptions.txt")
-                            .orElse(""),
-                        result.failure()))
+        .map(result ->
+            "%s (%s) %s%s: %s"
+                .formatted(
+                    result.name(),
+                    result.mode().label(),
+                    result.outcome(),
+                    exceptions
+                        .find(result.name(), result.mode())
+                        .map(line -> ", against its line in exceptions.txt")
+                        .orElse(""),
+                    result.failure()))
         .toList();
   }
 

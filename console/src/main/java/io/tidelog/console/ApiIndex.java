@@ -25,15 +25,14 @@ final class ApiIndex {
   static List<Entry> entries(List<Route> routes) {
     return routes.stream()
         .sorted(Comparator.comparing(Route::pattern))
-        .map(
-            route ->
-                new Entry(
-                    route.method(),
-                    route.pattern(),
-                    route.summary(),
-                    route.kind() == Route.Kind.WRITE,
-                    route.params(),
-                    route.examples()))
+        .map(route ->
+            new Entry(
+                route.method(),
+                route.pattern(),
+                route.summary(),
+                route.kind() == Route.Kind.WRITE,
+                route.params(),
+                route.examples()))
         .toList();
   }
 }

@@ -191,12 +191,11 @@ public final class TestApi implements AutoCloseable {
   }
 
   private Handler guarded(Handler handler) {
-    return permitted(
-        call -> {
-          synchronized (node) {
-            return handler.handle(call);
-          }
-        });
+    return permitted(call -> {
+      synchronized (node) {
+        return handler.handle(call);
+      }
+    });
   }
 
   private Handler permitted(Handler handler) {

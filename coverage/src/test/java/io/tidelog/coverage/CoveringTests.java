@@ -52,11 +52,10 @@ final class CoveringTests {
     candidates.sort(Comparator.comparingDouble(Candidate::cost));
     // The methods of one class check similar things, so each further one promises less.
     Map<String, Integer> ranks = new HashMap<>();
-    candidates.replaceAll(
-        next ->
-            new Candidate(
-                next.test(),
-                next.cost() * Math.sqrt(ranks.merge(next.test().className(), 1, Integer::sum))));
+    candidates.replaceAll(next ->
+        new Candidate(
+            next.test(),
+            next.cost() * Math.sqrt(ranks.merge(next.test().className(), 1, Integer::sum))));
     return candidates.stream()
         .sorted(Comparator.comparingDouble(Candidate::cost))
         .map(Candidate::test)

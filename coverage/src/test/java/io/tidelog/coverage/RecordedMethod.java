@@ -23,13 +23,12 @@ record RecordedMethod(String module, String id, long durationMs, ExecutionDataSt
         if (Files.isRegularFile(file)) {
           ExecutionDataReader reader =
               new ExecutionDataReader(new ByteArrayInputStream(Files.readAllBytes(file)));
-          reader.setSessionInfoVisitor(
-              session -> {
-                long durationMs = session.getDumpTimeStamp() - session.getStartTimeStamp();
-                ExecutionDataStore executed = new ExecutionDataStore();
-                reader.setExecutionDataVisitor(executed);
-                methods.add(new RecordedMethod(module, session.getId(), durationMs, executed));
-              });
+          reader.setSessionInfoVisitor(session -> {
+            long durationMs = session.getDumpTimeStamp() - session.getStartTimeStamp();
+            ExecutionDataStore executed = new ExecutionDataStore();
+            reader.setExecutionDataVisitor(executed);
+            methods.add(new RecordedMethod(module, session.getId(), durationMs, executed));
+          });
           reader.read();
         }
       }

@@ -204,11 +204,10 @@ public final class WindowsDisk extends ForwardingDisk {
     }
 
     private void run(Change onFile) throws IOException {
-      call(
-          unused -> {
-            onFile.make();
-            return 0;
-          });
+      call(unused -> {
+        onFile.make();
+        return 0;
+      });
     }
 
     @Override

@@ -21,11 +21,10 @@ class BlockedGatherTest {
     try (DiskFile file = new NioDisk().create(root.resolve("segment"))) {
       file.write(ByteBuffer.wrap(bytes), 0);
       FutureTask<Void> gather =
-          new FutureTask<>(
-              () -> {
-                file.write(new ByteBuffer[] {ByteBuffer.allocateDirect(9)}, bytes.length);
-                return null;
-              });
+          new FutureTask<>(() -> {
+            file.write(new ByteBuffer[] {ByteBuffer.allocateDirect(9)}, bytes.length);
+            return null;
+          });
       ByteArrayOutputStream received = new ByteArrayOutputStream();
 
       synchronized (file) {

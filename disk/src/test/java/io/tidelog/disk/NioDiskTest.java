@@ -213,13 +213,12 @@ class NioDiskTest {
   @Test
   void a_denied_access_says_so_and_what_to_do() {
     AccessDeniedException bare = new AccessDeniedException("/data/orders-0/7.snapshot");
-    assertThatThrownBy(
-            () ->
-                Explained.call(
-                    Path.of("/data"),
-                    () -> {
-                      throw bare;
-                    }))
+    assertThatThrownBy(() ->
+            Explained.call(
+                Path.of("/data"),
+                () -> {
+                  throw bare;
+                }))
         .isInstanceOf(AccessDeniedException.class)
         .hasMessageContaining("/data/orders-0/7.snapshot: permission denied; give this user")
         .hasCause(bare);

@@ -124,13 +124,8 @@ final class ListenerSecurity {
     Map<String, String> settings = new HashMap<>(brokerTls);
     if (!passwords.isEmpty()) {
       StringBuilder plain = new StringBuilder(PLAIN + " required");
-      passwords.forEach(
-          (user, password) ->
-              plain
-                  .append(' ')
-                  .append(quoted("user_" + user))
-                  .append('=')
-                  .append(quoted(password)));
+      passwords.forEach((user, password) ->
+          plain.append(' ').append(quoted("user_" + user)).append('=').append(quoted(password)));
       String listener = "listener.name." + protocol().toLowerCase(Locale.ROOT);
       settings.put("sasl.enabled.mechanisms", "SCRAM-SHA-256,SCRAM-SHA-512,PLAIN");
       settings.put(listener + ".plain.sasl.jaas.config", plain + ";");

@@ -258,9 +258,8 @@ class SendAndReadTest {
             "member count", () -> broker.awaitAssignment("billing", 0),
             "timeout", () -> broker.awaitCaughtUp("billing", Duration.ofSeconds(-1)));
 
-    calls.forEach(
-        (text, call) ->
-            assertThatIllegalArgumentException().isThrownBy(call::run).withMessageContaining(text));
+    calls.forEach((text, call) ->
+        assertThatIllegalArgumentException().isThrownBy(call::run).withMessageContaining(text));
     assertThat(values("orders")).isEmpty();
   }
 

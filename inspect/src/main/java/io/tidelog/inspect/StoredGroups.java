@@ -171,31 +171,29 @@ public final class StoredGroups {
   /** The log does not record rebalances in progress, so a group is either Empty or Stable. */
   public List<GroupSummary> all() {
     List<GroupSummary> all = new ArrayList<>();
-    groups.forEach(
-        (id, group) -> {
-          if (group.type != null || !group.offsets.isEmpty()) {
-            all.add(
-                new GroupSummary(
-                    id,
-                    group.type == null ? CLASSIC : group.type,
-                    group.protocol,
-                    group.members.isEmpty() ? "Empty" : "Stable"));
-          }
-        });
+    groups.forEach((id, group) -> {
+      if (group.type != null || !group.offsets.isEmpty()) {
+        all.add(
+            new GroupSummary(
+                id,
+                group.type == null ? CLASSIC : group.type,
+                group.protocol,
+                group.members.isEmpty() ? "Empty" : "Stable"));
+      }
+    });
     return all;
   }
 
   public List<GroupMember> members(String groupId) {
     Group group = groups.getOrDefault(groupId, new Group());
     return group.members.values().stream()
-        .map(
-            m ->
-                new GroupMember(
-                    m.id(),
-                    m.instanceId(),
-                    m.clientId(),
-                    m.host(),
-                    group.assignments.getOrDefault(m.id(), List.of())))
+        .map(m ->
+            new GroupMember(
+                m.id(),
+                m.instanceId(),
+                m.clientId(),
+                m.host(),
+                group.assignments.getOrDefault(m.id(), List.of())))
         .toList();
   }
 

@@ -100,7 +100,8 @@ class ChartHookTest {
         [ $(cat clock) -lt %d ] || exit 0
         case "$*" in *--no-wait-for-stopped*) getent hosts %s && exit 1;; esac
         sleep $(echo "$*" | sed 's/.*--wait //')
-        exit 1"""
+        exit 1\
+        """
             .formatted(backAfterSeconds, KUBERNETES));
     return secondsOfHook();
   }

@@ -81,17 +81,16 @@ class ChartTrial {
             .formatted(port));
     await()
         .atMost(Containers.PATIENCE)
-        .untilAsserted(
-            () ->
-                shell
-                    .start(
-                        "kubectl",
-                        "label",
-                        "--overwrite",
-                        "namespace",
-                        "default",
-                        "pod-security.kubernetes.io/warn=restricted")
-                    .output());
+        .untilAsserted(() ->
+            shell
+                .start(
+                    "kubectl",
+                    "label",
+                    "--overwrite",
+                    "namespace",
+                    "default",
+                    "pod-security.kubernetes.io/warn=restricted")
+                .output());
   }
 
   @AfterAll
@@ -267,9 +266,9 @@ class ChartTrial {
                 "sh",
                 "-c",
                 """
-        sed '/^sasl.jaas/{s/"tidelog-node"/"app"/;s/"two"/"one"/}' $TIDELOG_COMMAND_CONFIG >/tmp/app
-        tidelog topics list --command-config /tmp/app
-        """))
+                sed '/^sasl.jaas/{s/"tidelog-node"/"app"/;s/"two"/"one"/}' $TIDELOG_COMMAND_CONFIG >/tmp/app
+                tidelog topics list --command-config /tmp/app
+                """))
         .as("the topics of a user without ACLs")
         .noneMatch(line -> line.contains("orders"));
 

@@ -164,14 +164,12 @@ class CliCommandsIT {
     configs.put("state.dir", state.toString());
     try (KafkaStreams streams = new KafkaStreams(topology.build(), configs)) {
       streams.start();
-      eventually(
-          () -> {
-            CliTarget.Result group = cli.json("groups describe " + name);
-            assertThat(group.rows("group", "type", "members", "lag"))
-                .containsExactly("streams 1 0");
-            assertThat(group.rows("member", "partitions")).containsExactly("2");
-            assertThat(group.rows("partition", "committedOffset")).containsExactly("5", "3");
-          });
+      eventually(() -> {
+        CliTarget.Result group = cli.json("groups describe " + name);
+        assertThat(group.rows("group", "type", "members", "lag")).containsExactly("streams 1 0");
+        assertThat(group.rows("member", "partitions")).containsExactly("2");
+        assertThat(group.rows("partition", "committedOffset")).containsExactly("5", "3");
+      });
       streams.close(
           CloseOptions.groupMembershipOperation(CloseOptions.GroupMembershipOperation.LEAVE_GROUP));
     }
@@ -240,13 +238,11 @@ class CliCommandsIT {
     assertThat(cli.ok(alter + "--partitions 3 --config retention.ms=99999999").out())
         .isEqualTo(
             "Altered cli-alter, partitions: 3 (was 1)\nSet retention.ms for topic cli-alter\n");
-    eventually(
-        () -> {
-          CliTarget.Result topic = cli.json("topics describe cli-alter");
-          assertThat(topic.rows("topic", "partitions")).containsExactly("3");
-          assertThat(topic.rows("setting", "name", "value"))
-              .containsExactly("retention.ms 99999999");
-        });
+    eventually(() -> {
+      CliTarget.Result topic = cli.json("topics describe cli-alter");
+      assertThat(topic.rows("topic", "partitions")).containsExactly("3");
+      assertThat(topic.rows("setting", "name", "value")).containsExactly("retention.ms 99999999");
+    });
     assertThat(cli.fails(FAILED, alter + "--partitions 2")).contains("expected 3 or more");
     assertThat(cli.fails(FAILED, alter + "--unset retention.sm"))
         .contains("no config retention.sm");
@@ -282,11 +278,9 @@ class CliCommandsIT {
   @Test
   void deleting_records_of_a_compacted_topic_names_the_policy() {
     cli.ok("topics create cli-compacted --config cleanup.policy=compact");
-    eventually(
-        () ->
-            assertThat(
-                    cli.fails(FAILED, "topics delete-records cli-compacted --before end --execute"))
-                .contains("cleanup.policy=compact"));
+    eventually(() ->
+        assertThat(cli.fails(FAILED, "topics delete-records cli-compacted --before end --execute"))
+            .contains("cleanup.policy=compact"));
   }
 
   @Test
@@ -439,10 +433,8 @@ class CliCommandsIT {
         while (consumer.position(one.get(0)) < end) {
           consumer
               .poll(Duration.ofSeconds(1))
-              .forEach(
-                  r ->
-                      copied.add(
-                          show(r.partition(), r.timestamp(), r.key(), r.value(), r.headers())));
+              .forEach(r ->
+                  copied.add(show(r.partition(), r.timestamp(), r.key(), r.value(), r.headers())));
         }
       }
     }

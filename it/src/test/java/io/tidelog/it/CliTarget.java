@@ -42,12 +42,11 @@ record CliTarget(String name, String bootstrap, List<String> options) {
       return out.lines()
           .map(CliTarget::parse)
           .filter(row -> row.path("kind").asText().equals(kind))
-          .map(
-              row ->
-                  Stream.of(fields)
-                      .map(row::path)
-                      .map(value -> value.isArray() ? value.toString() : value.asText("-"))
-                      .collect(Collectors.joining(" ")))
+          .map(row ->
+              Stream.of(fields)
+                  .map(row::path)
+                  .map(value -> value.isArray() ? value.toString() : value.asText("-"))
+                  .collect(Collectors.joining(" ")))
           .toList();
     }
   }

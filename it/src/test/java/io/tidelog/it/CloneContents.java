@@ -115,19 +115,18 @@ public final class CloneContents {
                   "read_committed"))) {
         consumer.subscribe(CloneLoad.TOPICS);
         patiently()
-            .untilAsserted(
-                () -> {
-                  for (var record : consumer.poll(Duration.ofMillis(200))) {
-                    received
-                        .computeIfAbsent(
-                            new TopicPartition(record.topic(), record.partition()),
-                            unused -> new ArrayList<>())
-                        .add(record.offset());
-                  }
-                  assertThat(received)
-                      .as("the offsets that group %s received", group)
-                      .isEqualTo(expected);
-                });
+            .untilAsserted(() -> {
+              for (var record : consumer.poll(Duration.ofMillis(200))) {
+                received
+                    .computeIfAbsent(
+                        new TopicPartition(record.topic(), record.partition()),
+                        unused -> new ArrayList<>())
+                    .add(record.offset());
+              }
+              assertThat(received)
+                  .as("the offsets that group %s received", group)
+                  .isEqualTo(expected);
+            });
       }
     }
   }

@@ -59,9 +59,8 @@ public final class CloneLoad implements AutoCloseable {
 
   static List<TopicPartition> partitionsOf(List<String> topics) {
     return topics.stream()
-        .flatMap(
-            topic ->
-                IntStream.range(0, PARTITIONS).mapToObj(index -> new TopicPartition(topic, index)))
+        .flatMap(topic ->
+            IntStream.range(0, PARTITIONS).mapToObj(index -> new TopicPartition(topic, index)))
         .toList();
   }
 
@@ -144,9 +143,8 @@ public final class CloneLoad implements AutoCloseable {
       }
     }
     patiently()
-        .untilAsserted(
-            () ->
-                assertThat(ends("transactions", IsolationLevel.READ_COMMITTED)).containsOnly(18L));
+        .untilAsserted(() ->
+            assertThat(ends("transactions", IsolationLevel.READ_COMMITTED)).containsOnly(18L));
   }
 
   /** The groups have read half of each partition, and all of those that will be emptied. */

@@ -138,10 +138,10 @@ class ContainerEntryIT {
             "sh",
             "-ec",
             """
-        cd etc/confluent/docker && . ./bash-config && echo '' >ensure
-        echo 'kafka-storage format -t x -c /etc/kafka/kafka.properties --add-scram "SCRAM-SHA-256=[name=app,password=secret]"' >>configure
-        exec ./run
-        """);
+            cd etc/confluent/docker && . ./bash-config && echo '' >ensure
+            echo 'kafka-storage format -t x -c /etc/kafka/kafka.properties --add-scram "SCRAM-SHA-256=[name=app,password=secret]"' >>configure
+            exec ./run
+            """);
 
     assertThat(run.line()).startsWith("Tidelog is ready");
     assertThat(run.line()).contains("[KafkaServer id=1] started");

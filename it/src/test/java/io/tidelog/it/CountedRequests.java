@@ -86,11 +86,10 @@ final class CountedRequests {
   }
 
   public static void main(String[] args) throws IOException {
-    Thread.setDefaultUncaughtExceptionHandler(
-        (thread, failure) -> {
-          failure.printStackTrace();
-          Runtime.getRuntime().halt(1);
-        });
+    Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> {
+      failure.printStackTrace();
+      Runtime.getRuntime().halt(1);
+    });
     Path directory = Path.of(args[0]);
     Broker broker =
         Broker.start(

@@ -70,11 +70,9 @@ public final class CountingApplication {
             bootstrap, loginWith(Map.of("max.in.flight.requests.per.connection", 1)))) {
       for (int i = 0; i < NUMBERS_AT_ONCE; i++) {
         written++;
-        KEYS.forEach(
-            key ->
-                sent.add(
-                    producer.send(
-                        new ProducerRecord<>("numbers", key, Integer.toString(written)))));
+        KEYS.forEach(key ->
+            sent.add(
+                producer.send(new ProducerRecord<>("numbers", key, Integer.toString(written)))));
       }
     }
     for (Future<?> result : sent) {
@@ -92,15 +90,14 @@ public final class CountingApplication {
                 Map.of("isolation.level", "read_committed", "auto.offset.reset", "earliest")))) {
       consumer.assign(List.of(new TopicPartition("counts", 0), new TopicPartition("counts", 1)));
       patiently()
-          .until(
-              () -> {
-                consumer
-                    .poll(Duration.ofMillis(200))
-                    .forEach(record -> counts.get(record.key()).add(record.value()));
-                return counts.values().stream()
-                    .allMatch(
-                        values -> values.stream().anyMatch(value -> value.endsWith("=" + written)));
-              });
+          .until(() -> {
+            consumer
+                .poll(Duration.ofMillis(200))
+                .forEach(record -> counts.get(record.key()).add(record.value()));
+            return counts.values().stream()
+                .allMatch(
+                    values -> values.stream().anyMatch(value -> value.endsWith("=" + written)));
+          });
     }
     assertThat(counts.values())
         .containsOnly(

@@ -314,11 +314,10 @@ class DeadLettersTest {
     }
 
     // The commit marker is written after the producer has its response.
-    CliTarget.eventually(
-        () -> {
-          cli.ok("groups replay payer --from-topic bills-dlt --execute");
-          assertThat(read("bills", 0)).isNotEmpty();
-        });
+    CliTarget.eventually(() -> {
+      cli.ok("groups replay payer --from-topic bills-dlt --execute");
+      assertThat(read("bills", 0)).isNotEmpty();
+    });
 
     assertThat(read("bills", 0))
         .extracting(record -> text(record.value()))

@@ -231,12 +231,10 @@ class DirectoryRoundTripIT {
     Awaitility.await()
         .atMost(60, TimeUnit.SECONDS)
         .ignoreException(NoSuchFileException.class)
-        .until(
-            () ->
-                Files.readString(data.resolve("cleaner-offset-checkpoint"))
-                    .lines()
-                    .anyMatch(
-                        ("compacted 0 " + activeSegment(data.resolve("compacted-0")))::equals));
+        .until(() ->
+            Files.readString(data.resolve("cleaner-offset-checkpoint"))
+                .lines()
+                .anyMatch(("compacted 0 " + activeSegment(data.resolve("compacted-0")))::equals));
   }
 
   /** The base offset of the last segment, which is never compacted. */

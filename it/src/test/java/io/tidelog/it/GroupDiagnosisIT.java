@@ -101,20 +101,16 @@ class GroupDiagnosisIT {
             .pollInSameThread()
             .pollInterval(pause)
             .atMost(Duration.ofSeconds(leastSeconds + 150L))
-            .until(
-                () -> {
-                  int second = advanceClock();
-                  assertThat(consumers.areAlive()).as("the clients run").isTrue();
-                  produceUpTo(second, producer);
-                  groups
-                      .keySet()
-                      .forEach(
-                          group ->
-                              judge(
-                                  group, second, Explanation.of(facts(calls, group), patienceMs)));
-                  return second >= leastSeconds
-                      && (awaited.isEmpty() || second > leastSeconds + 90);
-                });
+            .until(() -> {
+              int second = advanceClock();
+              assertThat(consumers.areAlive()).as("the clients run").isTrue();
+              produceUpTo(second, producer);
+              groups
+                  .keySet()
+                  .forEach(group ->
+                      judge(group, second, Explanation.of(facts(calls, group), patienceMs)));
+              return second >= leastSeconds && (awaited.isEmpty() || second > leastSeconds + 90);
+            });
       } finally {
         consumers.stop();
         timelines.forEach((group, causes) -> System.out.println(group + ": " + causes));
@@ -151,13 +147,12 @@ class GroupDiagnosisIT {
     List<NewTopic> topics =
         new ArrayList<>(List.of(new NewTopic(Habit.HIDDEN_TOPIC, 1, (short) 1)));
     List<AclBinding> acls = new ArrayList<>(List.of(onlyWrite("User:other", Habit.HIDDEN_TOPIC)));
-    groups.forEach(
-        (group, habit) -> {
-          topics.add(new NewTopic(group, Habit.PARTITIONS, (short) 1));
-          if (habit == Habit.FORBIDDEN) {
-            acls.add(onlyWrite("User:ANONYMOUS", group));
-          }
-        });
+    groups.forEach((group, habit) -> {
+      topics.add(new NewTopic(group, Habit.PARTITIONS, (short) 1));
+      if (habit == Habit.FORBIDDEN) {
+        acls.add(onlyWrite("User:ANONYMOUS", group));
+      }
+    });
     admin.createTopics(topics).all().get();
     admin.createAcls(acls).all().get();
   }
@@ -170,16 +165,14 @@ class GroupDiagnosisIT {
 
   private void produceUpTo(int second, KafkaProducer<String, String> producer) {
     for (; nextSecond <= second; nextSecond++) {
-      groups.forEach(
-          (group, habit) ->
-              habit.produce(
-                  nextSecond,
-                  (partition, count, value) -> {
-                    for (int i = 0; i < count; i++) {
-                      var unused =
-                          producer.send(new ProducerRecord<>(group, partition, null, value));
-                    }
-                  }));
+      groups.forEach((group, habit) ->
+          habit.produce(
+              nextSecond,
+              (partition, count, value) -> {
+                for (int i = 0; i < count; i++) {
+                  var unused = producer.send(new ProducerRecord<>(group, partition, null, value));
+                }
+              }));
     }
     producer.flush();
   }

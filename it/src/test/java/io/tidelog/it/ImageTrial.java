@@ -126,15 +126,15 @@ class ImageTrial {
             "sh",
             "-c",
             """
-        scripts=/etc/confluent/docker
-        export KAFKA_LISTENERS=PLAINTEXT://0.0.0.0:9093,BROKER://0.0.0.0:9092 KAFKA_BROKER_ID=1
-        export KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:9093,BROKER://$(hostname -i):9092
-        export KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=BROKER:PLAINTEXT,PLAINTEXT:PLAINTEXT
-        export KAFKA_INTER_BROKER_LISTENER_NAME=BROKER KAFKA_LOG_FLUSH_INTERVAL_MESSAGES=10000000
-        export KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=1 KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS=1
-        %s
-        . $scripts/bash-config; $scripts/configure; $scripts/launch
-        """
+            scripts=/etc/confluent/docker
+            export KAFKA_LISTENERS=PLAINTEXT://0.0.0.0:9093,BROKER://0.0.0.0:9092 KAFKA_BROKER_ID=1
+            export KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:9093,BROKER://$(hostname -i):9092
+            export KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=BROKER:PLAINTEXT,PLAINTEXT:PLAINTEXT
+            export KAFKA_INTER_BROKER_LISTENER_NAME=BROKER KAFKA_LOG_FLUSH_INTERVAL_MESSAGES=10000000
+            export KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=1 KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS=1
+            %s
+            . $scripts/bash-config; $scripts/configure; $scripts/launch
+            """
                 .formatted(isKraft ? kraft : zooKeeper));
 
     containers.awaitSuccess(id, READY);
@@ -189,11 +189,11 @@ class ImageTrial {
                 "sh",
                 "-ec",
                 """
-        for path in /opt/kafka{,/config} /mnt/shared/config /etc/kafka{,/secrets} /var/log/kafka \\
-          /opt/bitnami/kafka/{config,logs} /bitnami/kafka/data; do touch $path/file; done
-        java -version; keytool -help
-        false &>/dev/null || echo bash
-        """))
+                for path in /opt/kafka{,/config} /mnt/shared/config /etc/kafka{,/secrets} /var/log/kafka \\
+                  /opt/bitnami/kafka/{config,logs} /bitnami/kafka/data; do touch $path/file; done
+                java -version; keytool -help
+                false &>/dev/null || echo bash
+                """))
         .endsWith("bash");
   }
 
@@ -238,11 +238,10 @@ class ImageTrial {
     await()
         .atMost(Containers.PATIENCE)
         .pollInterval(Duration.ofSeconds(1))
-        .until(
-            () ->
-                containers
-                    .engine("inspect", "--format", "{{.State.Health.Status}}", id)
-                    .contains("healthy"));
+        .until(() ->
+            containers
+                .engine("inspect", "--format", "{{.State.Health.Status}}", id)
+                .contains("healthy"));
   }
 
   @Test
@@ -269,9 +268,9 @@ class ImageTrial {
             "sh",
             "-c",
             """
-        while read -r name _; do $name --help 2>&1 </dev/null; done </opt/kafka/tools/classes.txt
-        kafka-storage random-uuid
-        """);
+            while read -r name _; do $name --help 2>&1 </dev/null; done </opt/kafka/tools/classes.txt
+            kafka-storage random-uuid
+            """);
 
     assertThat(output)
         .hasSizeGreaterThan(500)
@@ -283,10 +282,8 @@ class ImageTrial {
     return Stream.concat(
         Stream.of("confluent-registry.yml"),
         Stream.of("apache", "confluent", "bitnami")
-            .flatMap(
-                image ->
-                    Stream.of("one", "sasl-ssl", "three")
-                        .map(kind -> image + "-" + kind + ".yml")));
+            .flatMap(image ->
+                Stream.of("one", "sasl-ssl", "three").map(kind -> image + "-" + kind + ".yml")));
   }
 
   @ParameterizedTest
@@ -359,9 +356,9 @@ class ImageTrial {
             "sh",
             "-c",
             """
-        kafka-producer-perf-test --bootstrap-server kafka:9092 --topic orders --num-records 200000 --record-size 500 --throughput -1 >&2
-        kafka-console-consumer --bootstrap-server kafka:9092 --topic orders --from-beginning --max-messages 200000 --timeout-ms 60000 | wc -l
-        """);
+            kafka-producer-perf-test --bootstrap-server kafka:9092 --topic orders --num-records 200000 --record-size 500 --throughput -1 >&2
+            kafka-console-consumer --bootstrap-server kafka:9092 --topic orders --from-beginning --max-messages 200000 --timeout-ms 60000 | wc -l
+            """);
 
     while (containers.isRunning(load)) {
       assertThat(containers.engine("exec", id, READY)).containsExactly("ready");
@@ -390,13 +387,13 @@ class ImageTrial {
             "sh",
             "-c",
             """
-        printf 'retries=1000000\\npartitioner.class=org.apache.kafka.clients.producer.RoundRobinPartitioner\\n' >settings
-        # By default the client waits up to 30 s for an address that has gone, and refreshes no metadata meanwhile.
-        printf 'socket.connection.setup.timeout%s.ms=1000\\n' '' .max >>settings
-        # Its JVM would remember the old address of a name for 30 s.
-        export KAFKA_OPTS="-Dsun.net.inetaddr.ttl=1 -Dsun.net.inetaddr.negative.ttl=1"
-        exec kafka-verifiable-producer --bootstrap-server "$0" --topic orders --throughput 100 --command-config settings
-        """,
+            printf 'retries=1000000\\npartitioner.class=org.apache.kafka.clients.producer.RoundRobinPartitioner\\n' >settings
+            # By default the client waits up to 30 s for an address that has gone, and refreshes no metadata meanwhile.
+            printf 'socket.connection.setup.timeout%s.ms=1000\\n' '' .max >>settings
+            # Its JVM would remember the old address of a name for 30 s.
+            export KAFKA_OPTS="-Dsun.net.inetaddr.ttl=1 -Dsun.net.inetaddr.negative.ttl=1"
+            exec kafka-verifiable-producer --bootstrap-server "$0" --topic orders --throughput 100 --command-config settings
+            """,
             servers);
     await()
         .atMost(Containers.PATIENCE)

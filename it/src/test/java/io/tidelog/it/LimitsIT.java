@@ -364,12 +364,11 @@ class LimitsIT {
       another_client_goes_on();
       await()
           .ignoreExceptions()
-          .untilAsserted(
-              () -> {
-                try (LimitClient later = new LimitClient(port)) {
-                  assertThat(later.error(fetch("rest", 1_000, 0), 11)).isEqualTo(Errors.NONE);
-                }
-              });
+          .untilAsserted(() -> {
+            try (LimitClient later = new LimitClient(port)) {
+              assertThat(later.error(fetch("rest", 1_000, 0), 11)).isEqualTo(Errors.NONE);
+            }
+          });
     } finally {
       for (LimitClient one : waiting) {
         one.close();

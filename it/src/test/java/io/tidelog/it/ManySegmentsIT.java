@@ -169,12 +169,11 @@ class ManySegmentsIT {
   private static List<PartitionData> read(BrokerProcess broker, int offset) throws IOException {
     List<FetchPartition> wanted =
         IntStream.range(0, PARTITIONS)
-            .mapToObj(
-                i ->
-                    new FetchPartition()
-                        .setPartition(i)
-                        .setFetchOffset(offset)
-                        .setPartitionMaxBytes(1000))
+            .mapToObj(i ->
+                new FetchPartition()
+                    .setPartition(i)
+                    .setFetchOffset(offset)
+                    .setPartitionMaxBytes(1000))
             .toList();
     FetchRequestData body =
         new FetchRequestData()

@@ -195,20 +195,19 @@ class OtherPlatformsTrial {
     Path restored = home.resolve("restored");
     await()
         .atMost(Duration.ofMinutes(2))
-        .untilAsserted(
-            () -> {
-              Utils.delete(restored.toFile());
-              tidelog(
-                      platform,
-                      "restore",
-                      location,
-                      "--data",
-                      platform.name(restored),
-                      "--trial",
-                      "--execute")
-                  .output();
-              assertThat(restored.resolve("orders-0/00000000000000000000.log")).isNotEmptyFile();
-            });
+        .untilAsserted(() -> {
+          Utils.delete(restored.toFile());
+          tidelog(
+                  platform,
+                  "restore",
+                  location,
+                  "--data",
+                  platform.name(restored),
+                  "--trial",
+                  "--execute")
+              .output();
+          assertThat(restored.resolve("orders-0/00000000000000000000.log")).isNotEmptyFile();
+        });
     tidelog(platform, "verify", platform.name(restored)).output();
     assertThat(restored.resolve("orders-0/00000000000000000000.log"))
         .hasSameBinaryContentAs(node.resolve("data/orders-0/00000000000000000000.log"));

@@ -74,10 +74,9 @@ class PrometheusIT {
     await()
         .atMost(PATIENCE)
         .ignoreExceptionsInstanceOf(IOException.class)
-        .until(
-            () ->
-                prometheus.query(settled).size() == 1
-                    && prometheus.value("timestamp(up)") > doneSeconds + 1);
+        .until(() ->
+            prometheus.query(settled).size() == 1
+                && prometheus.value("timestamp(up)") > doneSeconds + 1);
   }
 
   /** The member that stays reads another topic, so that no fetch gets the later records. */
@@ -166,11 +165,10 @@ class PrometheusIT {
   void every_rule_is_evaluated_and_none_fires_on_a_healthy_broker() throws IOException {
     await()
         .atMost(PATIENCE)
-        .untilAsserted(
-            () ->
-                assertThat(prometheus.api("rules").findValuesAsText("health"))
-                    .isNotEmpty()
-                    .containsOnly("ok"));
+        .untilAsserted(() ->
+            assertThat(prometheus.api("rules").findValuesAsText("health"))
+                .isNotEmpty()
+                .containsOnly("ok"));
     assertThat(prometheus.query("ALERTS{alertstate='firing'}")).isEmpty();
   }
 

@@ -78,10 +78,8 @@ class RegistryHeapIT {
           requests.add(
               () -> RegistryNode.send(url, "POST", "/compatibility" + subject, request).status());
           for (String query : List.of("", "form%61t=resolved", "form%61t=serialized", "", "")) {
-            requests.add(
-                () ->
-                    RegistryNode.send(url, "GET", "/schemas/ids/" + id + "?" + query, null)
-                        .status());
+            requests.add(() ->
+                RegistryNode.send(url, "GET", "/schemas/ids/" + id + "?" + query, null).status());
           }
         }
         clients.invokeAll(requests); // A request may be rejected.

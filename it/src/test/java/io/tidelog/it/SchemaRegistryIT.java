@@ -52,11 +52,13 @@ class SchemaRegistryIT {
           "note":"a \\"b\\"\\n","code":-9223372036854775808,"payment":{"shop.Cash":{"change":-5}},\
           "total":-12.50,"day":"2024-05-31","at":"2024-05-31T12:00:00.123456Z","opens":"08:30:00",\
           "token":"123e4567-e89b-12d3-a456-426614174000","raw":"AP+A","hash":"AQI=",\
-          "stock":{"north":[1,2],"south":[]},"weight":1.5,"share":0.1,"gift":true}""",
+          "stock":{"north":[1,2],"south":[]},"weight":1.5,"share":0.1,"gift":true}\
+          """,
           "json",
           """
           {"id":9007199254740991,"customer":{"name":"Zoë 🌊","age":null},"code":"x",\
-          "stock":{"north":[1,2.5]}}""",
+          "stock":{"north":[1,2.5]}}\
+          """,
           "protobuf",
           """
           {"id":"-9007199254740993","serial":"18446744073709551615",\
@@ -64,10 +66,12 @@ class SchemaRegistryIT {
           "lines":{"first":{"sku":"A-1","count":-2}},"flags":{"7":true},\
           "changes":["1","-9223372036854775808"],"placed_at":"2024-05-31T12:00:00.123Z",\
           "took":"-1.5s","note":"hi","extra":{"list":[1.5,null,"x"]},"share":0.1,\
-          "zone":4294967295,"gift":false}""",
+          "zone":4294967295,"gift":false}\
+          """,
           "nested",
           """
-          {"sku":"A-1","count":2}""");
+          {"sku":"A-1","count":2}\
+          """);
 
   @TempDir static Path directory;
   private static Process registry;

@@ -74,10 +74,9 @@ record Served(
               admin.describeTopics(admin.listTopics().names().get()).allTopicNames().get());
       List<TopicPartition> partitions =
           topics.values().stream()
-              .flatMap(
-                  topic ->
-                      topic.partitions().stream()
-                          .map(one -> new TopicPartition(topic.name(), one.partition())))
+              .flatMap(topic ->
+                  topic.partitions().stream()
+                      .map(one -> new TopicPartition(topic.name(), one.partition())))
               .toList();
       return new Served(
           new TreeMap<>(
@@ -117,12 +116,11 @@ record Served(
         .describeConfigs(resources)
         .all()
         .get()
-        .forEach(
-            (resource, all) ->
-                all.entries().stream()
-                    .filter(entry -> SET.contains(entry.source()))
-                    .filter(entry -> isOwn(resource, entry))
-                    .forEach(entry -> configs.put(resource + " " + entry.name(), entry.value())));
+        .forEach((resource, all) ->
+            all.entries().stream()
+                .filter(entry -> SET.contains(entry.source()))
+                .filter(entry -> isOwn(resource, entry))
+                .forEach(entry -> configs.put(resource + " " + entry.name(), entry.value())));
     return configs;
   }
 
@@ -159,12 +157,11 @@ record Served(
       Map<TopicPartition, Long> next = consumer.endOffsets(partitions);
       partitions.forEach(
           one -> offsets.put(one.toString(), first.get(one) + " to " + next.get(one)));
-      latest.forEach(
-          (one, last) -> {
-            if (first.get(one) == 0) { // else Kafka may name a record that was deleted
-              offsets.put(one + " latest", last.offset() + " at " + last.timestamp());
-            }
-          });
+      latest.forEach((one, last) -> {
+        if (first.get(one) == 0) { // else Kafka may name a record that was deleted
+          offsets.put(one + " latest", last.offset() + " at " + last.timestamp());
+        }
+      });
       for (long timeMs : timesMs) {
         Map<TopicPartition, Long> wanted =
             partitions.stream().collect(Collectors.toMap(one -> one, one -> timeMs));
@@ -203,9 +200,8 @@ record Served(
     StringBuilder headers = new StringBuilder();
     record
         .headers()
-        .forEach(
-            header ->
-                headers.append(header.key()).append('=').append(text(header.value())).append(' '));
+        .forEach(header ->
+            headers.append(header.key()).append('=').append(text(header.value())).append(' '));
     return "%d %s %d epoch %d key %s value %s headers %s"
         .formatted(
             record.offset(),
@@ -237,15 +233,14 @@ record Served(
           .listConsumerGroupOffsets(group)
           .partitionsToOffsetAndMetadata()
           .get()
-          .forEach(
-              (partition, committed) ->
-                  offsets.put(
-                      group + " " + partition,
-                      committed.offset()
-                          + " "
-                          + committed.leaderEpoch().map(String::valueOf).orElse("-")
-                          + " "
-                          + committed.metadata()));
+          .forEach((partition, committed) ->
+              offsets.put(
+                  group + " " + partition,
+                  committed.offset()
+                      + " "
+                      + committed.leaderEpoch().map(String::valueOf).orElse("-")
+                      + " "
+                      + committed.metadata()));
     }
     return offsets;
   }

@@ -90,35 +90,33 @@ class ShareConsumersAsKafkaIT {
 
   @Test
   void kafkas_console_consumer_prints_the_same() throws Exception {
-    agree(
-        bootstrap -> {
-          ShareScenarios.run(bootstrap, "tools", ShareScenarios::prepare);
-          Path output = Files.createTempFile(directory, "tool", ".txt");
-          Command.java(
-              output,
-              "org.apache.kafka.tools.consumer.ConsoleShareConsumer",
-              ("--bootstrap-server %s --topic tools --group tools --max-messages 4"
-                      + " --formatter-property print.offset=true"
-                      + " --formatter-property print.delivery=true")
-                  .formatted(bootstrap)
-                  .split(" "));
-          List<String> printed = Files.readAllLines(output);
-          assertThat(printed).anyMatch(line -> line.contains("Offset:4"));
-          return printed.stream().filter(line -> line.contains("Offset:")).toList();
-        });
+    agree(bootstrap -> {
+      ShareScenarios.run(bootstrap, "tools", ShareScenarios::prepare);
+      Path output = Files.createTempFile(directory, "tool", ".txt");
+      Command.java(
+          output,
+          "org.apache.kafka.tools.consumer.ConsoleShareConsumer",
+          ("--bootstrap-server %s --topic tools --group tools --max-messages 4"
+                  + " --formatter-property print.offset=true"
+                  + " --formatter-property print.delivery=true")
+              .formatted(bootstrap)
+              .split(" "));
+      List<String> printed = Files.readAllLines(output);
+      assertThat(printed).anyMatch(line -> line.contains("Offset:4"));
+      return printed.stream().filter(line -> line.contains("Offset:")).toList();
+    });
   }
 
   @Test
   void wrong_requests_get_the_same_errors() throws Exception {
-    agree(
-        bootstrap -> {
-          ShareScenarios.run(bootstrap, "wrong", ShareScenarios::prepare);
-          try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap));
-              Session session = new Session(bootstrap)) {
-            var topics = admin.describeTopics(List.of("wrong")).allTopicNames().get();
-            return session.sendWrongRequests(topics.get("wrong").topicId());
-          }
-        });
+    agree(bootstrap -> {
+      ShareScenarios.run(bootstrap, "wrong", ShareScenarios::prepare);
+      try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap));
+          Session session = new Session(bootstrap)) {
+        var topics = admin.describeTopics(List.of("wrong")).allTopicNames().get();
+        return session.sendWrongRequests(topics.get("wrong").topicId());
+      }
+    });
   }
 
   /** Requests that no client sends, on one connection. */

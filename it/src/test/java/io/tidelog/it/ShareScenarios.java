@@ -224,17 +224,16 @@ final class ShareScenarios implements AutoCloseable {
       round(consumer, record -> RELEASE);
       reader.assign(List.of(new TopicPartition(letters, 0)));
       List<String> read = new ArrayList<>();
-      until(
-          () -> {
-            for (ConsumerRecord<String, String> letter : reader.poll(Duration.ofMillis(200))) {
-              List<String> headers =
-                  Arrays.stream(letter.headers().toArray())
-                      .map(header -> header.key() + "=" + new String(header.value(), UTF_8))
-                      .toList();
-              read.add(letter.key() + " " + letter.value() + " " + headers);
-            }
-            return read.size() >= 2;
-          });
+      until(() -> {
+        for (ConsumerRecord<String, String> letter : reader.poll(Duration.ofMillis(200))) {
+          List<String> headers =
+              Arrays.stream(letter.headers().toArray())
+                  .map(header -> header.key() + "=" + new String(header.value(), UTF_8))
+                  .toList();
+          read.add(letter.key() + " " + letter.value() + " " + headers);
+        }
+        return read.size() >= 2;
+      });
       read.stream().sorted().forEach(seen::add);
     }
   }
@@ -297,10 +296,9 @@ final class ShareScenarios implements AutoCloseable {
     ConfigResource group = new ConfigResource(ConfigResource.Type.GROUP, name);
     AlterConfigOp change = new AlterConfigOp(new ConfigEntry(key, value), AlterConfigOp.OpType.SET);
     admin.incrementalAlterConfigs(Map.of(group, List.of(change))).all().get();
-    until(
-        () ->
-            value.equals(
-                admin.describeConfigs(List.of(group)).all().get().get(group).get(key).value()));
+    until(() ->
+        value.equals(
+            admin.describeConfigs(List.of(group)).all().get().get(group).get(key).value()));
   }
 
   private static void until(Callable<Boolean> condition) {

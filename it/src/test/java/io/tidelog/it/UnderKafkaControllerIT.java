@@ -93,14 +93,13 @@ class UnderKafkaControllerIT {
       await()
           .atMost(Duration.ofSeconds(90))
           .ignoreExceptions()
-          .until(
-              () ->
-                  admin
-                      .describeFeatures()
-                      .featureMetadata()
-                      .get()
-                      .finalizedFeatures()
-                      .containsKey("share.version"));
+          .until(() ->
+              admin
+                  .describeFeatures()
+                  .featureMetadata()
+                  .get()
+                  .finalizedFeatures()
+                  .containsKey("share.version"));
     }
   }
 

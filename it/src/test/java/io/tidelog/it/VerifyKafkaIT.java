@@ -224,11 +224,10 @@ class VerifyKafkaIT {
     Served served = served(bootstrap);
     assertThat(served.topics()).isEqualTo(left.topics());
     assertThat(served.records().keySet()).isEqualTo(held.keySet());
-    held.forEach(
-        (partition, lines) ->
-            assertThat(served.records().get(partition).stream().limit(lines.size()).toList())
-                .as(partition)
-                .isEqualTo(lines));
+    held.forEach((partition, lines) ->
+        assertThat(served.records().get(partition).stream().limit(lines.size()).toList())
+            .as(partition)
+            .isEqualTo(lines));
     assertThat(served.records().values().stream().mapToInt(List::size).sum())
         .isEqualTo(held.values().stream().mapToInt(List::size).sum() + WITHOUT_END.size());
     assertThat(served.committed().get("transacted-0"))

@@ -86,11 +86,10 @@ final class Cli {
     }
     lines.add(spec.qualifiedName() + " requires " + required);
     spec.positionalParameters()
-        .forEach(
-            parameter ->
-                lines.add(
-                    "%s argument %s takes %s"
-                        .formatted(spec.qualifiedName(), parameter.index(), parameter.arity())));
+        .forEach(parameter ->
+            lines.add(
+                "%s argument %s takes %s"
+                    .formatted(spec.qualifiedName(), parameter.index(), parameter.arity())));
     command.getSubcommands().values().forEach(subcommand -> addFlags(subcommand, lines));
   }
 

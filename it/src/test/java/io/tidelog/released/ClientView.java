@@ -64,12 +64,11 @@ final class ClientView {
             .listConsumerGroupOffsets(group.groupId())
             .partitionsToOffsetAndMetadata()
             .get()
-            .forEach(
-                (partition, at) ->
-                    state.add(
-                        "group %s %s %d %s"
-                            .formatted(group.groupId(), partition, at.offset(), at.metadata())
-                            .strip()));
+            .forEach((partition, at) ->
+                state.add(
+                    "group %s %s %d %s"
+                        .formatted(group.groupId(), partition, at.offset(), at.metadata())
+                        .strip()));
       }
       for (var listed : admin.listTransactions().all().get()) {
         state.add(
@@ -110,10 +109,8 @@ final class ClientView {
           .describeClientQuotas(ClientQuotaFilter.all())
           .entities()
           .get()
-          .forEach(
-              (entity, values) ->
-                  lines.add(
-                      "quota " + new TreeMap<>(entity.entries()) + " " + new TreeMap<>(values)));
+          .forEach((entity, values) ->
+              lines.add("quota " + new TreeMap<>(entity.entries()) + " " + new TreeMap<>(values)));
       for (DelegationToken token : admin.describeDelegationToken().delegationTokens().get()) {
         TokenInformation info = token.tokenInfo();
         lines.add(

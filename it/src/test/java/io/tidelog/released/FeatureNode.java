@@ -215,19 +215,18 @@ record FeatureNode(Path root) {
     List<ConsumerRecord<String, String>> held = new ArrayList<>();
     worker.subscribe(List.of("jobs"));
     eventually()
-        .until(
-            () -> {
-              held.forEach(job -> worker.acknowledge(job, AcknowledgeType.ACCEPT));
-              held.clear();
-              for (var job : worker.poll(Duration.ofMillis(100))) {
-                held.add(job);
-                lines.put(
-                    job.offset(),
-                    "%d %s delivery %d"
-                        .formatted(job.offset(), job.value(), job.deliveryCount().orElseThrow()));
-              }
-              return lines.containsKey(lastOffset);
-            });
+        .until(() -> {
+          held.forEach(job -> worker.acknowledge(job, AcknowledgeType.ACCEPT));
+          held.clear();
+          for (var job : worker.poll(Duration.ofMillis(100))) {
+            held.add(job);
+            lines.put(
+                job.offset(),
+                "%d %s delivery %d"
+                    .formatted(job.offset(), job.value(), job.deliveryCount().orElseThrow()));
+          }
+          return lines.containsKey(lastOffset);
+        });
     return List.copyOf(lines.values());
   }
 

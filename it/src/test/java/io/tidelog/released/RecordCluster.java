@@ -60,9 +60,8 @@ final class RecordCluster {
       Utils.delete(partition.toFile());
       nodes.start(Map.of("replica.lag.time.max.ms", "3000"), 1, 2);
       eventually()
-          .until(
-              () ->
-                  Files.readString(partition.resolve("lost-offsets-checkpoint")).contains("0 15"));
+          .until(() ->
+              Files.readString(partition.resolve("lost-offsets-checkpoint")).contains("0 15"));
       write(nodes, "orders", 1);
       nodes.electFirstReplica("orders");
     }

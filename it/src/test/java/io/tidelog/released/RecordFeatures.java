@@ -58,13 +58,12 @@ final class RecordFeatures {
       facts.once("features-served.txt", ClientView.data(node.client()));
       lastPoint(written);
     }
-    written.withProfiles(
-        () ->
-            Cli.run(
-                ("profiles set prod --user admin --password admin-secret --registry"
-                        + " http://127.0.0.1:8081 --client security.protocol=SASL_PLAINTEXT -b "
-                        + FeatureNode.SAVED_ADDRESS)
-                    .split(" ", -1)));
+    written.withProfiles(() ->
+        Cli.run(
+            ("profiles set prod --user admin --password admin-secret --registry"
+                    + " http://127.0.0.1:8081 --client security.protocol=SASL_PLAINTEXT -b "
+                    + FeatureNode.SAVED_ADDRESS)
+                .split(" ", -1)));
     Utils.delete(written.data().resolve("remote-log-index-cache").toFile());
     release.compress(root, FeatureNode.ZIP);
 

@@ -100,11 +100,10 @@ public final class RecordRelease implements Facts {
     Release.eventually()
         .pollInterval(Duration.ofSeconds(1))
         .during(SETTLE)
-        .until(
-            () -> {
-              List<T> now = List.copyOf(lines.call());
-              return now.equals(last.getAndSet(now));
-            });
+        .until(() -> {
+          List<T> now = List.copyOf(lines.call());
+          return now.equals(last.getAndSet(now));
+        });
     return last.get();
   }
 
@@ -166,12 +165,11 @@ public final class RecordRelease implements Facts {
     try (Broker broker =
         Broker.start(BrokerSettings.embedded(Files.createTempDirectory("release")))) {
       ClientView.brokerConfigs(Release.client(broker))
-          .forEach(
-              (name, value) -> {
-                if (BrokerSettings.defaults().with(name, value).withoutEffect().isEmpty()) {
-                  lines.add(name + "=" + value);
-                }
-              });
+          .forEach((name, value) -> {
+            if (BrokerSettings.defaults().with(name, value).withoutEffect().isEmpty()) {
+              lines.add(name + "=" + value);
+            }
+          });
     }
     return lines;
   }
@@ -225,11 +223,10 @@ public final class RecordRelease implements Facts {
     }
     transact(Release.client(broker), "codecs", "trimmed");
     await()
-        .until(
-            () ->
-                Files.exists(data.resolve("cleaner-offset-checkpoint"))
-                    && Files.readString(data.resolve("cleaner-offset-checkpoint"))
-                        .contains("compacted 0 15"));
+        .until(() ->
+            Files.exists(data.resolve("cleaner-offset-checkpoint"))
+                && Files.readString(data.resolve("cleaner-offset-checkpoint"))
+                    .contains("compacted 0 15"));
   }
 
   /** Commits and aborts transactions, and commits an offset in each of two topics. */

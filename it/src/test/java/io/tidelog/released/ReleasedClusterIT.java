@@ -67,18 +67,16 @@ class ReleasedClusterIT {
     try (ThreeNodes nodes = new ThreeNodes(RELEASE.extract("given-up.zip", directory))) {
       nodes.electFirstReplica("orders");
       eventually()
-          .untilAsserted(
-              () ->
-                  assertThat(ClientView.records(nodes.client(), orders, 0, 12)).isEqualTo(givenUp));
+          .untilAsserted(() ->
+              assertThat(ClientView.records(nodes.client(), orders, 0, 12)).isEqualTo(givenUp));
 
       // Node 1 must have them itself now.
       nodes.stop(2);
       eventually()
-          .untilAsserted(
-              () -> {
-                assertThat(ClientView.records(nodes.client(), orders, 0, 12)).isEqualTo(givenUp);
-                assertThat(ClientView.records(nodes.client(), orders, 15, 3)).hasSize(3);
-              });
+          .untilAsserted(() -> {
+            assertThat(ClientView.records(nodes.client(), orders, 0, 12)).isEqualTo(givenUp);
+            assertThat(ClientView.records(nodes.client(), orders, 15, 3)).hasSize(3);
+          });
     }
   }
 }

@@ -28,11 +28,10 @@ class ReleasedLibraryIT {
   static Stream<Arguments> directories() {
     return Stream.concat(
         Release.V0_6.andLater().stream()
-            .flatMap(
-                release ->
-                    Stream.of(
-                        Arguments.of(release, "library.zip"),
-                        Arguments.of(release, "library-killed.zip"))),
+            .flatMap(release ->
+                Stream.of(
+                    Arguments.of(release, "library.zip"),
+                    Arguments.of(release, "library-killed.zip"))),
         Release.V0_7.andLater().stream()
             .map(release -> Arguments.of(release, "library-snapshot.zip")));
   }

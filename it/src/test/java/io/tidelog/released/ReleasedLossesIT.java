@@ -26,10 +26,9 @@ class ReleasedLossesIT {
 
   static Stream<Arguments> losses() {
     return Release.CFA99913.andLatest().stream()
-        .flatMap(
-            release ->
-                Stream.of(
-                    Arguments.of(release, "losses"), Arguments.of(release, "losses-with-backup")));
+        .flatMap(release ->
+            Stream.of(
+                Arguments.of(release, "losses"), Arguments.of(release, "losses-with-backup")));
   }
 
   @ParameterizedTest
@@ -55,10 +54,8 @@ class ReleasedLossesIT {
       throws Exception {
     try (Node node = new DamagedNode(release.extract("power-cut.zip", directory)).start()) {
       Release.eventually()
-          .untilAsserted(
-              () ->
-                  assertThat(DamagedNode.losses(node))
-                      .contains("hanging-transaction in undecided"));
+          .untilAsserted(() ->
+              assertThat(DamagedNode.losses(node)).contains("hanging-transaction in undecided"));
       assertThat(DamagedNode.served(node)).contains("undecided-0 read_committed from 0 to 4");
     }
   }

@@ -110,16 +110,15 @@ final class ThreeNodes extends ClusterHarness implements AutoCloseable {
   /** Waits until all replicas of partition 0 are in sync and the first one leads. */
   void electFirstReplica(String topic) {
     Release.eventually()
-        .untilAsserted(
-            () -> {
-              admin()
-                  .electLeaders(ElectionType.PREFERRED, Set.of(new TopicPartition(topic, 0)))
-                  .partitions()
-                  .get();
-              TopicPartitionInfo partition = describe(topic);
-              assertThat(partition.isr()).hasSameSizeAs(partition.replicas());
-              assertThat(partition.leader()).isEqualTo(partition.replicas().get(0));
-            });
+        .untilAsserted(() -> {
+          admin()
+              .electLeaders(ElectionType.PREFERRED, Set.of(new TopicPartition(topic, 0)))
+              .partitions()
+              .get();
+          TopicPartitionInfo partition = describe(topic);
+          assertThat(partition.isr()).hasSameSizeAs(partition.replicas());
+          assertThat(partition.leader()).isEqualTo(partition.replicas().get(0));
+        });
   }
 
   /** Runs the commands and requests that differ in a cluster. Node 1 leads {@code orders}. */

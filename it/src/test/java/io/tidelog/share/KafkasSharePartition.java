@@ -172,24 +172,22 @@ final class KafkasSharePartition implements AutoCloseable {
     PartitionStateBatchData data =
         write.groupTopicPartitionData().topicsData().get(0).partitions().get(0);
     CompletableFuture<WriteShareGroupStateResult> response = new CompletableFuture<>();
-    writes.add(
-        succeeds -> {
-          if (succeeds) {
-            stored =
-                stored.with(data.startOffset(), data.deliveryCompleteCount(), data.stateBatches());
-          }
-          Errors error = succeeds ? Errors.NONE : Errors.COORDINATOR_NOT_AVAILABLE;
-          var result =
-              new WriteShareGroupStateResponseData.WriteStateResult()
-                  .setTopicId(TOPIC)
-                  .setPartitions(
-                      List.of(
-                          new WriteShareGroupStateResponseData.PartitionResult()
-                              .setErrorCode(error.code())));
-          response.complete(
-              WriteShareGroupStateResult.from(
-                  new WriteShareGroupStateResponseData().setResults(List.of(result))));
-        });
+    writes.add(succeeds -> {
+      if (succeeds) {
+        stored = stored.with(data.startOffset(), data.deliveryCompleteCount(), data.stateBatches());
+      }
+      Errors error = succeeds ? Errors.NONE : Errors.COORDINATOR_NOT_AVAILABLE;
+      var result =
+          new WriteShareGroupStateResponseData.WriteStateResult()
+              .setTopicId(TOPIC)
+              .setPartitions(
+                  List.of(
+                      new WriteShareGroupStateResponseData.PartitionResult()
+                          .setErrorCode(error.code())));
+      response.complete(
+          WriteShareGroupStateResult.from(
+              new WriteShareGroupStateResponseData().setResults(List.of(result))));
+    });
     return response;
   }
 

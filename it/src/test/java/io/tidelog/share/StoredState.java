@@ -43,13 +43,12 @@ record StoredState(long start, int finished, List<PersisterStateBatch> batches) 
         .setStartOffset(start)
         .setStateBatches(
             batches.stream()
-                .map(
-                    batch ->
-                        new StateBatch()
-                            .setFirstOffset(batch.firstOffset())
-                            .setLastOffset(batch.lastOffset())
-                            .setDeliveryState(batch.deliveryState())
-                            .setDeliveryCount(batch.deliveryCount()))
+                .map(batch ->
+                    new StateBatch()
+                        .setFirstOffset(batch.firstOffset())
+                        .setLastOffset(batch.lastOffset())
+                        .setDeliveryState(batch.deliveryState())
+                        .setDeliveryCount(batch.deliveryCount()))
                 .toList());
   }
 }

@@ -172,11 +172,10 @@ class ArrowsTest {
   void packages_use_only_what_lies_below_them() {
     List<String> upward = new ArrayList<>();
     uses()
-        .forEach(
-            (name, used) ->
-                used.stream()
-                    .filter(target -> levelOf(target) >= levelOf(name))
-                    .forEach(target -> upward.add(name + " uses " + target)));
+        .forEach((name, used) ->
+            used.stream()
+                .filter(target -> levelOf(target) >= levelOf(name))
+                .forEach(target -> upward.add(name + " uses " + target)));
     assertThat(upward).isEmpty();
   }
 

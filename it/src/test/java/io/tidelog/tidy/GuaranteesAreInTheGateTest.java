@@ -65,10 +65,9 @@ class GuaranteesAreInTheGateTest {
     // The formatter leaves no empty line between a method and its annotations.
     List<String> tests =
         Stream.of(source.split("\n\n"))
-            .filter(
-                block ->
-                    TEST.matcher(block).find()
-                        && Pattern.compile("void\\s+" + name.group(2)).matcher(block).find())
+            .filter(block ->
+                TEST.matcher(block).find()
+                    && Pattern.compile("void\\s+" + name.group(2)).matcher(block).find())
             .toList();
     if (tests.isEmpty()) {
       return Stream.of(name.group() + " does not exist");

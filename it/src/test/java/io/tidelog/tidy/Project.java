@@ -70,10 +70,8 @@ final class Project {
   /** Every file that a person reads: code, documents, scripts, settings. */
   List<Path> texts() {
     return files.stream()
-        .filter(
-            file ->
-                file.toString()
-                    .matches(".*(\\.(java|md|xml|properties|sh|txt)|/(tidelog|dev|run))"))
+        .filter(file ->
+            file.toString().matches(".*(\\.(java|md|xml|properties|sh|txt)|/(tidelog|dev|run))"))
         .toList();
   }
 

@@ -26,15 +26,14 @@ record BrokerRequest(
   /** Empty if the class has no annotation, even if an enclosing class has one. */
   static Optional<BrokerRequest> of(Class<?> type) {
     return AnnotationSupport.findAnnotation(type, TidelogTest.class)
-        .map(
-            annotation ->
-                new BrokerRequest(
-                    type,
-                    Framework.QUARKUS.runs(type) ? TidelogTest.Scope.RUN : annotation.scope(),
-                    annotation.nodes(),
-                    settings(type, annotation),
-                    topics(type, annotation),
-                    groupConfigs(type, annotation)));
+        .map(annotation ->
+            new BrokerRequest(
+                type,
+                Framework.QUARKUS.runs(type) ? TidelogTest.Scope.RUN : annotation.scope(),
+                annotation.nodes(),
+                settings(type, annotation),
+                topics(type, annotation),
+                groupConfigs(type, annotation)));
   }
 
   /** Requests with equal keys share a broker. */

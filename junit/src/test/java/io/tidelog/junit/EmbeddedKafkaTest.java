@@ -148,9 +148,8 @@ class EmbeddedKafkaTest {
             "metric.reporters",
             Invalid.class,
             "log.retention.ms")
-        .forEach(
-            (type, name) ->
-                assertThat(Launch.failure(type)).hasMessageContainingAll(type.getName(), name));
+        .forEach((type, name) ->
+            assertThat(Launch.failure(type)).hasMessageContainingAll(type.getName(), name));
   }
 
   @Test

@@ -239,12 +239,11 @@ final class Connection implements Loop.Selectable {
   /** Called on any thread. */
   void drainIfHarmless() {
     try {
-      loop.execute(
-          () -> {
-            if (retries.areHarmless()) {
-              drain();
-            }
-          });
+      loop.execute(() -> {
+        if (retries.areHarmless()) {
+          drain();
+        }
+      });
     } catch (RejectedExecutionException e) {
       LOG.debug("The connection from {} has closed with its listener", peer);
     }

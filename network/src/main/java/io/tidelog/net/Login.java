@@ -353,21 +353,20 @@ final class Login {
 
   private <T> void continueOnLoop(T result, Continuation<T> then) {
     try {
-      loop.execute(
-          () -> {
-            if (isClosed) {
-              return;
-            }
-            isOnWorker = false;
-            try {
-              then.accept(result);
-              connection.queueTurn();
-            } catch (IOException e) {
-              connection.lost(e);
-            } catch (RuntimeException e) {
-              connection.failed(e);
-            }
-          });
+      loop.execute(() -> {
+        if (isClosed) {
+          return;
+        }
+        isOnWorker = false;
+        try {
+          then.accept(result);
+          connection.queueTurn();
+        } catch (IOException e) {
+          connection.lost(e);
+        } catch (RuntimeException e) {
+          connection.failed(e);
+        }
+      });
     } catch (RejectedExecutionException e) {
       LOG.debug("The login of {} ended because its listener has stopped", peer);
     }

@@ -159,11 +159,10 @@ final class LoopGroup {
 
   private static CompletableFuture<Void> suspend(Loop loop, CompletableFuture<Void> end) {
     CompletableFuture<Void> suspended = new CompletableFuture<>();
-    loop.execute(
-        () -> {
-          suspended.complete(null);
-          loop.suspendUntil(end);
-        });
+    loop.execute(() -> {
+      suspended.complete(null);
+      loop.suspendUntil(end);
+    });
     return suspended;
   }
 

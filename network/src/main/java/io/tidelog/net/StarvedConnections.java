@@ -47,14 +47,13 @@ final class StarvedConnections {
   /** Called on whatever thread released memory. */
   private void released() {
     try {
-      loop.execute(
-          () -> {
-            isAwaitingRelease = false;
-            feed();
-            if (!waiting.isEmpty()) {
-              awaitRelease();
-            }
-          });
+      loop.execute(() -> {
+        isAwaitingRelease = false;
+        feed();
+        if (!waiting.isEmpty()) {
+          awaitRelease();
+        }
+      });
     } catch (RejectedExecutionException e) {
       LOG.debug("{} has stopped and needs no memory", loop);
     }

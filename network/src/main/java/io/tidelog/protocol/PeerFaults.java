@@ -93,14 +93,13 @@ public final class PeerFaults {
 
   /** Logs the counts that no later line has reported. */
   public synchronized void logSuppressed() {
-    logged.forEach(
-        (fault, interval) -> {
-          if (interval.suppressed > 0) {
-            sink.accept(
-                "Suppressed %d log lines about %s of %s"
-                    .formatted(interval.suppressed, fault.kind, fault.client));
-            interval.suppressed = 0;
-          }
-        });
+    logged.forEach((fault, interval) -> {
+      if (interval.suppressed > 0) {
+        sink.accept(
+            "Suppressed %d log lines about %s of %s"
+                .formatted(interval.suppressed, fault.kind, fault.client));
+        interval.suppressed = 0;
+      }
+    });
   }
 }

@@ -153,10 +153,8 @@ public final class RequestDecoder {
     }
     try {
       int start = reader.buffer().position();
-      reader.beforeLongArray(
-          () ->
-              new RequestKeys(reader.buffer().duplicate().position(start), version, limits)
-                  .check(api));
+      reader.beforeLongArray(() ->
+          new RequestKeys(reader.buffer().duplicate().position(start), version, limits).check(api));
       AbstractRequest body = AbstractRequest.parseRequest(api, version, reader).request;
       if (body.data() instanceof DescribeUserScramCredentialsRequestData users
           && users.users() == null) {

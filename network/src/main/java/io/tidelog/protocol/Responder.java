@@ -34,14 +34,13 @@ public interface Responder {
     CompletableFuture<?> unused =
         result
             .thenApply(toBody)
-            .whenComplete(
-                (body, failure) -> {
-                  if (failure == null) {
-                    complete(body);
-                  } else {
-                    fail(Errors.maybeUnwrapException(failure));
-                  }
-                });
+            .whenComplete((body, failure) -> {
+              if (failure == null) {
+                complete(body);
+              } else {
+                fail(Errors.maybeUnwrapException(failure));
+              }
+            });
   }
 
   /**

@@ -45,13 +45,12 @@ public final class SupportedApis {
   /** A new list of the version ranges for an ApiVersions response. */
   public ApiVersionCollection advertised() {
     ApiVersionCollection advertised = new ApiVersionCollection(ranges.size());
-    ranges.forEach(
-        (api, range) ->
-            advertised.add(
-                new ApiVersion()
-                    .setApiKey(api.id)
-                    .setMinVersion(api == ApiKeys.PRODUCE ? PRODUCE_ADVERTISED_FROM : range.lowest)
-                    .setMaxVersion(range.highest)));
+    ranges.forEach((api, range) ->
+        advertised.add(
+            new ApiVersion()
+                .setApiKey(api.id)
+                .setMinVersion(api == ApiKeys.PRODUCE ? PRODUCE_ADVERTISED_FROM : range.lowest)
+                .setMaxVersion(range.highest)));
     return advertised;
   }
 

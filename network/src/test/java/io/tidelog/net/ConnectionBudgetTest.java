@@ -233,11 +233,10 @@ class ConnectionBudgetTest {
 
   private Account open(String address) {
     Account account = budget.open(peer(address), MAX_CONNECTIONS, () -> "", () -> {});
-    account.whenEvicted(
-        () -> {
-          evicted.add(account);
-          account.close();
-        });
+    account.whenEvicted(() -> {
+      evicted.add(account);
+      account.close();
+    });
     return account;
   }
 

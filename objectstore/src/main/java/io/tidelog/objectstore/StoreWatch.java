@@ -110,21 +110,19 @@ public final class StoreWatch {
   public synchronized Optional<String> failure() {
     long nowMs = elapsedMs.getAsLong();
     Map<Call, String> lasting = new EnumMap<>(Call.class);
-    failures.forEach(
-        (key, one) -> {
-          if (one.lastMs - one.firstMs >= LASTING_MS && nowMs - one.lastMs < forgetMs) {
-            lasting.putIfAbsent(key.call, key.call.plural + " fail: " + one.message);
-          }
-        });
+    failures.forEach((key, one) -> {
+      if (one.lastMs - one.firstMs >= LASTING_MS && nowMs - one.lastMs < forgetMs) {
+        lasting.putIfAbsent(key.call, key.call.plural + " fail: " + one.message);
+      }
+    });
     if (!lasting.isEmpty()) {
       return Optional.of(String.join("; ", lasting.values()));
     }
     return running.stream()
         .filter(one -> nowMs - one.beganMs >= one.allowedMs)
         .findFirst()
-        .map(
-            one ->
-                "%s have not finished for %d s"
-                    .formatted(one.call.plural, (nowMs - one.beganMs) / 1000));
+        .map(one ->
+            "%s have not finished for %d s"
+                .formatted(one.call.plural, (nowMs - one.beganMs) / 1000));
   }
 }

@@ -78,18 +78,17 @@ class DirectoryStoreTest extends ObjectStoreContract {
               store.put("t/1/b", text("contents"));
               acknowledge.accept("t/1/b");
             })
-        .afterEachCut(
-            (disk, acknowledged) -> {
-              ObjectStore store = new DirectoryStore(disk, ROOT);
-              store.check();
-              List<String> keys = store.list("", "", 9).stream().map(StoredObject::key).toList();
-              assertThat(keys).containsAll(acknowledged);
-              for (String key : keys) {
-                assertThat(read(store, key, 0, 100)).isEqualTo("contents");
-              }
-              store.delete("t/0/a");
-              store.delete("t/1/b");
-              assertThat(disk.list(ROOT)).isEmpty();
-            });
+        .afterEachCut((disk, acknowledged) -> {
+          ObjectStore store = new DirectoryStore(disk, ROOT);
+          store.check();
+          List<String> keys = store.list("", "", 9).stream().map(StoredObject::key).toList();
+          assertThat(keys).containsAll(acknowledged);
+          for (String key : keys) {
+            assertThat(read(store, key, 0, 100)).isEqualTo("contents");
+          }
+          store.delete("t/0/a");
+          store.delete("t/1/b");
+          assertThat(disk.list(ROOT)).isEmpty();
+        });
   }
 }

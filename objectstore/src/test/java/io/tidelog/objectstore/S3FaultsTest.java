@@ -93,9 +93,8 @@ class S3FaultsTest {
   @AfterEach
   void stop() throws IOException {
     properties.keySet().forEach(System::clearProperty);
-    properties.forEach(
-        (name, old) ->
-            Optional.ofNullable(old).ifPresent(value -> System.setProperty(name, value)));
+    properties.forEach((name, old) ->
+        Optional.ofNullable(old).ifPresent(value -> System.setProperty(name, value)));
     store.close();
     server.stop(0);
   }

@@ -14,14 +14,13 @@ class StoreWatchTest {
   private final StoreWatch watch = new StoreWatch(() -> nowMs, 30_000);
 
   private void fail(StoreWatch.Call call, String object, IOException failure) {
-    assertThatThrownBy(
-            () ->
-                watch.run(
-                    call,
-                    object,
-                    () -> {
-                      throw failure;
-                    }))
+    assertThatThrownBy(() ->
+            watch.run(
+                call,
+                object,
+                () -> {
+                  throw failure;
+                }))
         .isSameAs(failure);
   }
 

@@ -29,7 +29,8 @@ class AvroTest {
         {'name':'id','type':'int'},
         {'name':'note','type':['null','string']},
         {'name':'tags','type':{'type':'array','items':{'type':'enum','name':'Tag','symbols':['A','B']}},'default':['B']},
-        {'name':'next','type':['null','Order'],'default':null}]}""";
+        {'name':'next','type':['null','Order'],'default':null}]}\
+      """;
 
   /** Apache Avro writes the bytes, from its own JSON encoding. */
   @ParameterizedTest

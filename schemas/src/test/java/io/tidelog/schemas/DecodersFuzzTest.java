@@ -30,12 +30,14 @@ class DecodersFuzzTest implements FuzzTarget {
           {'type':'map','values':['null','boolean','float','double','bytes',
             {'type':'array','items':'null'},{'type':'long','logicalType':'timestamp-millis'},
             {'type':'int','logicalType':'time-millis'},
-            {'type':'fixed','name':'D','size':2,'logicalType':'decimal','precision':4}]}""",
+            {'type':'fixed','name':'D','size':2,'logicalType':'decimal','precision':4}]}\
+          """,
           ProtobufTest.NODE,
           ProtobufTest.STANDARD,
           """
           {'properties':{'a':{'items':{'$ref':'#'}},'n':{'type':'integer','multipleOf':2},
-            's':{'pattern':'^a+$'}}}""");
+            's':{'pattern':'^a+$'}}}\
+          """);
 
   private static final List<String> VALUES =
       List.of(

@@ -29,7 +29,8 @@ class ProtobufTest {
         map<string, int32> counts = 5;
         message Pair { optional int32 a = 1; optional int32 b = 2; }
       }
-      message Other { enum E { ZERO = 0; } message Inner { E e = 1; } }""";
+      message Other { enum E { ZERO = 0; } message Inner { E e = 1; } }\
+      """;
 
   static final String STANDARD =
       """
@@ -48,7 +49,8 @@ class ProtobufTest {
         google.protobuf.Duration took = 4;
         google.protobuf.UInt64Value big = 5;
         google.type.Money price = 6;
-      }""";
+      }\
+      """;
 
   private static final Schemas SCHEMAS = only(NODE);
 
@@ -146,7 +148,8 @@ class ProtobufTest {
           optional group G = 4 { optional int32 n = 1; }
         }
         extend M { optional int32 more = 100; }
-        service S { rpc Call (stream M) returns (M) { option (http).get = '/'; } }""";
+        service S { rpc Call (stream M) returns (M) { option (http).get = '/'; } }\
+        """;
     assertThat(encode(only(schema), "{'packed':[1,2],'loose':[1,2],'other':''}"))
         .asHexString()
         .isEqualTo("0000000001000A020102100110021A00");

@@ -157,16 +157,15 @@ class SchemasTest {
     NavigableMap<Long, List<String>> log = new TreeMap<>();
     SchemaSource topic =
         new SchemasTopic()
-            .in(
-                (from, visitor) -> {
-                  for (var record : log.tailMap(from, true).entrySet()) {
-                    List<byte[]> parts =
-                        record.getValue().stream().map(part -> json(part).getBytes(UTF_8)).toList();
-                    if (!visitor.visit(record.getKey(), parts.get(0), parts.get(1))) {
-                      break;
-                    }
-                  }
-                });
+            .in((from, visitor) -> {
+              for (var record : log.tailMap(from, true).entrySet()) {
+                List<byte[]> parts =
+                    record.getValue().stream().map(part -> json(part).getBytes(UTF_8)).toList();
+                if (!visitor.visit(record.getKey(), parts.get(0), parts.get(1))) {
+                  break;
+                }
+              }
+            });
     log.put(0L, List.of("not JSON", ""));
     log.put(1L, stored("a", 1, 1, false));
     log.put(2L, stored("a", 2, 2, false));

@@ -82,11 +82,10 @@ public record AppliedOptions(Map<String, Map<String, String>> configs) {
       text.lines()
           .map(line -> line.split(" ", -1))
           .filter(fields -> fields.length == 3)
-          .forEach(
-              fields ->
-                  configs
-                      .computeIfAbsent(fields[0], topic -> new TreeMap<>())
-                      .put(fields[1], fields[2]));
+          .forEach(fields ->
+              configs
+                  .computeIfAbsent(fields[0], topic -> new TreeMap<>())
+                  .put(fields[1], fields[2]));
     }
     return new AppliedOptions(configs);
   }
@@ -98,10 +97,9 @@ public record AppliedOptions(Map<String, Map<String, String>> configs) {
       return;
     }
     StringBuilder text = new StringBuilder("0\n");
-    configs.forEach(
-        (topic, own) ->
-            own.forEach(
-                (name, value) -> text.append(String.join(" ", topic, name, value)).append('\n')));
+    configs.forEach((topic, own) ->
+        own.forEach(
+            (name, value) -> text.append(String.join(" ", topic, name, value)).append('\n')));
     file(disk, directory)
         .replace(StandardCharsets.UTF_8.encode(LineCrc.appendedTo(text.toString())));
   }

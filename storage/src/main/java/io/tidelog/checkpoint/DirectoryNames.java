@@ -33,9 +33,8 @@ public record DirectoryNames(Disk disk, Collection<Path> dataDirectories) {
 
   private boolean ignoresCase() {
     return dataDirectories.stream()
-        .anyMatch(
-            directory ->
-                disk.exists(directory.resolve(".LOCK"))
-                    || disk.exists(directory.resolve("META.PROPERTIES")));
+        .anyMatch(directory ->
+            disk.exists(directory.resolve(".LOCK"))
+                || disk.exists(directory.resolve("META.PROPERTIES")));
   }
 }

@@ -19,10 +19,9 @@ public record TopicPartition(String topic, int partition) implements Comparable<
 
   public TopicPartition {
     problemWithTopic(topic)
-        .ifPresent(
-            problem -> {
-              throw new IllegalArgumentException(problem);
-            });
+        .ifPresent(problem -> {
+          throw new IllegalArgumentException(problem);
+        });
     if (partition < 0) {
       throw new IllegalArgumentException("partition " + partition + " is below 0");
     }

@@ -175,13 +175,12 @@ final class LogBytes {
       return Optional.empty();
     }
     return RecordFields.at(batch, position - start)
-        .map(
-            field ->
-                new Field(
-                    "record %d, %s".formatted(field.record(), field.name()),
-                    start + (long) field.at(),
-                    field.sizeBytes(),
-                    value(batch, field)));
+        .map(field ->
+            new Field(
+                "record %d, %s".formatted(field.record(), field.name()),
+                start + (long) field.at(),
+                field.sizeBytes(),
+                value(batch, field)));
   }
 
   private static String value(RecordBatch batch, RecordFields.Field field) {

@@ -85,16 +85,15 @@ record FileSource(ReadOnlyPartition partition, Isolation isolation, ReadOnlyDire
       goesOn = true;
       readTo = offset;
       cursor.seek(offset);
-      cursor.advance(
-          batch -> {
-            if (batch.baseOffset() >= endOffsetUpTo(batch.baseOffset() + 1)) {
-              return false;
-            }
-            goesOn = sink.take(batch, isAborted(batch));
-            readTo = batch.nextOffset();
-            leftBytes -= batch.sizeBytes();
-            return goesOn && leftBytes > 0;
-          });
+      cursor.advance(batch -> {
+        if (batch.baseOffset() >= endOffsetUpTo(batch.baseOffset() + 1)) {
+          return false;
+        }
+        goesOn = sink.take(batch, isAborted(batch));
+        readTo = batch.nextOffset();
+        leftBytes -= batch.sizeBytes();
+        return goesOn && leftBytes > 0;
+      });
       long next = endOffsetUpTo(cursor.offset());
       if (goesOn && readTo < next) {
         requireIntended(readTo, next);

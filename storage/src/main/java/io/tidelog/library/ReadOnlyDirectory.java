@@ -33,10 +33,8 @@ final class ReadOnlyDirectory implements Directory {
   private final SortedMap<TopicPartition, Log> logs = new TreeMap<>();
   private final Encoders encoders = new Encoders();
   private final KeptIndexes indexes =
-      new KeptIndexes(
-          failure ->
-              System.getLogger(LogDirectory.class.getName())
-                  .log(System.Logger.Level.WARNING, failure));
+      new KeptIndexes(failure ->
+          System.getLogger(LogDirectory.class.getName()).log(System.Logger.Level.WARNING, failure));
   private volatile boolean isClosed;
 
   /**

@@ -48,11 +48,10 @@ final class Trimmer {
   /** Deletes sealed segments in the background. */
   void trimSoon() {
     if (!isQueued.getAndSet(true)) {
-      shared.inBackground(
-          () -> {
-            isQueued.set(false);
-            trimSealed();
-          });
+      shared.inBackground(() -> {
+        isQueued.set(false);
+        trimSealed();
+      });
     }
   }
 

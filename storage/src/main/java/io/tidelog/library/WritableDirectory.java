@@ -155,11 +155,10 @@ final class WritableDirectory implements Directory {
                 cleaner.writeBytes(),
                 cleaner.maxBytesPerSecond(),
                 cleaner.backoffMs()))
-        .withTopicIds(
-            partition ->
-                partition.equals(TopicPartition.METADATA)
-                    ? TopicId.METADATA
-                    : listed.getOrDefault(partition, TopicId.ZERO));
+        .withTopicIds(partition ->
+            partition.equals(TopicPartition.METADATA)
+                ? TopicId.METADATA
+                : listed.getOrDefault(partition, TopicId.ZERO));
   }
 
   /** They end by themselves, because a callback may be the one that closes the directory. */

@@ -127,10 +127,9 @@ final class Shares {
   synchronized String describe(long used) {
     return accounts.values().stream()
         .max(Comparator.comparingLong(account -> account.held))
-        .map(
-            largest ->
-                " The largest holder is %s with %d of %d; %d have no known holder."
-                    .formatted(largest.client, largest.held, used, Math.max(0, used - heldByAll)))
+        .map(largest ->
+            " The largest holder is %s with %d of %d; %d have no known holder."
+                .formatted(largest.client, largest.held, used, Math.max(0, used - heldByAll)))
         .orElse("");
   }
 }

@@ -143,11 +143,10 @@ final class AbortedTransactions {
   }
 
   private void trustFrom(long offset, Known before) {
-    known.updateAndGet(
-        now ->
-            now.changes == before.changes
-                ? new Known(now.changes, Math.min(offset, now.trustedFrom), now.scans)
-                : now);
+    known.updateAndGet(now ->
+        now.changes == before.changes
+            ? new Known(now.changes, Math.min(offset, now.trustedFrom), now.scans)
+            : now);
   }
 
   /**
@@ -227,13 +226,10 @@ final class AbortedTransactions {
   }
 
   private void remember(Known before, MarkerScan earlier, MarkerScan scan) {
-    known.updateAndGet(
-        now -> {
-          Stream<MarkerScan> others = now.scans.stream().filter(other -> other != earlier);
-          List<MarkerScan> scans = Stream.concat(Stream.of(scan), others).limit(MAX_SCANS).toList();
-          return now.changes == before.changes
-              ? new Known(now.changes, now.trustedFrom, scans)
-              : now;
-        });
+    known.updateAndGet(now -> {
+      Stream<MarkerScan> others = now.scans.stream().filter(other -> other != earlier);
+      List<MarkerScan> scans = Stream.concat(Stream.of(scan), others).limit(MAX_SCANS).toList();
+      return now.changes == before.changes ? new Known(now.changes, now.trustedFrom, scans) : now;
+    });
   }
 }

@@ -400,12 +400,11 @@ final class LogAppender {
 
   void rollIfNotEmpty() throws IOException {
     try {
-      state.exclusively(
-          () -> {
-            if (state.view().active().sizeBytes() > 0) {
-              roll();
-            }
-          });
+      state.exclusively(() -> {
+        if (state.view().active().sizeBytes() > 0) {
+          roll();
+        }
+      });
     } catch (SyncFailedException closedIt) {
       state.notifyListeners();
       throw closedIt;

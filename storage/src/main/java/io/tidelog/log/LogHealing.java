@@ -117,10 +117,8 @@ public final class LogHealing {
         && !log.isClosed()
         && (log.awaitsRestore()
             || log.activeProducers().stream()
-                .anyMatch(
-                    one ->
-                        one.mayHaveEnded()
-                            && !new DoubtedTransaction(log, lost, one).wasUndecided()));
+                .anyMatch(one ->
+                    one.mayHaveEnded() && !new DoubtedTransaction(log, lost, one).wasUndecided()));
   }
 
   /** Whether the only replica has failed to read an offset for good. */
@@ -581,11 +579,10 @@ public final class LogHealing {
   /** See {@link LogProducers#hasMissed}. */
   boolean hasMissed(ProducerState producer, OffsetRange range) throws IOException {
     boolean[] hasMissed = {false};
-    state.betweenAppends(
-        () -> {
-          long end = state.view().endOf(state.view().floor(range.end() - 1));
-          hasMissed[0] = state.producers.hasMissed(producer, end, hasMissingIn(range));
-        });
+    state.betweenAppends(() -> {
+      long end = state.view().endOf(state.view().floor(range.end() - 1));
+      hasMissed[0] = state.producers.hasMissed(producer, end, hasMissingIn(range));
+    });
     return hasMissed[0];
   }
 

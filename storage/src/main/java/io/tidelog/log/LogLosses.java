@@ -144,13 +144,12 @@ public final class LogLosses {
     OffsetRanges accepted = all().intersect(ranges);
     if (!accepted.isEmpty()) {
       log.state()
-          .exclusively(
-              () -> {
-                lost.accept(skippedNow().plus(blockingGaps()).intersect(accepted));
-                lost.change(SideFile.REUSED, known -> known.minus(accepted));
-                lost.forgetRestartIn(accepted);
-                lost.change(SideFile.SKIPPED, known -> known.minus(accepted));
-              });
+          .exclusively(() -> {
+            lost.accept(skippedNow().plus(blockingGaps()).intersect(accepted));
+            lost.change(SideFile.REUSED, known -> known.minus(accepted));
+            lost.forgetRestartIn(accepted);
+            lost.change(SideFile.SKIPPED, known -> known.minus(accepted));
+          });
     }
     return accepted;
   }
@@ -223,17 +222,16 @@ public final class LogLosses {
   }
 
   void recordDamage() {
-    record(
-        () -> {
-          LogView view = log.view();
-          lost.change(SideFile.CORRUPT, known -> LostRanges.corruptIn(view).plus(unchecked));
-          for (int i = 0; lost.skips() && i < view.segmentCount(); i++) {
-            long from = view.segment(i).takeLostTail();
-            if (from >= 0) {
-              missing(from, view.endOf(i));
-            }
-          }
-        });
+    record(() -> {
+      LogView view = log.view();
+      lost.change(SideFile.CORRUPT, known -> LostRanges.corruptIn(view).plus(unchecked));
+      for (int i = 0; lost.skips() && i < view.segmentCount(); i++) {
+        long from = view.segment(i).takeLostTail();
+        if (from >= 0) {
+          missing(from, view.endOf(i));
+        }
+      }
+    });
   }
 
   private OffsetRanges validIn(OffsetRanges ranges) throws IOException {

@@ -320,9 +320,8 @@ public final class LogProducers {
       ProducerState producer, List<ProducerState> snapshot) {
     return snapshot.stream()
         .filter(other -> other.producerId() == producer.producerId())
-        .filter(
-            other ->
-                other.epoch() > producer.epoch() || other.lastOffset() >= producer.lastOffset())
+        .filter(other ->
+            other.epoch() > producer.epoch() || other.lastOffset() >= producer.lastOffset())
         .findFirst();
   }
 

@@ -99,16 +99,15 @@ public final class LogReplica extends Replication {
   public long becomeLeader(int leaderEpoch) {
     hasServed = true;
     long[] start = new long[1];
-    betweenAppends(
-        () -> {
-          changeRole(Kind.LEADER, leaderEpoch);
-          start[0] = log.view().end();
-          if (!log.isClosed()) {
-            epochs().note(leaderEpoch, start[0]);
-            log.healing().beginLeading();
-            log.doubtTransactions();
-          }
-        });
+    betweenAppends(() -> {
+      changeRole(Kind.LEADER, leaderEpoch);
+      start[0] = log.view().end();
+      if (!log.isClosed()) {
+        epochs().note(leaderEpoch, start[0]);
+        log.healing().beginLeading();
+        log.doubtTransactions();
+      }
+    });
     log.syncSoon();
     log.notifyListeners();
     return start[0];
@@ -120,13 +119,12 @@ public final class LogReplica extends Replication {
    * @throws FencedLogException the replica has led in this epoch or has seen a later one
    */
   public void becomeFollower(int leaderEpoch) {
-    betweenAppends(
-        () -> {
-          changeRole(Kind.FOLLOWER, leaderEpoch);
-          if (!log.isClosed()) { // Drops an epoch in which it wrote nothing.
-            epochs().truncateTo(log.view().end(), log.view().start());
-          }
-        });
+    betweenAppends(() -> {
+      changeRole(Kind.FOLLOWER, leaderEpoch);
+      if (!log.isClosed()) { // Drops an epoch in which it wrote nothing.
+        epochs().truncateTo(log.view().end(), log.view().start());
+      }
+    });
     log.notifyListeners();
   }
 
@@ -146,14 +144,13 @@ public final class LogReplica extends Replication {
 
   /** Takes the partition's current leader epoch, which no batch can exceed. */
   public void limitEpochs(int leaderEpoch) {
-    betweenAppends(
-        () -> {
-          try {
-            batchEpochs.limitTo(leaderEpoch);
-          } catch (IOException e) {
-            log.state().host().noticed(log.topicPartition() + ": " + e.getMessage());
-          }
-        });
+    betweenAppends(() -> {
+      try {
+        batchEpochs.limitTo(leaderEpoch);
+      } catch (IOException e) {
+        log.state().host().noticed(log.topicPartition() + ": " + e.getMessage());
+      }
+    });
   }
 
   @Override
@@ -168,12 +165,11 @@ public final class LogReplica extends Replication {
 
   /** Ends the role in a leader epoch. Has no effect if the replica is in a later one. */
   public void resign(int leaderEpoch) {
-    betweenAppends(
-        () -> {
-          if (role.kind() != Kind.NONE && role.epoch() <= leaderEpoch) {
-            role = role.become(Kind.NONE, role.epoch(), log.view().highWatermark());
-          }
-        });
+    betweenAppends(() -> {
+      if (role.kind() != Kind.NONE && role.epoch() <= leaderEpoch) {
+        role = role.become(Kind.NONE, role.epoch(), log.view().highWatermark());
+      }
+    });
     log.notifyListeners();
   }
 
@@ -402,16 +398,15 @@ public final class LogReplica extends Replication {
 
   private void asFollower(int leaderEpoch, LogState.Change<IOException> change) throws IOException {
     log.state()
-        .exclusivelyAndNotify(
-            () -> {
-              requireRole(Kind.FOLLOWER, leaderEpoch);
-              isTruncating = true;
-              try {
-                change.run();
-              } finally {
-                isTruncating = false;
-              }
-            });
+        .exclusivelyAndNotify(() -> {
+          requireRole(Kind.FOLLOWER, leaderEpoch);
+          isTruncating = true;
+          try {
+            change.run();
+          } finally {
+            isTruncating = false;
+          }
+        });
   }
 
   /**
@@ -433,24 +428,22 @@ public final class LogReplica extends Replication {
       }
       batches.add(batch);
     }
-    exclusively(
-        () -> {
-          requireElected(leaderEpoch, from);
-          epochs().truncateTo(from, log.view().start()); // An epoch in which it wrote nothing.
-          for (int next = 0; next < batches.size(); ) {
-            next = log.appender().appendFetched(Kind.NONE, role.epoch(), batches, next);
-          }
-        });
+    exclusively(() -> {
+      requireElected(leaderEpoch, from);
+      epochs().truncateTo(from, log.view().start()); // An epoch in which it wrote nothing.
+      for (int next = 0; next < batches.size(); ) {
+        next = log.appender().appendFetched(Kind.NONE, role.epoch(), batches, next);
+      }
+    });
   }
 
   /** Truncates an elected replica that has no role yet, and whose log ends at {@code from}. */
   public void truncateAsElected(int leaderEpoch, long from, long to) throws IOException {
-    exclusively(
-        () -> {
-          requireElected(leaderEpoch, from);
-          log.losses().willReplaceFrom(to);
-          log.truncation().truncate(to);
-        });
+    exclusively(() -> {
+      requireElected(leaderEpoch, from);
+      log.losses().willReplaceFrom(to);
+      log.truncation().truncate(to);
+    });
   }
 
   private void requireElected(int leaderEpoch, long end) throws LogChangedException {
@@ -469,20 +462,18 @@ public final class LogReplica extends Replication {
    * @throws LogChangedException the replica has had a role since
    */
   public void settleEnd(LogView seen, List<EpochEntry> history, long end) throws IOException {
-    exclusively(
-        () -> {
-          if (log.view().end() != seen.end()
-              || log.view().active() != seen.active()
-              || (role.kind() != Kind.NONE && !history.isEmpty())) {
-            throw new LogChangedException(
-                log.topicPartition() + " changed while its end was settled");
-          }
-          log.healing().extend(history, end);
-          if (!history.isEmpty() && !log.healing().isEndUnknown()) {
-            log.inheritTail();
-          }
-          log.healing().closeEnd();
-        });
+    exclusively(() -> {
+      if (log.view().end() != seen.end()
+          || log.view().active() != seen.active()
+          || (role.kind() != Kind.NONE && !history.isEmpty())) {
+        throw new LogChangedException(log.topicPartition() + " changed while its end was settled");
+      }
+      log.healing().extend(history, end);
+      if (!history.isEmpty() && !log.healing().isEndUnknown()) {
+        log.inheritTail();
+      }
+      log.healing().closeEnd();
+    });
   }
 
   private void betweenAppends(LogState.Change<RuntimeException> change) {

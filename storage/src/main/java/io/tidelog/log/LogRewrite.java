@@ -189,15 +189,13 @@ public final class LogRewrite {
       swap.finish();
       Segment replacement = draft.open(state.segmentSetting(state.directory()));
       try {
-        state.exclusively(
-            () -> {
-              int first = indexOfRange(state.view());
-              LogView next = state.view().replacing(first, first + old.size(), replacement);
-              log.aborts().compacted(next);
-              state.publish(next);
-              state.producers.dropSnapshotsAt(
-                  old.stream().skip(1).map(Segment::baseOffset).toList());
-            });
+        state.exclusively(() -> {
+          int first = indexOfRange(state.view());
+          LogView next = state.view().replacing(first, first + old.size(), replacement);
+          log.aborts().compacted(next);
+          state.publish(next);
+          state.producers.dropSnapshotsAt(old.stream().skip(1).map(Segment::baseOffset).toList());
+        });
       } catch (IOException | LogClosedException e) {
         replacement.unpin();
         throw e;

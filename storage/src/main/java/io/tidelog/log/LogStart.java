@@ -119,11 +119,10 @@ final class LogStart {
       order = SegmentDisposal.Order.OLDEST_FIRST;
     }
     publishStart(start);
-    state.betweenAppends(
-        () -> {
-          state.producers.dropSnapshotsBelow(firstKept);
-          state.publish(state.view().withoutOldest(count));
-        });
+    state.betweenAppends(() -> {
+      state.producers.dropSnapshotsBelow(firstKept);
+      state.publish(state.view().withoutOldest(count));
+    });
     state.disposal.setAside(
         now.segmentList().subList(0, count), order, state.settings().fileDeleteDelayMs());
   }
@@ -148,18 +147,17 @@ final class LogStart {
 
   private void publishStart(long start) {
     boolean advances = start > state.view().start();
-    state.betweenAppends(
-        () -> {
-          OffsetRange lostRange =
-              state.lost.restores() ? healing.rangeAfter(state.view().localStart()) : null;
-          state.publish(state.view().withStart(start));
-          state.epochs.advanceTo(start);
-          if (lostRange != null && lostRange.start() < start) {
-            // Their markers may be in the range, and will never be restored now.
-            state.producers.endTransactionsBelow(start);
-            state.advanceHighWatermark(state.view().highWatermark());
-          }
-        });
+    state.betweenAppends(() -> {
+      OffsetRange lostRange =
+          state.lost.restores() ? healing.rangeAfter(state.view().localStart()) : null;
+      state.publish(state.view().withStart(start));
+      state.epochs.advanceTo(start);
+      if (lostRange != null && lostRange.start() < start) {
+        // Their markers may be in the range, and will never be restored now.
+        state.producers.endTransactionsBelow(start);
+        state.advanceHighWatermark(state.view().highWatermark());
+      }
+    });
     if (advances) {
       losses.deletedBelow(start);
     }
@@ -174,12 +172,11 @@ final class LogStart {
 
   void plan(long offset) {
     if (offset > state.view().start()) {
-      state.betweenAppends(
-          () -> {
-            if (offset <= state.view().highWatermark()) {
-              setPlanned(Math.max(planned, offset));
-            }
-          });
+      state.betweenAppends(() -> {
+        if (offset <= state.view().highWatermark()) {
+          setPlanned(Math.max(planned, offset));
+        }
+      });
     }
   }
 
@@ -229,11 +226,10 @@ final class LogStart {
   }
 
   private void saveQueuedStart() {
-    orRetryStart(
-        () -> {
-          savePlan();
-          state.syncs.add(() -> orRetryStart(this::applyQueuedStart));
-        });
+    orRetryStart(() -> {
+      savePlan();
+      state.syncs.add(() -> orRetryStart(this::applyQueuedStart));
+    });
   }
 
   private void applyQueuedStart() throws IOException {

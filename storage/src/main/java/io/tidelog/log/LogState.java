@@ -368,37 +368,34 @@ final class LogState {
   }
 
   void close() throws IOException {
-    betweenFlushes(
-        () -> {
-          markClosedForShutdown();
-          if (!isReleased.get()) {
-            finalFlush();
-            release();
-          }
-        });
+    betweenFlushes(() -> {
+      markClosedForShutdown();
+      if (!isReleased.get()) {
+        finalFlush();
+        release();
+      }
+    });
     notifyListeners();
   }
 
   /** Closes the log to its users, and runs a step ahead of {@link #close} unless it has failed. */
   void beforeFinalFlush(FinalFlush.Step step) throws IOException {
-    betweenFlushes(
-        () -> {
-          markClosedForShutdown();
-          if (!isReleased.get() && closed.orElseThrow().getCause() == null) {
-            closeIfSyncFails(() -> step.run(flusher, view));
-          }
-        });
+    betweenFlushes(() -> {
+      markClosedForShutdown();
+      if (!isReleased.get() && closed.orElseThrow().getCause() == null) {
+        closeIfSyncFails(() -> step.run(flusher, view));
+      }
+    });
   }
 
   private void finalFlush() throws IOException {
     if (closed.orElseThrow().getCause() instanceof IOException cause) {
       throw new IOException(closed.orElseThrow().getMessage(), cause);
     }
-    closeIfSyncFails(
-        () -> {
-          flusher.finish(view, this::commitSynced);
-          lost.keepCrashEnd(view.stable());
-        });
+    closeIfSyncFails(() -> {
+      flusher.finish(view, this::commitSynced);
+      lost.keepCrashEnd(view.stable());
+    });
   }
 
   /** A second attempt could succeed although the pages are lost. */
@@ -418,11 +415,10 @@ final class LogState {
     if (flusher.isSyncingRecords() && markClosed(reason) && flusher.abandonRecordSync()) {
       release();
     } else {
-      betweenFlushes(
-          () -> {
-            markClosed(reason);
-            release();
-          });
+      betweenFlushes(() -> {
+        markClosed(reason);
+        release();
+      });
     }
     notifyListeners();
   }

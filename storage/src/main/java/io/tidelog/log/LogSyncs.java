@@ -183,14 +183,13 @@ public final class LogSyncs {
   /** Runs a job after those that were submitted before. */
   public <T> CompletableFuture<T> submit(Job<T> job) {
     CompletableFuture<T> done = new CompletableFuture<>();
-    add(
-        () -> {
-          try {
-            done.complete(job.run());
-          } catch (IOException | RuntimeException | VirtualMachineError | LinkageError e) {
-            done.completeExceptionally(e);
-          }
-        });
+    add(() -> {
+      try {
+        done.complete(job.run());
+      } catch (IOException | RuntimeException | VirtualMachineError | LinkageError e) {
+        done.completeExceptionally(e);
+      }
+    });
     return done;
   }
 

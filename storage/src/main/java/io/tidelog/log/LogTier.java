@@ -155,16 +155,15 @@ public final class LogTier {
       LogView at = state.view();
       int next = at.floor(end);
       LogProducers then = log.producersBefore(at, next);
-      state.exclusively(
-          () -> {
-            if (at.segment(next).baseOffset() != end
-                || at.hasRetiredSegment()
-                || restores != log.healing().restores()) {
-              throw SegmentPatch.changed(log);
-            }
-            state.producers.dropSnapshotsAt(List.of(end));
-            then.writeSnapshot(end);
-          });
+      state.exclusively(() -> {
+        if (at.segment(next).baseOffset() != end
+            || at.hasRetiredSegment()
+            || restores != log.healing().restores()) {
+          throw SegmentPatch.changed(log);
+        }
+        state.producers.dropSnapshotsAt(List.of(end));
+        then.writeSnapshot(end);
+      });
     }
   }
 
@@ -239,25 +238,23 @@ public final class LogTier {
 
   /** Takes the leader epochs that this log has lost from a remote segment. */
   public void restoreEpochs(RemoteEnd remote) throws IOException {
-    state.exclusively(
-        () -> {
-          state.epochs.prepend(remote.epochs());
-          state.epochs.advanceTo(log.view().start());
-          state.epochs.save();
-        });
+    state.exclusively(() -> {
+      state.epochs.prepend(remote.epochs());
+      state.epochs.advanceTo(log.view().start());
+      state.epochs.save();
+    });
   }
 
   /** Makes a replica restore the offsets between the remote log and its first segment. */
   public void restoreFrom(RemoteEnd remote, LogView seen) throws IOException {
-    state.exclusively(
-        () -> {
-          LogView now = log.view();
-          if (now.segment(0) == seen.segment(0)
-              && now.start() <= remote.offset()
-              && remote.offset() < now.localStart()) {
-            reachBackTo(remote);
-          }
-        });
+    state.exclusively(() -> {
+      LogView now = log.view();
+      if (now.segment(0) == seen.segment(0)
+          && now.start() <= remote.offset()
+          && remote.offset() < now.localStart()) {
+        reachBackTo(remote);
+      }
+    });
   }
 
   /** Records the offsets from the remote log's end to the first segment as missing. */
@@ -286,22 +283,20 @@ public final class LogTier {
       log.replica().becomeLeader(leaderEpoch);
     }
 
-    state.exclusively(
-        () -> {
-          state.replication.requireRole(Kind.LEADER, leaderEpoch);
-          List<EpochEntry> later =
-              keepsEpochs ? state.epochs.between(remote.offset(), end) : List.of();
-          long start = Math.min(log.view().start(), remote.offset());
-          log.truncation().restart(start, remote);
-          if (end > remote.offset()) {
-            log.healing().extend(later, end);
-          }
-          state.epochs.note(leaderEpoch, end);
-          if (log.healing().isSole()) {
-            state.advanceHighWatermark(log.view().end());
-            log.healing().beginLeading();
-          }
-        });
+    state.exclusively(() -> {
+      state.replication.requireRole(Kind.LEADER, leaderEpoch);
+      List<EpochEntry> later = keepsEpochs ? state.epochs.between(remote.offset(), end) : List.of();
+      long start = Math.min(log.view().start(), remote.offset());
+      log.truncation().restart(start, remote);
+      if (end > remote.offset()) {
+        log.healing().extend(later, end);
+      }
+      state.epochs.note(leaderEpoch, end);
+      if (log.healing().isSole()) {
+        state.advanceHighWatermark(log.view().end());
+        log.healing().beginLeading();
+      }
+    });
     log.flush();
   }
 }

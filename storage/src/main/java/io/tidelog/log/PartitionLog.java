@@ -520,20 +520,19 @@ public final class PartitionLog implements Appender {
   @Internal
   public void doubtTransactions() {
     Consumer<DoubtedTransaction> resolver = state.host().resolver().orElse(null);
-    state.betweenAppends(
-        () -> {
-          ProducerStates states = state.producers.states();
-          if (resolver != null
-              && states.firstOpenTransaction().isPresent()
-              && state.replication.kind() == Kind.LEADER) {
-            states.noteGap(Long.MAX_VALUE);
-            for (ProducerState open : states.inTransaction()) {
-              resolver.accept(
-                  new DoubtedTransaction(
-                      this, state.lost, states.active(open.producerId()).orElseThrow()));
-            }
-          }
-        });
+    state.betweenAppends(() -> {
+      ProducerStates states = state.producers.states();
+      if (resolver != null
+          && states.firstOpenTransaction().isPresent()
+          && state.replication.kind() == Kind.LEADER) {
+        states.noteGap(Long.MAX_VALUE);
+        for (ProducerState open : states.inTransaction()) {
+          resolver.accept(
+              new DoubtedTransaction(
+                  this, state.lost, states.active(open.producerId()).orElseThrow()));
+        }
+      }
+    });
   }
 
   /**
@@ -542,14 +541,13 @@ public final class PartitionLog implements Appender {
    */
   @Internal
   public void syncDecisions(Decisions declared) {
-    state.betweenAppends(
-        () -> {
-          appender.syncDecisions(declared);
-          if (hasOwnDecisions() || hasMarkers()) {
-            // The last run may have been killed before its sync.
-            state.flusher.decided(view().end());
-          }
-        });
+    state.betweenAppends(() -> {
+      appender.syncDecisions(declared);
+      if (hasOwnDecisions() || hasMarkers()) {
+        // The last run may have been killed before its sync.
+        state.flusher.decided(view().end());
+      }
+    });
   }
 
   /** Whether the topic's owner has declared decisions. */
@@ -645,13 +643,12 @@ public final class PartitionLog implements Appender {
 
   /** The last batch of each known producer, by producer id. */
   Map<Long, LastBatch> lastBatches() {
-    return state.withProducers(
-        states ->
-            states.all().stream()
-                .collect(
-                    Collectors.toMap(
-                        ProducerState::producerId,
-                        one -> new LastBatch(one.lastOffset(), one.epoch()))));
+    return state.withProducers(states ->
+        states.all().stream()
+            .collect(
+                Collectors.toMap(
+                    ProducerState::producerId,
+                    one -> new LastBatch(one.lastOffset(), one.epoch()))));
   }
 
   // ---- Log start offset
@@ -732,11 +729,10 @@ public final class PartitionLog implements Appender {
    * @throws OffsetOutOfRangeException below the start offset
    */
   public void truncateTo(long offset) throws IOException {
-    state.exclusivelyAndNotify(
-        () -> {
-          truncation.truncate(offset);
-          doubtTransactions();
-        });
+    state.exclusivelyAndNotify(() -> {
+      truncation.truncate(offset);
+      doubtTransactions();
+    });
   }
 
   // ---- Replica

@@ -409,28 +409,27 @@ public final class RangeRestore implements Closeable {
   private static void completeRestore(PartitionLog log, Outcome outcome) throws IOException {
     LogState state = log.state();
     OffsetRange replaced = outcome.replaced();
-    state.exclusivelyAndNotify(
-        () -> {
-          if (!outcome.patches().stream().allMatch(patch -> patch.isCurrent(state.view()))) {
-            throw SegmentPatch.changed(log);
-          }
-          state.requireSpaceToFinish();
-          state.sync();
-          // Recovery must not truncate at the rest of the range.
-          state.callbacks.saveRecoveryPoint();
-          if (state.settings().compacts()) {
-            state.replication.allowGaps();
-          }
-          // The restored records are not compacted.
-          state.callbacks.beforeTruncation(replaced.start());
-          state.lost.willMiss(replaced.start(), replaced.end());
-          try {
-            install(log, outcome);
-          } catch (IOException e) {
-            state.fail(e);
-            throw e;
-          }
-        });
+    state.exclusivelyAndNotify(() -> {
+      if (!outcome.patches().stream().allMatch(patch -> patch.isCurrent(state.view()))) {
+        throw SegmentPatch.changed(log);
+      }
+      state.requireSpaceToFinish();
+      state.sync();
+      // Recovery must not truncate at the rest of the range.
+      state.callbacks.saveRecoveryPoint();
+      if (state.settings().compacts()) {
+        state.replication.allowGaps();
+      }
+      // The restored records are not compacted.
+      state.callbacks.beforeTruncation(replaced.start());
+      state.lost.willMiss(replaced.start(), replaced.end());
+      try {
+        install(log, outcome);
+      } catch (IOException e) {
+        state.fail(e);
+        throw e;
+      }
+    });
   }
 
   private static void install(PartitionLog log, Outcome outcome) throws IOException {

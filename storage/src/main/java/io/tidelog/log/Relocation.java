@@ -182,22 +182,21 @@ public final class Relocation implements Closeable {
    *     if the renames fail
    */
   public void finish(Renaming renaming) throws IOException {
-    state.exclusivelyAndNotify(
-        () -> {
-          if (log.hasMissingOffsets()) {
-            throw new IOException(state.topicPartition() + " has missing offsets to restore first");
-          }
-          state.syncAndCommit();
-          log.rollIfNotEmpty();
-          state.epochs.save();
-          state.epochs.copyTo(new LeaderEpochCheckpoint(disk, copy));
-          if (state.view().start() < state.view().localStart()) {
-            new TieredMarker(disk, copy).create();
-          }
-          copyRest(state.view());
-          renaming.prepare();
-          switchTo(renaming);
-        });
+    state.exclusivelyAndNotify(() -> {
+      if (log.hasMissingOffsets()) {
+        throw new IOException(state.topicPartition() + " has missing offsets to restore first");
+      }
+      state.syncAndCommit();
+      log.rollIfNotEmpty();
+      state.epochs.save();
+      state.epochs.copyTo(new LeaderEpochCheckpoint(disk, copy));
+      if (state.view().start() < state.view().localStart()) {
+        new TieredMarker(disk, copy).create();
+      }
+      copyRest(state.view());
+      renaming.prepare();
+      switchTo(renaming);
+    });
   }
 
   private void switchTo(Renaming renaming) throws IOException {

@@ -151,12 +151,11 @@ public final class SyncService {
   public synchronized Map<Path, Long> pendingMs() {
     long nowMs = elapsedMs.getAsLong();
     Map<Path, Long> longest = new TreeMap<>();
-    queues.forEach(
-        (key, places) ->
-            places.running.stream()
-                .findFirst()
-                .ifPresent(
-                    oldest -> longest.merge(key.dataDirectory, nowMs - oldest.sinceMs, Math::max)));
+    queues.forEach((key, places) ->
+        places.running.stream()
+            .findFirst()
+            .ifPresent(
+                oldest -> longest.merge(key.dataDirectory, nowMs - oldest.sinceMs, Math::max)));
     return longest;
   }
 }

@@ -152,11 +152,10 @@ final class TimeSearch {
     Extent extent = view.extent(largest.index);
     long from = Math.max(view.localStart(), segment.baseOffset());
     Optional<Scanned> known =
-        memory.last.filter(
-            last ->
-                last.segment == segment
-                    && last.to <= extent.endOffset()
-                    && last.latest.offset() >= from);
+        memory.last.filter(last ->
+            last.segment == segment
+                && last.to <= extent.endOffset()
+                && last.latest.offset() >= from);
     long unseen = known.map(Scanned::to).orElse(from);
     if (largest.offset >= unseen) {
       // An append may have raised the largest timestamp since the view was taken.

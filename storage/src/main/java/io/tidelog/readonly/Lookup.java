@@ -377,13 +377,12 @@ public final class Lookup {
     private Optional<Trace> inBatch(Item item, long timestampMs) throws IOException {
       try {
         return find(item, next -> next.timestamp() >= timestampMs && next.offset() >= start)
-            .flatMap(
-                record ->
-                    found(
-                        "Offset %d is the first record at or after this time. Its timestamp is %d."
-                            .formatted(record.offset(), record.timestampMs()),
-                        item,
-                        record.offset()));
+            .flatMap(record ->
+                found(
+                    "Offset %d is the first record at or after this time. Its timestamp is %d."
+                        .formatted(record.offset(), record.timestampMs()),
+                    item,
+                    record.offset()));
       } catch (InvalidBatchException undecodable) {
         return byHeader(item);
       }

@@ -57,14 +57,13 @@ public final class Outcomes {
 
     /** For a transaction that has ended in the segment. */
     Optional<Outcome> byIndex(long producerId, long batchOffset) {
-      return aborts.map(
-          all ->
-              Optional.ofNullable(all.get(producerId))
-                  .map(own -> own.ceilingEntry(batchOffset))
-                  .map(Map.Entry::getValue)
-                  .filter(abort -> abort.firstOffset() <= batchOffset)
-                  .<Outcome>map(Outcome.Aborted::new)
-                  .orElseGet(Outcome.Committed::new));
+      return aborts.map(all ->
+          Optional.ofNullable(all.get(producerId))
+              .map(own -> own.ceilingEntry(batchOffset))
+              .map(Map.Entry::getValue)
+              .filter(abort -> abort.firstOffset() <= batchOffset)
+              .<Outcome>map(Outcome.Aborted::new)
+              .orElseGet(Outcome.Committed::new));
     }
   }
 
@@ -171,10 +170,8 @@ public final class Outcomes {
             .filter(last -> replayFrom <= offset)
             .filter(
                 last -> offset - last.offset() < Math.min(last.offset() - replayFrom, NEAR_OFFSETS))
-            .filter(
-                last ->
-                    last.abortCount() < MAX_KEPT_ABORTS
-                        || offset - replayFrom < last.offset() - offset)
+            .filter(last ->
+                last.abortCount() < MAX_KEPT_ABORTS || offset - replayFrom < last.offset() - offset)
             .isPresent();
     if (!isReusable) {
       replayFrom = offset;

@@ -256,11 +256,10 @@ public final class ReadOnlyPartition {
     ProducerStates states = new ProducerStates(name);
     return snapshots
         .at(offset)
-        .map(
-            saved -> {
-              states.remember(saved, Long.MIN_VALUE);
-              return states;
-            });
+        .map(saved -> {
+          states.remember(saved, Long.MIN_VALUE);
+          return states;
+        });
   }
 
   /**

@@ -68,14 +68,13 @@ public final class SavedOffsets {
   private void inferRecoveryPoints(Disk disk, Path directory) {
     Map<TopicPartition, Long> recoveryPoints = new HashMap<>(of(Kind.RECOVERY_POINT));
     of(Kind.HIGH_WATERMARK)
-        .forEach(
-            (partition, highWatermark) -> {
-              if (!recoveryPoints.containsKey(partition)
-                  && hasLostTail(disk, directory.resolve(partition.folderName()), highWatermark)) {
-                recoveryPoints.put(partition, highWatermark);
-                inferred.add(partition);
-              }
-            });
+        .forEach((partition, highWatermark) -> {
+          if (!recoveryPoints.containsKey(partition)
+              && hasLostTail(disk, directory.resolve(partition.folderName()), highWatermark)) {
+            recoveryPoints.put(partition, highWatermark);
+            inferred.add(partition);
+          }
+        });
     if (!inferred.isEmpty()) {
       offsets.put(Kind.RECOVERY_POINT, recoveryPoints);
     }

@@ -79,10 +79,9 @@ final class Checkpoints {
     checkpoints
         .saved
         .withInferredRecoveryPoint()
-        .forEach(
-            partition ->
-                checkpoints.planRecoveryPoint(
-                    partition, checkpoints.saved.of(partition).recoveryPoint()));
+        .forEach(partition ->
+            checkpoints.planRecoveryPoint(
+                partition, checkpoints.saved.of(partition).recoveryPoint()));
     return checkpoints;
   }
 
@@ -162,11 +161,10 @@ final class Checkpoints {
     for (Kind kind : Kind.values()) {
       boolean isWrong =
           findings.stream()
-              .anyMatch(
-                  finding ->
-                      finding.file().equals(file(kind))
-                          && (UNREADABLE.contains(finding.kind())
-                              || WRONG_LINE.contains(finding.kind())));
+              .anyMatch(finding ->
+                  finding.file().equals(file(kind))
+                      && (UNREADABLE.contains(finding.kind())
+                          || WRONG_LINE.contains(finding.kind())));
       if (isWrong) {
         steps.add(
             RepairStep.of(

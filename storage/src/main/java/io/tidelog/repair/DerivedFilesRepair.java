@@ -74,19 +74,18 @@ final class DerivedFilesRepair {
         "rebuild the index from the abort markers in the log",
         quarantine -> {
           quarantine.keep(index);
-          target.withSegments(
-              segments -> {
-                LogProducers producers = producers();
-                for (int i = 0; i < segments.size(); i++) {
-                  Segment segment = segments.get(i);
-                  if (segment.baseOffset() == baseOffset) {
-                    LogProducers then = producers.before(baseOffset, segments.subList(0, i));
-                    long end =
-                        i + 1 < segments.size() ? segments.get(i + 1).baseOffset() : LogPart.OPEN;
-                    segment.aborted().replace(sink -> then.replay(segment, end, end, sink));
-                  }
-                }
-              });
+          target.withSegments(segments -> {
+            LogProducers producers = producers();
+            for (int i = 0; i < segments.size(); i++) {
+              Segment segment = segments.get(i);
+              if (segment.baseOffset() == baseOffset) {
+                LogProducers then = producers.before(baseOffset, segments.subList(0, i));
+                long end =
+                    i + 1 < segments.size() ? segments.get(i + 1).baseOffset() : LogPart.OPEN;
+                segment.aborted().replace(sink -> then.replay(segment, end, end, sink));
+              }
+            }
+          });
         });
   }
 
@@ -132,12 +131,11 @@ final class DerivedFilesRepair {
         target.folder(),
         "write a producer snapshot at the log end offset",
         quarantine ->
-            target.withSegments(
-                segments -> {
-                  long end = target.end();
-                  LogProducers then = producers().before(end, segments);
-                  then.writeSnapshot(end);
-                }));
+            target.withSegments(segments -> {
+              long end = target.end();
+              LogProducers then = producers().before(end, segments);
+              then.writeSnapshot(end);
+            }));
   }
 
   /**

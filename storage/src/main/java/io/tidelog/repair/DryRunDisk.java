@@ -91,14 +91,13 @@ public final class DryRunDisk implements Disk {
     Set<String> names = new TreeSet<>(entry == null ? real.list(directory) : List.of());
     overlay
         .getOrDefault(key(directory), Map.of())
-        .forEach(
-            (name, child) -> {
-              if (child == Marker.DELETED) {
-                names.remove(name);
-              } else {
-                names.add(name);
-              }
-            });
+        .forEach((name, child) -> {
+          if (child == Marker.DELETED) {
+            names.remove(name);
+          } else {
+            names.add(name);
+          }
+        });
     return List.copyOf(names);
   }
 

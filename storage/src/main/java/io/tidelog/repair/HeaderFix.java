@@ -91,13 +91,12 @@ record HeaderFix(int position, ByteBuffer before, ByteBuffer after) {
     RecordBatch.HEADER.fields().stream()
         .filter(field -> field.at() < OUTSIDE_CRC_BYTES)
         .filter(field -> field.valueIn(before, 0) != field.valueIn(after, 0))
-        .forEach(
-            field ->
-                text.append(text.isEmpty() ? "" : ", ")
-                    .append(
-                        "%s %d becomes %d"
-                            .formatted(
-                                field.name(), field.valueIn(before, 0), field.valueIn(after, 0))));
+        .forEach(field ->
+            text.append(text.isEmpty() ? "" : ", ")
+                .append(
+                    "%s %d becomes %d"
+                        .formatted(
+                            field.name(), field.valueIn(before, 0), field.valueIn(after, 0))));
     return text.toString();
   }
 }

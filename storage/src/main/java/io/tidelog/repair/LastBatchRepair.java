@@ -57,11 +57,10 @@ final class LastBatchRepair {
 
   private boolean mayBeCompacted(Path log) {
     return gaps.stream()
-        .noneMatch(
-            gap ->
-                gap.kind() != FindingKind.OFFSET_GAP
-                    && gap.file().equals(log)
-                    && gap.position() == position);
+        .noneMatch(gap ->
+            gap.kind() != FindingKind.OFFSET_GAP
+                && gap.file().equals(log)
+                && gap.position() == position);
   }
 
   /** The log end offset, if a following empty segment or the checkpoints record it. */

@@ -263,10 +263,9 @@ final class PartitionRepair {
   private void corruptTxnIndexesFirst() throws IOException {
     List<Path> sources =
         steps.stream()
-            .filter(
-                step ->
-                    MOVING_ABORTS.contains(step.kind())
-                        || step.file().toString().endsWith(SegmentFiles.TXN_INDEX))
+            .filter(step ->
+                MOVING_ABORTS.contains(step.kind())
+                    || step.file().toString().endsWith(SegmentFiles.TXN_INDEX))
             .map(RepairStep::file)
             .toList();
     if (sources.isEmpty()) {
@@ -319,10 +318,9 @@ final class PartitionRepair {
     Path log = target.path(base, SegmentFiles.LOG);
     return findings.stream()
         .filter(finding -> finding.file().equals(log))
-        .noneMatch(
-            finding ->
-                finding.kind() == FindingKind.OLD_FORMAT
-                    || (OF_LOG.contains(finding.kind()) && finding.severity() == Severity.DAMAGE));
+        .noneMatch(finding ->
+            finding.kind() == FindingKind.OLD_FORMAT
+                || (OF_LOG.contains(finding.kind()) && finding.severity() == Severity.DAMAGE));
   }
 
   private boolean isSnapshot(Path file) {

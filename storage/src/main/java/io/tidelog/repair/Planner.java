@@ -189,14 +189,13 @@ final class Planner {
         SavedOffsets.read(disk, directory, (kind, reportedByVerify) -> {}).of(Kind.CLEANER);
     Set<Path> folders = new HashSet<>();
     PartitionFolder.live(disk, directory)
-        .forEach(
-            (partition, folder) -> {
-              boolean compacts = compacts(known, partition).orElse(true);
-              if (!partition.equals(TopicPartition.METADATA)
-                  && RecoveryRules.mayHaveGaps(partition, compacts, cleaned)) {
-                folders.add(folder);
-              }
-            });
+        .forEach((partition, folder) -> {
+          boolean compacts = compacts(known, partition).orElse(true);
+          if (!partition.equals(TopicPartition.METADATA)
+              && RecoveryRules.mayHaveGaps(partition, compacts, cleaned)) {
+            folders.add(folder);
+          }
+        });
     return folders;
   }
 

@@ -59,12 +59,11 @@ final class RecoveryPointRepair {
   }
 
   private void moveTo(long end, Quarantine quarantine) throws IOException {
-    target.withSegments(
-        segments -> {
-          for (Segment segment : segments) {
-            segment.syncLog();
-          }
-        });
+    target.withSegments(segments -> {
+      for (Segment segment : segments) {
+        segment.syncLog();
+      }
+    });
     target.disk().syncDirectory(target.folder());
     // Startup trusts a recovery point past the last valid batch only if this agrees. A replica's
     // startup needs no such proof, and its records may not be committed.

@@ -39,16 +39,15 @@ final class TopicIdRepair {
     Optional<TopicId> found = idOf(target);
     return known(target)
         .filter(right -> found.isEmpty() || found.get().isAlmost(right))
-        .map(
-            id ->
-                RepairStep.of(
-                    Kind.RESTORE_TOPIC_ID,
-                    file,
-                    "rewrite the file with topic id " + id,
-                    quarantine -> {
-                      quarantine.keep(file);
-                      new PartitionMetadata(target.disk(), target.folder()).write(id);
-                    }));
+        .map(id ->
+            RepairStep.of(
+                Kind.RESTORE_TOPIC_ID,
+                file,
+                "rewrite the file with topic id " + id,
+                quarantine -> {
+                  quarantine.keep(file);
+                  new PartitionMetadata(target.disk(), target.folder()).write(id);
+                }));
   }
 
   private Optional<TopicId> known(Target target) throws IOException {

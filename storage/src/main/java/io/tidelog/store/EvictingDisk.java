@@ -72,10 +72,9 @@ final class EvictingDisk extends ForwardingDisk {
 
   @Override
   public void syncDirectory(Path directory) throws IOException {
-    retrying(
-        () -> {
-          super.syncDirectory(directory);
-          return directory;
-        });
+    retrying(() -> {
+      super.syncDirectory(directory);
+      return directory;
+    });
   }
 }

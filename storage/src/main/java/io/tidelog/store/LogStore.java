@@ -720,14 +720,13 @@ public final class LogStore implements Closeable {
     Queue<IOException> failures = new ConcurrentLinkedQueue<>();
     try (ParallelWork work = ParallelWork.start(around.platform(), waitingThreads(logs.size()))) {
       for (PartitionLog log : partitions()) {
-        work.add(
-            () -> {
-              try {
-                log.close();
-              } catch (IOException e) {
-                failures.add(e);
-              }
-            });
+        work.add(() -> {
+          try {
+            log.close();
+          } catch (IOException e) {
+            failures.add(e);
+          }
+        });
       }
     }
     if (!failures.isEmpty()) {

@@ -37,11 +37,10 @@ public final class ParallelWork implements AutoCloseable {
       return;
     }
     pieces.add(
-        pool.submit(
-            () -> {
-              piece.run();
-              return null;
-            }));
+        pool.submit(() -> {
+          piece.run();
+          return null;
+        }));
   }
 
   @Override

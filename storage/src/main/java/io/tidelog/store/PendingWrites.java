@@ -90,11 +90,10 @@ public final class PendingWrites {
   public Map<Path, Long> sampleMs() {
     long nowMs = elapsedMs.getAsLong();
     Map<Path, Long> waitedMs = new LinkedHashMap<>();
-    byDirectory.forEach(
-        (directory, calls) -> {
-          long markedMs = marksOf(calls).mapToLong(mark -> nowMs - mark.sinceMs).max().orElse(0);
-          waitedMs.put(directory, Math.max(markedMs, calls.sample(nowMs)));
-        });
+    byDirectory.forEach((directory, calls) -> {
+      long markedMs = marksOf(calls).mapToLong(mark -> nowMs - mark.sinceMs).max().orElse(0);
+      waitedMs.put(directory, Math.max(markedMs, calls.sample(nowMs)));
+    });
     return waitedMs;
   }
 }

@@ -88,15 +88,14 @@ record SharedSync(Disk disk, Platform platform, int threads) {
     Queue<W> passed = new ConcurrentLinkedQueue<>();
     try (ParallelWork work = ParallelWork.start(platform, Math.min(threads, writes.size()))) {
       for (W write : writes) {
-        work.add(
-            () -> {
-              try {
-                step.run(write);
-                passed.add(write);
-              } catch (IOException leftToItsOwner) {
-                // See the class comment.
-              }
-            });
+        work.add(() -> {
+          try {
+            step.run(write);
+            passed.add(write);
+          } catch (IOException leftToItsOwner) {
+            // See the class comment.
+          }
+        });
       }
     }
     return passed;

@@ -67,12 +67,11 @@ final class AgreementCheck {
         PartitionFolder.parse(name).map(PartitionFolder::partition).ifPresent(here::add);
       }
     }
-    states.forEach(
-        (directory, state) ->
-            state.saved().stream()
-                .flatMap(saved -> saved.partitions().stream())
-                .filter(partition -> !here.contains(partition) && isInMetadata(partition, state))
-                .forEach(partition -> reportMissing(partition, directory, state)));
+    states.forEach((directory, state) ->
+        state.saved().stream()
+            .flatMap(saved -> saved.partitions().stream())
+            .filter(partition -> !here.contains(partition) && isInMetadata(partition, state))
+            .forEach(partition -> reportMissing(partition, directory, state)));
   }
 
   private static boolean isInMetadata(TopicPartition partition, DirectoryState state) {
@@ -87,30 +86,27 @@ final class AgreementCheck {
     state
         .known(partition)
         .filter(known -> known.reached() > 0)
-        .ifPresent(
-            known ->
-                findings.add(
-                    Finding.of(
-                            FindingKind.FOLDER_MISSING,
-                            directory.resolve(partition.folderName()),
-                            0,
-                            "no such directory",
-                            "a partition directory with records up to offset "
-                                + (known.reached() - 1))
-                        .about(Math.max(0, known.start()), known.reached())));
+        .ifPresent(known ->
+            findings.add(
+                Finding.of(
+                        FindingKind.FOLDER_MISSING,
+                        directory.resolve(partition.folderName()),
+                        0,
+                        "no such directory",
+                        "a partition directory with records up to offset " + (known.reached() - 1))
+                    .about(Math.max(0, known.start()), known.reached())));
   }
 
   private void compareIdentities(boolean isBroker) {
     Map<TopicId, Path> ids = new HashMap<>();
     Optional<Map.Entry<Path, MetaProperties>> first = identities.entrySet().stream().findFirst();
-    identities.forEach(
-        (directory, identity) -> {
-          MetaProperties other = first.orElseThrow().getValue();
-          compare("cluster.id", directory, identity.clusterId(), other.clusterId());
-          compare("node.id", directory, identity.nodeId(), other.nodeId());
-          compareWithMetadata(directory, identity.nodeId(), isBroker);
-          identity.directoryId().ifPresent(id -> reportIfTaken(id, directory, ids));
-        });
+    identities.forEach((directory, identity) -> {
+      MetaProperties other = first.orElseThrow().getValue();
+      compare("cluster.id", directory, identity.clusterId(), other.clusterId());
+      compare("node.id", directory, identity.nodeId(), other.nodeId());
+      compareWithMetadata(directory, identity.nodeId(), isBroker);
+      identity.directoryId().ifPresent(id -> reportIfTaken(id, directory, ids));
+    });
   }
 
   private void compare(String key, Path directory, Object found, Object expected) {
@@ -170,12 +166,11 @@ final class AgreementCheck {
       if (context.facts().isEmpty() && context.state().stop() != Stop.RUNNING) {
         Path folder = context.files().folder();
         idIn(folder)
-            .ifPresent(
-                id ->
-                    topics
-                        .computeIfAbsent(context.partition().topic(), t -> new LinkedHashMap<>())
-                        .computeIfAbsent(id, i -> new ArrayList<>())
-                        .add(folder));
+            .ifPresent(id ->
+                topics
+                    .computeIfAbsent(context.partition().topic(), t -> new LinkedHashMap<>())
+                    .computeIfAbsent(id, i -> new ArrayList<>())
+                    .add(folder));
       }
     }
     topics.values().forEach(this::reportFewer);
@@ -195,18 +190,17 @@ final class AgreementCheck {
         Collections.max(
                 folders.entrySet(), Comparator.comparingInt(entry -> entry.getValue().size()))
             .getKey();
-    folders.forEach(
-        (id, wrong) -> {
-          if (!id.equals(right)) {
-            for (Path folder : wrong) {
-              report(
-                  FindingKind.TOPIC_ID_WRONG,
-                  folder.resolve(PartitionMetadata.FILE_NAME),
-                  "topic id " + id,
-                  "%s, as in %s".formatted(right, folders.get(right).get(0).getFileName()));
-            }
-          }
-        });
+    folders.forEach((id, wrong) -> {
+      if (!id.equals(right)) {
+        for (Path folder : wrong) {
+          report(
+              FindingKind.TOPIC_ID_WRONG,
+              folder.resolve(PartitionMetadata.FILE_NAME),
+              "topic id " + id,
+              "%s, as in %s".formatted(right, folders.get(right).get(0).getFileName()));
+        }
+      }
+    });
   }
 
   private void report(FindingKind kind, Path path, String found, String expected) {

@@ -252,13 +252,12 @@ final class DirectoryCheck {
       folders.keySet().stream()
           .filter(partition -> !offsets.containsKey(partition))
           .filter(partition -> !partition.equals(TopicPartition.METADATA))
-          .forEach(
-              partition ->
-                  report(
-                      FindingKind.CHECKPOINT_LACKS,
-                      file,
-                      "no entry for " + partition,
-                      "an entry per partition"));
+          .forEach(partition ->
+              report(
+                  FindingKind.CHECKPOINT_LACKS,
+                  file,
+                  "no entry for " + partition,
+                  "an entry per partition"));
     }
   }
 

@@ -33,14 +33,13 @@ final class ExchangedLog {
     long next = first.get().lastOffset() + 1;
     return header(log, first.get().sizeBytes(), logBytes)
         .filter(second -> second.baseOffset() == next)
-        .map(
-            second ->
-                Finding.of(
-                    FindingKind.LOG_EXCHANGED,
-                    log.path(),
-                    0,
-                    "batches starting at offset %d".formatted(begins),
-                    "offset %d, as in the file name".formatted(baseOffset)));
+        .map(second ->
+            Finding.of(
+                FindingKind.LOG_EXCHANGED,
+                log.path(),
+                0,
+                "batches starting at offset %d".formatted(begins),
+                "offset %d, as in the file name".formatted(baseOffset)));
   }
 
   private static Optional<RecordBatch> header(DiskFile log, int at, int logBytes)

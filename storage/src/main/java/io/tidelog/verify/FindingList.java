@@ -62,31 +62,29 @@ final class FindingList {
   /** Adds the findings of another list, including its counts of omitted ones. */
   void add(FindingList others) {
     others.findings.forEach(this::add);
-    others.groups.forEach(
-        (group, counted) -> {
-          Omitted mine = groups.get(group);
-          if (counted.omitted > 0) {
-            mine.position = mine.omitted == 0 ? counted.position : mine.position;
-            mine.omitted += counted.omitted;
-          }
-        });
+    others.groups.forEach((group, counted) -> {
+      Omitted mine = groups.get(group);
+      if (counted.omitted > 0) {
+        mine.position = mine.omitted == 0 ? counted.position : mine.position;
+        mine.omitted += counted.omitted;
+      }
+    });
   }
 
   /** Returns the kept findings, plus one summary for each group of omitted ones. */
   List<Finding> all() {
     List<Finding> all = new ArrayList<>(findings);
-    groups.forEach(
-        (group, counted) -> {
-          if (counted.omitted > 0) {
-            all.add(
-                Finding.of(
-                    group.kind,
-                    group.file,
-                    counted.position,
-                    counted.omitted + " more findings like the previous " + counted.told,
-                    "none"));
-          }
-        });
+    groups.forEach((group, counted) -> {
+      if (counted.omitted > 0) {
+        all.add(
+            Finding.of(
+                group.kind,
+                group.file,
+                counted.position,
+                counted.omitted + " more findings like the previous " + counted.told,
+                "none"));
+      }
+    });
     return all;
   }
 }

@@ -213,10 +213,8 @@ final class FolderCheck {
         folder,
         "partition " + partition,
         facts
-            .map(
-                topic ->
-                    "a partition below %d, the topic's partition count"
-                        .formatted(topic.partitions()))
+            .map(topic ->
+                "a partition below %d, the topic's partition count".formatted(topic.partitions()))
             .orElse("a topic in the KRaft metadata"));
   }
 

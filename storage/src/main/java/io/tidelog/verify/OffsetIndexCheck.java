@@ -154,17 +154,16 @@ final class OffsetIndexCheck {
     if (entries.isCutShort()) {
       return;
     }
-    sparseAt.ifPresent(
-        position ->
-            findings.add(
-                Finding.of(
-                    entries.count() == 0 ? FindingKind.INDEX_EMPTY : FindingKind.INDEX_SPARSE,
-                    entries.path(),
-                    entries.count() == 0 ? 0 : entries.position(),
-                    entries.count() == 0
-                        ? "no entry"
-                        : "no entry for the batch at position " + position,
-                    "an entry about every %d bytes".formatted(intervalBytes))));
+    sparseAt.ifPresent(position ->
+        findings.add(
+            Finding.of(
+                entries.count() == 0 ? FindingKind.INDEX_EMPTY : FindingKind.INDEX_SPARSE,
+                entries.path(),
+                entries.count() == 0 ? 0 : entries.position(),
+                entries.count() == 0
+                    ? "no entry"
+                    : "no entry for the batch at position " + position,
+                "an entry about every %d bytes".formatted(intervalBytes))));
   }
 
   private void wrong(String found, String expected) {

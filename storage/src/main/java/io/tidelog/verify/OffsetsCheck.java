@@ -41,16 +41,15 @@ final class OffsetsCheck {
     checkUpTo(knownEnd, Kind.CLEANER, isTorn);
     if (isClean && !isTorn) {
       offset(Kind.HIGH_WATERMARK)
-          .ifPresent(
-              highWatermark -> {
-                if (highWatermark < end) {
-                  tell(
-                      FindingKind.HIGH_WATERMARK_BEHIND,
-                      Kind.HIGH_WATERMARK,
-                      highWatermark,
-                      end + ", the log end offset");
-                }
-              });
+          .ifPresent(highWatermark -> {
+            if (highWatermark < end) {
+              tell(
+                  FindingKind.HIGH_WATERMARK_BEHIND,
+                  Kind.HIGH_WATERMARK,
+                  highWatermark,
+                  end + ", the log end offset");
+            }
+          });
     }
   }
 

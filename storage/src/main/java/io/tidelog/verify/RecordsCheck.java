@@ -81,16 +81,15 @@ final class RecordsCheck implements AutoCloseable {
   private void checkContents(int position, RecordCheck check) {
     check
         .problem(records.key(), records.value())
-        .ifPresent(
-            problem ->
-                findings.add(
-                    Finding.of(
-                            FindingKind.RECORD_CONTENTS,
-                            log,
-                            position,
-                            "record " + records.index() + " of the batch: " + problem,
-                            "a record of " + log.getParent().getFileName())
-                        .about(records.offset(), records.offset() + 1)));
+        .ifPresent(problem ->
+            findings.add(
+                Finding.of(
+                        FindingKind.RECORD_CONTENTS,
+                        log,
+                        position,
+                        "record " + records.index() + " of the batch: " + problem,
+                        "a record of " + log.getParent().getFileName())
+                    .about(records.offset(), records.offset() + 1)));
   }
 
   private void checkTimes(RecordBatch batch, int position) {

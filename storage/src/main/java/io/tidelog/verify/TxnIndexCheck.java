@@ -155,15 +155,14 @@ final class TxnIndexCheck {
     if (context.state().isReadAgain(context.partition(), next.orElse(Long.MAX_VALUE))) {
       findings.all().stream()
           .limit(1)
-          .forEach(
-              first ->
-                  sink.add(
-                      Finding.of(
-                          FindingKind.INDEX_STALE,
-                          file,
-                          first.position(),
-                          first.found(),
-                          first.expected())));
+          .forEach(first ->
+              sink.add(
+                  Finding.of(
+                      FindingKind.INDEX_STALE,
+                      file,
+                      first.position(),
+                      first.found(),
+                      first.expected())));
     } else {
       sink.add(findings);
     }

@@ -45,9 +45,8 @@ class OffsetCheckpointFuzzTest extends SideFileFuzz<Map<TopicPartition, Long>> {
     Map<TopicPartition, Long> theirs = new HashMap<>();
     new OffsetCheckpointFile(file.toFile(), new LogDirFailureChannel(1))
         .read()
-        .forEach(
-            (partition, offset) ->
-                theirs.put(new TopicPartition(partition.topic(), partition.partition()), offset));
+        .forEach((partition, offset) ->
+            theirs.put(new TopicPartition(partition.topic(), partition.partition()), offset));
     assertThat(offsets).isEqualTo(theirs);
   }
 }

@@ -83,14 +83,13 @@ class SideFilesSurvivePowerCutsCrashTest {
             })
         .startingWith(disk -> disk.createDirectories(DATA))
         .seeds(20)
-        .afterEachCut(
-            (disk, acknowledged) -> {
-              CleanShutdownMarker marker = new CleanShutdownMarker(disk, DATA);
-              if (acknowledged.size() == 2) {
-                assertThat(marker.exists()).isFalse();
-              } else if (marker.exists()) {
-                assertThat(marker.brokerEpoch()).hasValue(5);
-              }
-            });
+        .afterEachCut((disk, acknowledged) -> {
+          CleanShutdownMarker marker = new CleanShutdownMarker(disk, DATA);
+          if (acknowledged.size() == 2) {
+            assertThat(marker.exists()).isFalse();
+          } else if (marker.exists()) {
+            assertThat(marker.brokerEpoch()).hasValue(5);
+          }
+        });
   }
 }

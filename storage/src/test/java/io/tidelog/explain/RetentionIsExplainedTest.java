@@ -134,11 +134,10 @@ class RetentionIsExplainedTest {
     appendABC();
     settings.put("retention.ms", "-1");
     assertThat(explain())
-        .allSatisfy(
-            answer -> {
-              assertThat(answer.goesAtMs()).isEqualTo(Verdict.NEVER);
-              assertThat(answer.why()).startsWith("Kept: retention.ms is -1");
-            });
+        .allSatisfy(answer -> {
+          assertThat(answer.goesAtMs()).isEqualTo(Verdict.NEVER);
+          assertThat(answer.why()).startsWith("Kept: retention.ms is -1");
+        });
     settings.put("cleanup.policy", "compact");
     assertThat(explain().get(0).why()).contains("cleanup.policy is compact");
   }

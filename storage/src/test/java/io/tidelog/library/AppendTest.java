@@ -110,14 +110,13 @@ class AppendTest {
     Log log = directory.log("log");
     CompletableFuture<Long> second =
         log.appendAsync(RECORD)
-            .thenApply(
-                first -> {
-                  try (directory) {
-                    return log.append(RECORD);
-                  } catch (IOException e) {
-                    throw new UncheckedIOException(e);
-                  }
-                });
+            .thenApply(first -> {
+              try (directory) {
+                return log.append(RECORD);
+              } catch (IOException e) {
+                throw new UncheckedIOException(e);
+              }
+            });
     assertThat(second.get()).isEqualTo(1);
   }
 
@@ -144,13 +143,12 @@ class AppendTest {
       assertThat(log.endOffset()).isEqualTo(succeeded.get());
       CountDownLatch running = new CountDownLatch(100);
       FutureTask<Void> writer =
-          new FutureTask<>(
-              () -> {
-                while (true) {
-                  var unused = log.appendAsync(RECORD).thenRun(succeeded::incrementAndGet);
-                  running.countDown();
-                }
-              });
+          new FutureTask<>(() -> {
+            while (true) {
+              var unused = log.appendAsync(RECORD).thenRun(succeeded::incrementAndGet);
+              running.countDown();
+            }
+          });
       new Thread(writer).start();
       running.await();
       directory.close();

@@ -61,11 +61,10 @@ class LibraryCrashTest {
             })
         .seeds(seeds)
         .sample(sample)
-        .afterEachCut(
-            (disk, models) -> {
-              LibraryModel model = models.get(0).copy();
-              model.recover(disk);
-              model.close();
-            });
+        .afterEachCut((disk, models) -> {
+          LibraryModel model = models.get(0).copy();
+          model.recover(disk);
+          model.close();
+        });
   }
 }

@@ -177,11 +177,8 @@ final class LibraryModel {
     library.beforeSync =
         file -> {
           if (file.startsWith(target) && random.nextInt(4) == 0) {
-            assertThatCode(
-                    () ->
-                        apply(
-                            meanwhile.get(random.nextInt(meanwhile.size())),
-                            random.nextInt(1 << 20)))
+            assertThatCode(() ->
+                    apply(meanwhile.get(random.nextInt(meanwhile.size())), random.nextInt(1 << 20)))
                 .doesNotThrowAnyException();
           }
         };
@@ -326,13 +323,12 @@ final class LibraryModel {
     log.cursors().forEach(cursor -> found.put(cursor.name(), cursor.committed()));
     assertThat(readers.keySet()).containsAll(found.keySet());
     log.cursors().forEach(cursor -> readers.get(cursor.name()).open = cursor);
-    readers.forEach(
-        (name, reader) -> {
-          reader.committed = found.getOrDefault(name, ABSENT);
-          reader.position = reader.committed;
-          assertThat(reader.committed).as(name).isIn(reader.stored);
-          reader.isDurable();
-        });
+    readers.forEach((name, reader) -> {
+      reader.committed = found.getOrDefault(name, ABSENT);
+      reader.position = reader.committed;
+      assertThat(reader.committed).as(name).isIn(reader.stored);
+      reader.isDurable();
+    });
     allowDeletionOfRead();
   }
 
@@ -340,13 +336,12 @@ final class LibraryModel {
   LibraryModel copy() {
     LibraryModel copy = new LibraryModel(library.disk);
     copy.written.addAll(written);
-    readers.forEach(
-        (name, reader) -> {
-          Reader same = new Reader();
-          same.stored.clear();
-          same.stored.addAll(reader.stored);
-          copy.readers.put(name, same);
-        });
+    readers.forEach((name, reader) -> {
+      Reader same = new Reader();
+      same.stored.clear();
+      same.stored.addAll(reader.stored);
+      copy.readers.put(name, same);
+    });
     copy.options.clear();
     copy.options.addAll(options);
     copy.appends = appends;

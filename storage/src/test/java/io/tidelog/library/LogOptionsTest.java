@@ -264,11 +264,10 @@ class LogOptionsTest {
             "keep.ms=0: expected 1 or more", () -> NONE.keepFor(Duration.ZERO),
             "expected 65536 or more", () -> NONE.dropAbove(-1),
             "expected 4096 to 1073741824", () -> NONE.segmentBytes(1L << 31));
-    calls.forEach(
-        (message, call) ->
-            assertThatThrownBy(call)
-                .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining(message));
+    calls.forEach((message, call) ->
+        assertThatThrownBy(call)
+            .isInstanceOf(IllegalArgumentException.class)
+            .hasMessageContaining(message));
   }
 
   @Test

@@ -59,20 +59,18 @@ class ManyLogsTest {
                 }
               }
             })
-        .startingWith(
-            disk -> {
-              try (LogDirectory directory = open(disk)) {
-                for (int i = 0; i < 16; i++) {
-                  directory.log("device" + i);
-                }
-              }
-            })
+        .startingWith(disk -> {
+          try (LogDirectory directory = open(disk)) {
+            for (int i = 0; i < 16; i++) {
+              directory.log("device" + i);
+            }
+          }
+        })
         .seeds(3)
-        .afterEachCut(
-            (disk, acknowledged) ->
-                assertThat(new PendingTopics(disk, SimLibrary.DATA).read().keySet())
-                    .isEqualTo(PartitionFolder.live(disk, SimLibrary.DATA).keySet())
-                    .hasSizeGreaterThanOrEqualTo(16 + acknowledged.size()));
+        .afterEachCut((disk, acknowledged) ->
+            assertThat(new PendingTopics(disk, SimLibrary.DATA).read().keySet())
+                .isEqualTo(PartitionFolder.live(disk, SimLibrary.DATA).keySet())
+                .hasSizeGreaterThanOrEqualTo(16 + acknowledged.size()));
   }
 
   @Test

@@ -381,16 +381,15 @@ class ReadOnlyTest {
             })
         .seeds(2)
         .sample(Sample.oneIn(2))
-        .afterEachCut(
-            (files, keys) -> {
-              if (!keys.isEmpty()) {
-                assertThat(
-                        read(files, Isolation.READ_COMMITTED).readFrom(0).stream()
-                            .map(LogRecord::keyAsString)
-                            .filter(keys::contains)
-                            .toList())
-                    .isEqualTo(keys);
-              }
-            });
+        .afterEachCut((files, keys) -> {
+          if (!keys.isEmpty()) {
+            assertThat(
+                    read(files, Isolation.READ_COMMITTED).readFrom(0).stream()
+                        .map(LogRecord::keyAsString)
+                        .filter(keys::contains)
+                        .toList())
+                .isEqualTo(keys);
+          }
+        });
   }
 }

@@ -58,30 +58,29 @@ class SnapshotTest {
               library.close();
             })
         .seeds(2)
-        .afterEachCut(
-            (disk, finished) -> {
-              if (!disk.exists(COPY) || disk.list(COPY).isEmpty()) {
-                assertThat(finished).isEmpty();
-              } else if (disk.exists(COPY.resolve(SnapshotMarker.FILE_NAME))) {
-                assertThat(finished).isEmpty();
-                assertThatThrownBy(() -> new SimLibrary(disk).open(COPY))
-                    .hasMessageContaining("unfinished snapshot");
-                assertThatThrownBy(() -> Lab.open(disk, COPY, Map.of()))
-                    .hasMessageContaining("unfinished snapshot");
-                assertThatThrownBy(
-                        () -> LogDirectory.openReadOnly(disk, COPY, Isolation.READ_COMMITTED))
-                    .hasMessageContaining("unfinished snapshot");
-                assertToolsNameItUnfinished(disk);
-              } else {
-                try (SimLibrary copy = new SimLibrary(disk)) {
-                  Log log = copy.open(COPY).log("log");
-                  assertThat(SimLibrary.offsets(log.readFrom(0))).containsExactly(0L, 1L, 2L);
-                  assertThat(log.cursors()).hasSize(1);
-                  assertThat(log.options().isCompacted()).isTrue();
-                  assertThat(copy.warnings).isEmpty();
-                }
-              }
-            });
+        .afterEachCut((disk, finished) -> {
+          if (!disk.exists(COPY) || disk.list(COPY).isEmpty()) {
+            assertThat(finished).isEmpty();
+          } else if (disk.exists(COPY.resolve(SnapshotMarker.FILE_NAME))) {
+            assertThat(finished).isEmpty();
+            assertThatThrownBy(() -> new SimLibrary(disk).open(COPY))
+                .hasMessageContaining("unfinished snapshot");
+            assertThatThrownBy(() -> Lab.open(disk, COPY, Map.of()))
+                .hasMessageContaining("unfinished snapshot");
+            assertThatThrownBy(
+                    () -> LogDirectory.openReadOnly(disk, COPY, Isolation.READ_COMMITTED))
+                .hasMessageContaining("unfinished snapshot");
+            assertToolsNameItUnfinished(disk);
+          } else {
+            try (SimLibrary copy = new SimLibrary(disk)) {
+              Log log = copy.open(COPY).log("log");
+              assertThat(SimLibrary.offsets(log.readFrom(0))).containsExactly(0L, 1L, 2L);
+              assertThat(log.cursors()).hasSize(1);
+              assertThat(log.options().isCompacted()).isTrue();
+              assertThat(copy.warnings).isEmpty();
+            }
+          }
+        });
   }
 
   private static void assertToolsNameItUnfinished(Disk disk) throws IOException {
@@ -223,19 +222,17 @@ class SnapshotTest {
               library.close();
             })
         .seeds(2)
-        .afterEachCut(
-            (disk, filled) -> {
-              try (SimLibrary library = new SimLibrary(disk)) {
-                Log log = library.open().log("log");
-                if (!filled.isEmpty()) {
-                  assertThat(SimLibrary.offsets(log.readFrom(3)))
-                      .containsExactly(3L, 4L, 5L, 6L, 7L);
-                }
-                assertThat(library.warnings).noneMatch(warning -> warning.contains("are missing"));
-                assertThat(disk.list(SimLibrary.DATA.resolve("log-0")))
-                    .noneMatch(name -> name.matches(".*[0-9]\\.deleted"));
-              }
-            });
+        .afterEachCut((disk, filled) -> {
+          try (SimLibrary library = new SimLibrary(disk)) {
+            Log log = library.open().log("log");
+            if (!filled.isEmpty()) {
+              assertThat(SimLibrary.offsets(log.readFrom(3))).containsExactly(3L, 4L, 5L, 6L, 7L);
+            }
+            assertThat(library.warnings).noneMatch(warning -> warning.contains("are missing"));
+            assertThat(disk.list(SimLibrary.DATA.resolve("log-0")))
+                .noneMatch(name -> name.matches(".*[0-9]\\.deleted"));
+          }
+        });
   }
 
   /** Each writer appends to its source first. Idle logs widen the time between two marks. */
@@ -256,14 +253,13 @@ class SnapshotTest {
         Log first = library.directory.log(source + i, options);
         Log second = library.directory.log(derived + i, options);
         writers.add(
-            started(
-                () -> {
-                  for (permits.acquire(); !isDone.get(); permits.acquire()) {
-                    first.append("k", "v");
-                    second.append("k", "v");
-                  }
-                  return null;
-                }));
+            started(() -> {
+              for (permits.acquire(); !isDone.get(); permits.acquire()) {
+                first.append("k", "v");
+                second.append("k", "v");
+              }
+              return null;
+            }));
       }
       try {
         for (int round = 0; round < 15; round++) {
@@ -317,11 +313,10 @@ class SnapshotTest {
           };
       FutureTask<Long> roll = started(() -> log.append("k", "v".repeat(1500)));
       FutureTask<Void> commit =
-          started(
-              () -> {
-                cursor.commit();
-                return null;
-              });
+          started(() -> {
+            cursor.commit();
+            return null;
+          });
       inSync.acquire(2);
 
       long calls = library.disk.calls();

@@ -132,11 +132,10 @@ class FailedSyncTest {
   }
 
   private void failSyncs() {
-    disk.failWhen(
-        call ->
-            call.kind() == Kind.SYNC
-                && call.path().startsWith(FOLDER)
-                && call.path().toString().endsWith(".log"));
+    disk.failWhen(call ->
+        call.kind() == Kind.SYNC
+            && call.path().startsWith(FOLDER)
+            && call.path().toString().endsWith(".log"));
   }
 
   private void isClosedForWriting(Lab lab) throws IOException {

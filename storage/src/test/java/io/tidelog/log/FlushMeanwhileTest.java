@@ -103,11 +103,10 @@ class FlushMeanwhileTest {
   /** At the first disk call of this kind another thread does this. */
   private void atFirst(Predicate<DiskCall> kind, Meanwhile.Work work) throws IOException {
     PartitionLog log = lab.orders();
-    disk.watch(
-        (call, bytes) -> {
-          if (kind.test(call) && !other.isStarted()) {
-            other.start(work, () -> Meanwhile.isAwaited(log));
-          }
-        });
+    disk.watch((call, bytes) -> {
+      if (kind.test(call) && !other.isStarted()) {
+        other.start(work, () -> Meanwhile.isAwaited(log));
+      }
+    });
   }
 }

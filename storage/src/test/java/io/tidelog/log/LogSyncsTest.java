@@ -41,12 +41,11 @@ class LogSyncsTest {
   }
 
   private void countSyncs() {
-    disk.watch(
-        (call, bytes) -> {
-          if (call.kind() == Kind.SYNC || call.kind() == Kind.SYNC_DIRECTORY) {
-            syncs.add(call);
-          }
-        });
+    disk.watch((call, bytes) -> {
+      if (call.kind() == Kind.SYNC || call.kind() == Kind.SYNC_DIRECTORY) {
+        syncs.add(call);
+      }
+    });
   }
 
   @AfterEach
@@ -112,15 +111,14 @@ class LogSyncsTest {
     PartitionLog log = lab.orders();
     append(log, 3);
     List<Long> atEachSync = new ArrayList<>();
-    disk.watch(
-        (call, bytes) -> {
-          if (call.kind() == Kind.SYNC && call.path().toString().endsWith(".log")) {
-            atEachSync.add(log.view().highWatermark());
-            if (atEachSync.size() == 1) {
-              append(log, 2);
-            }
-          }
-        });
+    disk.watch((call, bytes) -> {
+      if (call.kind() == Kind.SYNC && call.path().toString().endsWith(".log")) {
+        atEachSync.add(log.view().highWatermark());
+        if (atEachSync.size() == 1) {
+          append(log, 2);
+        }
+      }
+    });
     lab.scheduler.runDue();
     assertThat(atEachSync).containsExactly(0L, 3L);
     assertThat(log.view().highWatermark()).isEqualTo(5);

@@ -38,12 +38,11 @@ class LookupCostTest {
   @BeforeEach
   void countReads() throws IOException {
     disk.createDirectories(DATA);
-    disk.watch(
-        (call, bytes) -> {
-          if (call.kind() == Kind.READ) {
-            readBytes.addAndGet(bytes);
-          }
-        });
+    disk.watch((call, bytes) -> {
+      if (call.kind() == Kind.READ) {
+        readBytes.addAndGet(bytes);
+      }
+    });
   }
 
   @AfterEach

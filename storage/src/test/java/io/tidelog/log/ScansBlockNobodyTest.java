@@ -60,12 +60,11 @@ class ScansBlockNobodyTest {
       PartitionLog log = lab.orders();
       assertThat(lab.events).isEmpty();
       Meanwhile producer = new Meanwhile();
-      watched.watch(
-          (call, bytes) -> {
-            if (call.kind() == DiskCall.Kind.READ && bytes == 256 << 10 && !producer.isStarted()) {
-              producer.start(() -> abortOne(log), () -> false);
-            }
-          });
+      watched.watch((call, bytes) -> {
+        if (call.kind() == DiskCall.Kind.READ && bytes == 256 << 10 && !producer.isStarted()) {
+          producer.start(() -> abortOne(log), () -> false);
+        }
+      });
       for (int i = 0; i < 10; i++) {
         log.offsetAtTime(SimClock.START_MS + i, ReadUpTo.LOG_END);
         log.read(i, 1, ReadUpTo.LAST_STABLE_OFFSET).release();
@@ -87,14 +86,13 @@ class ScansBlockNobodyTest {
       PartitionLog log = lab.orders();
       Segment active = log.view().active();
       AtomicInteger blockingReads = new AtomicInteger();
-      watched.watch(
-          (call, bytes) -> {
-            if (call.kind() == DiskCall.Kind.READ
-                && call.path().equals(active.path(SegmentFiles.LOG))
-                && Thread.holdsLock(active)) {
-              blockingReads.incrementAndGet();
-            }
-          });
+      watched.watch((call, bytes) -> {
+        if (call.kind() == DiskCall.Kind.READ
+            && call.path().equals(active.path(SegmentFiles.LOG))
+            && Thread.holdsLock(active)) {
+          blockingReads.incrementAndGet();
+        }
+      });
 
       for (int i = 1; i < 10; i++) {
         assertThat(log.offsetAtTime(SimClock.START_MS + i, ReadUpTo.LOG_END).offset())
@@ -110,10 +108,8 @@ class ScansBlockNobodyTest {
   void the_guard_finds_a_scan_under_the_lock() throws IOException {
     try (Lab lab = Lab.open(disk, DATA, Map.of()).harmed()) {
       PartitionLog log = lab.orders();
-      assertThatThrownBy(
-              () ->
-                  log.state()
-                      .exclusively(() -> ProducerSearch.before(log.view(), 7, 100, 1, 1_000)))
+      assertThatThrownBy(() ->
+              log.state().exclusively(() -> ProducerSearch.before(log.view(), 7, 100, 1, 1_000)))
           .hasMessageContaining("under an append lock");
     }
   }

@@ -99,14 +99,13 @@ class SharedWritesCrashTest {
 
   private static CrashSweep<Long> sweep() {
     return CrashSweep.<Long>of(SharedWritesCrashTest::live)
-        .startingWith(
-            disk -> {
-              disk.createDirectories(DATA);
-              disk.syncDirectory(DATA.getParent());
-              try (Lab lab = Lab.open(disk, DATA, FLUSHED)) {
-                append(lab.orders(), 1);
-              }
-            });
+        .startingWith(disk -> {
+          disk.createDirectories(DATA);
+          disk.syncDirectory(DATA.getParent());
+          try (Lab lab = Lab.open(disk, DATA, FLUSHED)) {
+            append(lab.orders(), 1);
+          }
+        });
   }
 
   private static void live(SimDisk disk, Consumer<Long> acknowledged) throws IOException {

@@ -78,10 +78,9 @@ class SharedWritesPropertyTest {
     Property.<Op>named("together as one by one")
         .runs(60)
         .operations(120, Op::random)
-        .holds(
-            operations ->
-                assertThat(live(operations, settings, SharedWritesPropertyTest::together))
-                    .isEqualTo(live(operations, settings, SharedWritesPropertyTest::oneByOne)));
+        .holds(operations ->
+            assertThat(live(operations, settings, SharedWritesPropertyTest::together))
+                .isEqualTo(live(operations, settings, SharedWritesPropertyTest::oneByOne)));
   }
 
   private interface Way {

@@ -79,18 +79,17 @@ class StartIsSavedBeforeItIsShownTest {
   void a_second_move_to_the_same_offset_ends_after_the_save_of_the_first() throws Exception {
     Meanwhile second = new Meanwhile();
     boolean[] answered = new boolean[1];
-    atFirstSave(
-        () -> {
-          second.start(
-              () -> {
-                log.advanceStart(3);
-                answered[0] = true;
-              },
-              () -> Meanwhile.isAwaited(log));
-          assertThat(answered[0]).isFalse();
-          assertThat(log.view().start()).isZero();
-          throw new IOException("the first save fails");
-        });
+    atFirstSave(() -> {
+      second.start(
+          () -> {
+            log.advanceStart(3);
+            answered[0] = true;
+          },
+          () -> Meanwhile.isAwaited(log));
+      assertThat(answered[0]).isFalse();
+      assertThat(log.view().start()).isZero();
+      throw new IOException("the first save fails");
+    });
     assertThatThrownBy(() -> log.advanceStart(3)).hasMessage("the first save fails");
     second.join();
     assertThat(answered[0]).isTrue();
@@ -103,12 +102,11 @@ class StartIsSavedBeforeItIsShownTest {
     PartitionLog other = lab.store.create(bills, Lab.ORDERS_ID, LogSettings.of(SETTINGS));
     fill(other);
     Meanwhile meanwhile = new Meanwhile();
-    watched.watch(
-        (call, bytes) -> {
-          if (call.kind() == DiskCall.Kind.RENAME && !meanwhile.isStarted()) {
-            meanwhile.start(() -> other.advanceStart(5), () -> other.startToSave() == 5);
-          }
-        });
+    watched.watch((call, bytes) -> {
+      if (call.kind() == DiskCall.Kind.RENAME && !meanwhile.isStarted()) {
+        meanwhile.start(() -> other.advanceStart(5), () -> other.startToSave() == 5);
+      }
+    });
     log.advanceStart(3);
     meanwhile.join();
     assertThat(startAfterCrash(Lab.ORDERS)).isEqualTo(3);
@@ -145,18 +143,17 @@ class StartIsSavedBeforeItIsShownTest {
 
   private void atFirstSave(Meanwhile.Work work) {
     boolean[] begun = new boolean[1];
-    watched.watch(
-        (call, bytes) -> {
-          if (isSave(call) && !begun[0]) {
-            begun[0] = true;
-            try {
-              work.run();
-            } catch (IOException | RuntimeException e) {
-              throw e;
-            } catch (Exception e) {
-              throw new IOException(e);
-            }
-          }
-        });
+    watched.watch((call, bytes) -> {
+      if (isSave(call) && !begun[0]) {
+        begun[0] = true;
+        try {
+          work.run();
+        } catch (IOException | RuntimeException e) {
+          throw e;
+        } catch (Exception e) {
+          throw new IOException(e);
+        }
+      }
+    });
   }
 }

@@ -155,13 +155,12 @@ class TakenAwayWhileReadTest {
     try (Lab lab = Lab.open(disk, DATA, SETTINGS)) {
       PartitionLog log = lab.orders();
       AtomicLong callsLeft = new AtomicLong(call);
-      disk.watch(
-          (called, bytes) -> {
-            if (callsLeft.decrementAndGet() == 0) {
-              boolean holds = log.view().segmentList().stream().anyMatch(Meanwhile::holds);
-              other.start(() -> way.take(lab), () -> holds && way.mayNeedSegment(log));
-            }
-          });
+      disk.watch((called, bytes) -> {
+        if (callsLeft.decrementAndGet() == 0) {
+          boolean holds = log.view().segmentList().stream().anyMatch(Meanwhile::holds);
+          other.start(() -> way.take(lab), () -> holds && way.mayNeedSegment(log));
+        }
+      });
       try {
         look.find(log);
       } catch (OffsetOutOfRangeException | LogClosedException gone) {

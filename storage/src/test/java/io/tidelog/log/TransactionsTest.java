@@ -143,13 +143,12 @@ class TransactionsTest {
         new LogProducers(Lab.ORDERS, ProducerSnapshots.open(disk, log.directory()));
     List<String> repairs = new ArrayList<>();
     AbortedSearch search = new AbortedSearch(new AbortedCheck(log, producers, repairs::add));
-    watched.watch(
-        (call, bytes) -> {
-          if (call.kind() == DiskCall.Kind.READ && call.path().toString().endsWith(".log")) {
-            assertThat(isRetiredLate).isTrue();
-            old.retire();
-          }
-        });
+    watched.watch((call, bytes) -> {
+      if (call.kind() == DiskCall.Kind.READ && call.path().toString().endsWith(".log")) {
+        assertThat(isRetiredLate).isTrue();
+        old.retire();
+      }
+    });
 
     assertThat(search.between(log.view(), 0, 0, 2)).isNull();
     assertThat(disk.exists(old.aborted().path())).isFalse();

@@ -130,9 +130,7 @@ class IdempotenceTest {
     assertThat(states.check(ours(Sent.of(7, 3, 0, 2).at(0)), Origin.BROKER, TransactionGuard.NONE))
         .isEmpty();
     assertThatExceptionOfType(ProducerStateException.class)
-        .isThrownBy(
-            () ->
-                states.check(
-                    ours(Sent.of(7, 2, 0, 2).at(0)), Origin.BROKER, TransactionGuard.NONE));
+        .isThrownBy(() ->
+            states.check(ours(Sent.of(7, 2, 0, 2).at(0)), Origin.BROKER, TransactionGuard.NONE));
   }
 }

@@ -96,13 +96,12 @@ final class KafkaProducers {
           + " time "
           + written.timestamp();
     }
-    return verdict(
-        () -> {
-          if (batch.isTransactional()) {
-            requireVerified(batch, isGuarded ? guard : VerificationGuard.SENTINEL);
-          }
-          takeIn(batch, AppendOrigin.CLIENT, TransactionProtocol.V1);
-        });
+    return verdict(() -> {
+      if (batch.isTransactional()) {
+        requireVerified(batch, isGuarded ? guard : VerificationGuard.SENTINEL);
+      }
+      takeIn(batch, AppendOrigin.CLIENT, TransactionProtocol.V1);
+    });
   }
 
   private String verdict(Runnable append) {
@@ -139,10 +138,8 @@ final class KafkaProducers {
     return entry.producerEpoch() != batch.producerEpoch()
         ? Optional.empty()
         : entry.batchMetadata().stream()
-            .filter(
-                known ->
-                    known.firstSeq() == batch.baseSequence()
-                        && known.lastSeq() == batch.lastSequence())
+            .filter(known ->
+                known.firstSeq() == batch.baseSequence() && known.lastSeq() == batch.lastSequence())
             .findFirst();
   }
 
@@ -158,11 +155,10 @@ final class KafkaProducers {
             origin,
             (short) (protocol == TransactionProtocol.V2 ? 2 : 1));
     updates.values().forEach(states::update);
-    completed.ifPresent(
-        transaction -> {
-          lastStable = states.lastStableOffset(transaction);
-          states.completeTxn(transaction);
-        });
+    completed.ifPresent(transaction -> {
+      lastStable = states.lastStableOffset(transaction);
+      states.completeTxn(transaction);
+    });
     if (batch.isControlBatch() && waiting != null) {
       keepAfterOlderMarker(waiting, batch);
     }

@@ -207,15 +207,14 @@ class ProducerSnapshotsTest {
             })
         .startingWith(disk -> disk.createDirectories(FOLDER))
         .seeds(30)
-        .afterEachCut(
-            (disk, acknowledged) -> {
-              Log log = new Log(disk);
-              long end = log.restore(0, 9).replayFrom();
-              List<ByteBuffer> right =
-                  acknowledged.isEmpty()
-                      ? List.of(bytesAfter(end, 1), bytesAfter(end, 2))
-                      : List.of(bytesAfter(end, 2));
-              assertThat(right).contains(log.bytes());
-            });
+        .afterEachCut((disk, acknowledged) -> {
+          Log log = new Log(disk);
+          long end = log.restore(0, 9).replayFrom();
+          List<ByteBuffer> right =
+              acknowledged.isEmpty()
+                  ? List.of(bytesAfter(end, 1), bytesAfter(end, 2))
+                  : List.of(bytesAfter(end, 2));
+          assertThat(right).contains(log.bytes());
+        });
   }
 }

@@ -237,14 +237,13 @@ class ProducerStatesAgreeWithKafkaPropertyTest {
     private String ourVerdict(MemoryRecords records, TransactionGuard with) {
       try {
         return ours.check(Batches.ours(records), Origin.CLIENT, with)
-            .map(
-                written ->
-                    "at "
-                        + written.baseOffset()
-                        + " to "
-                        + written.lastOffset()
-                        + " time "
-                        + written.timestampMs())
+            .map(written ->
+                "at "
+                    + written.baseOffset()
+                    + " to "
+                    + written.lastOffset()
+                    + " time "
+                    + written.timestampMs())
             .orElse("written");
       } catch (ProducerStateException e) {
         return e.reason().toString();
@@ -260,9 +259,8 @@ class ProducerStatesAgreeWithKafkaPropertyTest {
       if (verdict.equals("written")) {
         Optional<EndedTransaction> ended =
             ours.endTransaction(Batches.ours(records), sent.sequence());
-        ended.ifPresent(
-            transaction ->
-                assertThat(transaction.lastStableOffset()).isEqualTo(theirs.lastStable()));
+        ended.ifPresent(transaction ->
+            assertThat(transaction.lastStableOffset()).isEqualTo(theirs.lastStable()));
         keep(records, 1);
       }
     }

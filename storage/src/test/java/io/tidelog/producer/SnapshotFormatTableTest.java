@@ -50,13 +50,12 @@ class SnapshotFormatTableTest {
   private static List<Row> rows() throws IOException {
     Matcher matcher = ROW.matcher(Files.readString(SOURCE));
     return Stream.iterate(matcher.find(), found -> found, found -> matcher.find())
-        .map(
-            found ->
-                new Row(
-                    matcher.group(1).stripTrailing(),
-                    Integer.parseInt(matcher.group(2)),
-                    matcher.group(3).equals("…") ? 0 : Integer.parseInt(matcher.group(3)),
-                    matcher.group(4)))
+        .map(found ->
+            new Row(
+                matcher.group(1).stripTrailing(),
+                Integer.parseInt(matcher.group(2)),
+                matcher.group(3).equals("…") ? 0 : Integer.parseInt(matcher.group(3)),
+                matcher.group(4)))
         .toList();
   }
 

@@ -90,9 +90,8 @@ class StartPastTheEndTest {
       assertThat(lab.orders().view().end()).isEqualTo(RECORDS);
       assertThat(Lab.values(lab.orders())).hasSize(RECORDS);
       assertThat(lab.events)
-          .anyMatch(
-              event ->
-                  event.contains("begins at offset 0: log-start-offset-checkpoint says 99999"));
+          .anyMatch(event ->
+              event.contains("begins at offset 0: log-start-offset-checkpoint says 99999"));
     }
     try (Lab lab = lab()) {
       assertThat(lab.events).isEmpty();
@@ -187,10 +186,9 @@ class StartPastTheEndTest {
     try (Lab lab = lab()) {
       assertThat(Lab.values(lab.orders())).hasSize(RECORDS);
       assertThat(lab.events)
-          .anySatisfy(
-              event ->
-                  assertThat(event)
-                      .contains("begins at offset 0: log-start-offset-checkpoint says 99999"));
+          .anySatisfy(event ->
+              assertThat(event)
+                  .contains("begins at offset 0: log-start-offset-checkpoint says 99999"));
     }
   }
 

@@ -61,13 +61,12 @@ class WrongStatementsTest {
         .filter(number -> Sample.isLongRun() || number % SHARE == stop.ordinal())
         .mapToObj(harms::get)
         .parallel()
-        .forEach(
-            harm -> {
-              List<String> found = faults(harm, stop, usual);
-              if (!found.isEmpty()) {
-                faults.put(harm.toString(), found);
-              }
-            });
+        .forEach(harm -> {
+          List<String> found = faults(harm, stop, usual);
+          if (!found.isEmpty()) {
+            faults.put(harm.toString(), found);
+          }
+        });
     faults.forEach((harm, found) -> System.out.println("SWEEP " + harm + ": " + found));
     assertThat(faults).isEmpty();
   }

@@ -98,13 +98,12 @@ class RepairOfHarmTest {
       disk.delete(SmallDirectory.DATA.resolve(".lock")); // so that a check has no lock to try
       WatchedDisk watched = new WatchedDisk(disk);
       boolean[] wasThere = new boolean[1];
-      watched.watch(
-          (call, bytes) -> {
-            if (call.kind() == DiskCall.Kind.LOCK && !wasThere[0]) {
-              wasThere[0] = true;
-              appendAtWork(disk);
-            }
-          });
+      watched.watch((call, bytes) -> {
+        if (call.kind() == DiskCall.Kind.LOCK && !wasThere[0]) {
+          wasThere[0] = true;
+          appendAtWork(disk);
+        }
+      });
       Repair.Plan left =
           new Repair(watched, SmallDirectory.DATA, OPTIONS)
               .apply(SmallDirectory.QUARANTINE, step -> {});

@@ -97,14 +97,13 @@ class RepairSweepTest {
     Sample.oneIn(40)
         .of(cases)
         .parallel()
-        .forEach(
-            position -> {
-              try {
-                each.at(position);
-              } catch (IOException e) {
-                throw new AssertionError("at " + position, e);
-              }
-            });
+        .forEach(position -> {
+          try {
+            each.at(position);
+          } catch (IOException e) {
+            throw new AssertionError("at " + position, e);
+          }
+        });
   }
 
   @Test
@@ -158,11 +157,10 @@ class RepairSweepTest {
   private static boolean isInFlipped(Path file, int position, long offset) {
     return file.getParent().endsWith("orders-0")
         && directory.batchesOf(file).stream()
-            .anyMatch(
-                batch ->
-                    batch.holds(offset)
-                        && position >= batch.from() + RecordBatch.CRC_AT
-                        && position < batch.to());
+            .anyMatch(batch ->
+                batch.holds(offset)
+                    && position >= batch.from() + RecordBatch.CRC_AT
+                    && position < batch.to());
   }
 
   @Test

@@ -69,11 +69,10 @@ class IndexFormatTableTest {
     ByteBuffer bytes = ByteBuffer.wrap(new Damage(disk).bytes(file));
     Map<String, Long> values = new LinkedHashMap<>();
     table("SegmentSummary")
-        .forEach(
-            (name, place) -> {
-              int at = Integer.parseInt(place.substring(0, place.indexOf('+')));
-              values.put(name, place.endsWith("+8") ? bytes.getLong(at) : bytes.getInt(at));
-            });
+        .forEach((name, place) -> {
+          int at = Integer.parseInt(place.substring(0, place.indexOf('+')));
+          values.put(name, place.endsWith("+8") ? bytes.getLong(at) : bytes.getInt(at));
+        });
     assertThat(values)
         .isEqualTo(
             Map.of(

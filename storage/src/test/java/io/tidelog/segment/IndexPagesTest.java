@@ -235,10 +235,9 @@ class IndexPagesTest {
   @Test
   void a_map_that_fails_leaves_the_indexes_to_the_cache_with_one_line() throws IOException {
     Disk disk =
-        beforeEachMap(
-            () -> {
-              throw new IOException("Map failed");
-            });
+        beforeEachMap(() -> {
+          throw new IOException("Map failed");
+        });
     try (IndexedSegments log = on(disk, 16, AT_ONCE).add(3)) {
       log.findEvery(97);
 

@@ -29,12 +29,11 @@ class BackgroundCostTest {
   private Lab lab(double bytesPerSecond) throws IOException {
     WatchedDisk disk = new WatchedDisk(new SimDisk(1));
     disk.createDirectories(DATA);
-    disk.watch(
-        (call, bytes) -> {
-          if (call.kind() == Kind.READ && call.path().toString().endsWith(".log")) {
-            readBytes += bytes;
-          }
-        });
+    disk.watch((call, bytes) -> {
+      if (call.kind() == Kind.READ && call.path().toString().endsWith(".log")) {
+        readBytes += bytes;
+      }
+    });
     CleanerSettings cleaner =
         new CleanerSettings(Schedule.ON_REQUEST, 1, 1 << 20, 0.9, 8192, bytesPerSecond, 1000);
     return Lab.open(disk, DATA, new SimClock(), COMPACT, cleaner);

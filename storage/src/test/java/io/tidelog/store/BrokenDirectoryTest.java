@@ -296,14 +296,13 @@ class BrokenDirectoryTest {
   @Test
   void a_directory_that_cannot_be_written_is_named_and_nothing_is_held() throws IOException {
     WatchedDisk readOnly = new WatchedDisk(disk);
-    readOnly.watch(
-        (call, bytes) -> {
-          switch (call.kind()) {
-            case CREATE, WRITE, DELETE, RENAME, TRUNCATE, LOCK ->
-                throw new AccessDeniedException(call.path().toString());
-            default -> {}
-          }
-        });
+    readOnly.watch((call, bytes) -> {
+      switch (call.kind()) {
+        case CREATE, WRITE, DELETE, RENAME, TRUNCATE, LOCK ->
+            throw new AccessDeniedException(call.path().toString());
+        default -> {}
+      }
+    });
     assertThatThrownBy(() -> Lab.open(readOnly, DATA, SETTINGS))
         .isInstanceOf(IOException.class)
         .hasMessageContaining(DATA.toString());

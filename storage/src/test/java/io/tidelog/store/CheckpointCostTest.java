@@ -40,13 +40,12 @@ class CheckpointCostTest {
         log.flush();
       }
     }
-    disk.watch(
-        (call, bytes) -> {
-          if (call.kind() == DiskCall.Kind.RENAME
-              && call.path().toString().contains("offset-checkpoint")) {
-            rewritten.add(call.path().getFileName().toString());
-          }
-        });
+    disk.watch((call, bytes) -> {
+      if (call.kind() == DiskCall.Kind.RENAME
+          && call.path().toString().contains("offset-checkpoint")) {
+        rewritten.add(call.path().getFileName().toString());
+      }
+    });
     return logs;
   }
 
@@ -80,12 +79,11 @@ class CheckpointCostTest {
   void an_idle_store_notices_that_its_disk_has_failed() throws IOException {
     try (Replica replica = Replica.open(disk, DATA, Map.of())) {
       replica.scheduler.advanceMs(60_000);
-      disk.watch(
-          (call, bytes) -> {
-            if (call.kind() == DiskCall.Kind.CREATE) {
-              throw new IOException("Read-only file system");
-            }
-          });
+      disk.watch((call, bytes) -> {
+        if (call.kind() == DiskCall.Kind.CREATE) {
+          throw new IOException("Read-only file system");
+        }
+      });
       replica.scheduler.advanceMs(65_000);
       assertThat(replica.store.health().isOffline(DATA)).isTrue();
     }

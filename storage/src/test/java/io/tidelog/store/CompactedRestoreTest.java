@@ -184,29 +184,27 @@ class CompactedRestoreTest {
                 restore(replica, Method.PREFIX);
               }
             })
-        .startingWith(
-            disk -> {
-              try (Replica copy = Replica.open(disk, DATA, COMPACTED)) {
-                copy.log.replica().becomeFollower(1);
-                copy.log.replica().appendAsFollower(1, ByteBuffer.wrap(uncompacted));
-              }
-              corrupt(disk, 3);
-            })
+        .startingWith(disk -> {
+          try (Replica copy = Replica.open(disk, DATA, COMPACTED)) {
+            copy.log.replica().becomeFollower(1);
+            copy.log.replica().appendAsFollower(1, ByteBuffer.wrap(uncompacted));
+          }
+          corrupt(disk, 3);
+        })
         .seeds(2)
-        .afterEachCut(
-            (disk, acknowledged) -> {
-              try (Replica replica = openAndRead(disk)) {
-                for (List<OffsetRange> lost = replica.log.lostRanges();
-                    !lost.isEmpty();
-                    lost = replica.log.lostRanges()) {
-                  assertThat(
-                          RangeRestore.keepValid(replica.log, lost.get(0), false).isPresent()
-                              || restore(replica, Method.COMPLETE)
-                              || restore(replica, Method.PREFIX))
-                      .isTrue();
-                }
-                assertThat(latest(replica)).isEqualTo(LATEST);
-              }
-            });
+        .afterEachCut((disk, acknowledged) -> {
+          try (Replica replica = openAndRead(disk)) {
+            for (List<OffsetRange> lost = replica.log.lostRanges();
+                !lost.isEmpty();
+                lost = replica.log.lostRanges()) {
+              assertThat(
+                      RangeRestore.keepValid(replica.log, lost.get(0), false).isPresent()
+                          || restore(replica, Method.COMPLETE)
+                          || restore(replica, Method.PREFIX))
+                  .isTrue();
+            }
+            assertThat(latest(replica)).isEqualTo(LATEST);
+          }
+        });
   }
 }

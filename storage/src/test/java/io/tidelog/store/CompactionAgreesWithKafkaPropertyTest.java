@@ -174,14 +174,13 @@ class CompactionAgreesWithKafkaPropertyTest {
         KafkaCleaning cleaning = new KafkaCleaning(log, kafkas, time);
         Optional<LogToClean> due = cleaning.due();
         assertThat(plan.verdict().isDue()).isEqualTo(due.isPresent());
-        due.ifPresent(
-            found -> {
-              assertThat(plan.firstDirtyOffset()).isEqualTo(found.firstDirtyOffset());
-              assertThat(plan.firstUncleanableOffset()).isEqualTo(found.firstUncleanableOffset());
-              assertThat(plan.cleanBytes()).isEqualTo(found.cleanBytes());
-              assertThat(plan.dirtyBytes()).isEqualTo(found.cleanableBytes());
-              assertThat(plan.dirtyRatio()).isEqualTo(found.cleanableRatio());
-            });
+        due.ifPresent(found -> {
+          assertThat(plan.firstDirtyOffset()).isEqualTo(found.firstDirtyOffset());
+          assertThat(plan.firstUncleanableOffset()).isEqualTo(found.firstUncleanableOffset());
+          assertThat(plan.cleanBytes()).isEqualTo(found.cleanBytes());
+          assertThat(plan.dirtyBytes()).isEqualTo(found.cleanableBytes());
+          assertThat(plan.dirtyRatio()).isEqualTo(found.cleanableRatio());
+        });
         cleaning.clean(plan.firstDirtyOffset(), plan.firstUncleanableOffset(), cleaner);
         cleaning.close();
       }

@@ -42,11 +42,10 @@ class CopiedHorizonTest {
       assertThat(first.deleteHorizonMs()).hasValue(START_MS + 1000);
       assertThat(first)
           .singleElement()
-          .satisfies(
-              tombstone -> {
-                assertThat(tombstone.offset()).isEqualTo(1);
-                assertThat(tombstone.timestamp()).isEqualTo(WRITTEN_MS);
-              });
+          .satisfies(tombstone -> {
+            assertThat(tombstone.offset()).isEqualTo(1);
+            assertThat(tombstone.timestamp()).isEqualTo(WRITTEN_MS);
+          });
     }
   }
 

@@ -42,9 +42,8 @@ class CrashedTransactionTest {
   /** By producer id, whether its transaction may have lost a tail. */
   private static Map<Long, Boolean> doubts(Lab lab) {
     Map<Long, Boolean> doubts = new TreeMap<>();
-    lab.store.resolveTransactionsWith(
-        (DoubtedTransaction open) ->
-            doubts.put(open.producer().producerId(), open.lostMarker() == LostMarker.ANY));
+    lab.store.resolveTransactionsWith((DoubtedTransaction open) ->
+        doubts.put(open.producer().producerId(), open.lostMarker() == LostMarker.ANY));
     return doubts;
   }
 }

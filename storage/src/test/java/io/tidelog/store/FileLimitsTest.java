@@ -134,12 +134,11 @@ class FileLimitsTest {
       List<PartitionLog> logs = create(lab, 3 * OPEN);
       append(logs.get(0), 1);
       AtomicBoolean isSyncing = new AtomicBoolean();
-      disk.watch(
-          (call, bytes) -> {
-            if (isLog(call.path()) && call.kind() == Kind.SYNC && !isSyncing.getAndSet(true)) {
-              appendToEach(logs.subList(1, logs.size()));
-            }
-          });
+      disk.watch((call, bytes) -> {
+        if (isLog(call.path()) && call.kind() == Kind.SYNC && !isSyncing.getAndSet(true)) {
+          appendToEach(logs.subList(1, logs.size()));
+        }
+      });
       logs.get(0).flush();
       assertThat(isSyncing).isTrue();
       assertThat(logs.get(0).recoveryPoint()).isEqualTo(1);
@@ -151,12 +150,11 @@ class FileLimitsTest {
     Lab lab = lab();
     List<PartitionLog> logs = create(lab, 3 * OPEN);
     List<Path> synced = new ArrayList<>();
-    disk.watch(
-        (call, bytes) -> {
-          if (isLog(call.path()) && call.kind() == Kind.SYNC) {
-            synced.add(call.path());
-          }
-        });
+    disk.watch((call, bytes) -> {
+      if (isLog(call.path()) && call.kind() == Kind.SYNC) {
+        synced.add(call.path());
+      }
+    });
     appendToEach(logs);
     assertThat(synced).isEmpty();
     for (PartitionLog log : logs) {
@@ -273,19 +271,18 @@ class FileLimitsTest {
               }
             })
         .sample(Sample.oneIn(9))
-        .afterEachCut(
-            (crashed, flushed) -> {
-              try (Lab lab = Lab.open(crashed, DATA, settings, one).harmed()) {
-                for (Flushed each : flushed) {
-                  PartitionLog log = lab.store.find(each.partition).orElseThrow();
-                  int start = (int) log.view().start();
-                  int end = (int) log.view().end();
-                  assertThat(start).isBetween((int) each.start, 3);
-                  assertThat(end).isGreaterThanOrEqualTo((int) each.end);
-                  assertThat(Lab.values(log)).isEqualTo(values(end).subList(start, end));
-                }
-              }
-            });
+        .afterEachCut((crashed, flushed) -> {
+          try (Lab lab = Lab.open(crashed, DATA, settings, one).harmed()) {
+            for (Flushed each : flushed) {
+              PartitionLog log = lab.store.find(each.partition).orElseThrow();
+              int start = (int) log.view().start();
+              int end = (int) log.view().end();
+              assertThat(start).isBetween((int) each.start, 3);
+              assertThat(end).isGreaterThanOrEqualTo((int) each.end);
+              assertThat(Lab.values(log)).isEqualTo(values(end).subList(start, end));
+            }
+          }
+        });
   }
 
   private record Flushed(TopicPartition partition, long start, long end) {}

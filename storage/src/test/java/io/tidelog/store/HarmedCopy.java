@@ -89,9 +89,8 @@ final class HarmedCopy {
 
   private boolean isTouched(long offset) {
     return touched.stream()
-        .anyMatch(
-            batch ->
-                batch.header().baseOffset() <= offset && offset <= batch.header().lastOffset());
+        .anyMatch(batch ->
+            batch.header().baseOffset() <= offset && offset <= batch.header().lastOffset());
   }
 
   private void isComplete(List<Lab.Entry> served) {

@@ -89,13 +89,12 @@ class InterruptedSwapTest {
       assertThat(findings)
           .singleElement()
           .satisfies(finding -> assertThat(finding.position()).isEqualTo(half.damageAt(fresh)))
-          .satisfies(
-              finding ->
-                  assertThat(finding.kind())
-                      .isEqualTo(
-                          old == Old.ALL_GONE
-                              ? FindingKind.BATCH_DAMAGED
-                              : old == Old.FIRST_GONE ? finding.kind() : FindingKind.SWAP_DAMAGED));
+          .satisfies(finding ->
+              assertThat(finding.kind())
+                  .isEqualTo(
+                      old == Old.ALL_GONE
+                          ? FindingKind.BATCH_DAMAGED
+                          : old == Old.FIRST_GONE ? finding.kind() : FindingKind.SWAP_DAMAGED));
     }
   }
 

@@ -265,14 +265,13 @@ class LogCostTableTest {
     private Cost checkAll() throws IOException {
       AtomicBoolean isSending = new AtomicBoolean();
       disk.countOnly(file -> !isSending.get());
-      return costOf(
-          () -> {
-            for (long offset = 0; offset < end; isSending.set(false)) {
-              LogSlice slice = log.read(offset, 1 << 20, HIGH_WATERMARK);
-              isSending.set(true);
-              offset = Lab.addEntries(Lab.take(slice), Long.MAX_VALUE, List.of());
-            }
-          });
+      return costOf(() -> {
+        for (long offset = 0; offset < end; isSending.set(false)) {
+          LogSlice slice = log.read(offset, 1 << 20, HIGH_WATERMARK);
+          isSending.set(true);
+          offset = Lab.addEntries(Lab.take(slice), Long.MAX_VALUE, List.of());
+        }
+      });
     }
 
     private void search(long timestampMs) throws IOException {

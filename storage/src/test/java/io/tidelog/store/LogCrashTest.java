@@ -68,12 +68,11 @@ class LogCrashTest {
   @Test
   void recovery_itself_survives_a_cut_at_any_call() throws Exception {
     CrashSweep.<Fact>of((disk, acknowledge) -> lab(disk).close())
-        .startingWith(
-            disk -> {
-              twentyRecords(disk);
-              disk.delete(DATA.resolve(".kafka_cleanshutdown"));
-              disk.delete(DATA.resolve("recovery-point-offset-checkpoint"));
-            })
+        .startingWith(disk -> {
+          twentyRecords(disk);
+          disk.delete(DATA.resolve(".kafka_cleanshutdown"));
+          disk.delete(DATA.resolve("recovery-point-offset-checkpoint"));
+        })
         .seeds(4)
         .afterEachCut((disk, acknowledged) -> checkAndGoOn(disk, List.of(new Fact.Durable(20))));
   }

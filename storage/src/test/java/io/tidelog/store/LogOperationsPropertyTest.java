@@ -27,20 +27,18 @@ class LogOperationsPropertyTest {
   @ValueSource(strings = {"page-cache", "fsync"})
   void a_log_is_what_its_model_says_whatever_is_done_to_it(String durability) {
     property("a log with " + durability + " durability is what its model says")
-        .holds(
-            operations ->
-                live(operations, LogAndModel.start(durability, CommittedReader.honest())));
+        .holds(operations ->
+            live(operations, LogAndModel.start(durability, CommittedReader.honest())));
   }
 
   @Test
   void a_log_serves_its_models_records_whatever_is_done_during_a_read_ahead() {
     Set<LogOp.What> overlapped = EnumSet.noneOf(LogOp.What.class);
     property("a read-ahead changes no record")
-        .holds(
-            operations -> {
-              LogAndModel both = LogAndModel.start("page-cache", CommittedReader.honest());
-              live(operations, both, new LogCatchUp(both, overlapped)::around);
-            });
+        .holds(operations -> {
+          LogAndModel both = LogAndModel.start("page-cache", CommittedReader.honest());
+          live(operations, both, new LogCatchUp(both, overlapped)::around);
+        });
 
     if (System.getProperty("tidelog.seed") == null) { // One list need not reach them all.
       assertThat(overlapped)
@@ -50,32 +48,29 @@ class LogOperationsPropertyTest {
 
   @Test
   void canary_a_disk_that_loses_a_byte_of_what_was_synced_is_found_out() {
-    isFoundOut(
-        operations -> {
-          LogAndModel both = LogAndModel.start("fsync", CommittedReader.honest());
-          both.loseBytesInCrashes();
-          live(operations, both);
-        });
+    isFoundOut(operations -> {
+      LogAndModel both = LogAndModel.start("fsync", CommittedReader.honest());
+      both.loseBytesInCrashes();
+      live(operations, both);
+    });
   }
 
   @Test
   void canary_a_compaction_that_loses_a_record_is_found_out() {
-    isFoundOut(
-        operations -> {
-          LogAndModel both = LogAndModel.start("page-cache", CommittedReader.honest());
-          both.loseBatchesInCompaction();
-          live(operations, both);
-        });
+    isFoundOut(operations -> {
+      LogAndModel both = LogAndModel.start("page-cache", CommittedReader.honest());
+      both.loseBatchesInCompaction();
+      live(operations, both);
+    });
   }
 
   @Test
   void canary_a_batch_that_is_lost_though_no_harm_touched_it_is_found_out() {
-    isFoundOut(
-        operations -> {
-          LogAndModel both = LogAndModel.start("page-cache", CommittedReader.honest());
-          both.harm().touchMoreThanIsSaid();
-          live(operations, both);
-        });
+    isFoundOut(operations -> {
+      LogAndModel both = LogAndModel.start("page-cache", CommittedReader.honest());
+      both.harm().touchMoreThanIsSaid();
+      live(operations, both);
+    });
   }
 
   @Test

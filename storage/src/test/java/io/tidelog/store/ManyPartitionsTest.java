@@ -79,12 +79,11 @@ class ManyPartitionsTest {
         Lab.append(log, 1000, "a");
       }
       Path bad = data.resolve("orders-7");
-      disk.watch(
-          (call, bytes) -> {
-            if (call.kind() == Kind.SYNC && call.path().startsWith(bad)) {
-              throw new IOException("this file cannot be synced");
-            }
-          });
+      disk.watch((call, bytes) -> {
+        if (call.kind() == Kind.SYNC && call.path().startsWith(bad)) {
+          throw new IOException("this file cannot be synced");
+        }
+      });
       assertThatThrownBy(store::close).isInstanceOf(IOException.class);
       assertThat(logs).allMatch(PartitionLog::isClosed);
       assertThat(disk.list(data)).doesNotContain(".kafka_cleanshutdown");
@@ -159,12 +158,11 @@ class ManyPartitionsTest {
     WatchedDisk disk = new WatchedDisk(sim);
     AtomicInteger syncs = new AtomicInteger();
     LogStore store = open(disk, List.of(DATA), 1);
-    disk.watch(
-        (call, bytes) -> {
-          if (call.kind() == Kind.SYNC_DIRECTORY && call.path().equals(DATA)) {
-            syncs.incrementAndGet();
-          }
-        });
+    disk.watch((call, bytes) -> {
+      if (call.kind() == Kind.SYNC_DIRECTORY && call.path().equals(DATA)) {
+        syncs.incrementAndGet();
+      }
+    });
     store.createAll(wanted(FIFTY));
     assertThat(syncs).hasValue(1);
     try (LogStore again = open(sim.crash(4), List.of(DATA), 1)) {

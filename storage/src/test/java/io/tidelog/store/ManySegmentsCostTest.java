@@ -57,13 +57,12 @@ class ManySegmentsCostTest {
     Map<String, Cost> few = costs(operations);
     roll(lab, 1800);
     costs(operations)
-        .forEach(
-            (name, many) -> {
-              assertThat(many.diskCalls).as(name).isEqualTo(few.get(name).diskCalls);
-              assertThat(many.allocatedBytes)
-                  .as(name)
-                  .isLessThan(few.get(name).allocatedBytes * 21 / 20 + 500);
-            });
+        .forEach((name, many) -> {
+          assertThat(many.diskCalls).as(name).isEqualTo(few.get(name).diskCalls);
+          assertThat(many.allocatedBytes)
+              .as(name)
+              .isLessThan(few.get(name).allocatedBytes * 21 / 20 + 500);
+        });
   }
 
   @Test
@@ -111,12 +110,11 @@ class ManySegmentsCostTest {
             .append(batch.duplicate().putLong(0, 0), 0, AppendSource.CLIENT);
       }
       AtomicInteger writes = new AtomicInteger();
-      disk.watch(
-          (call, bytes) -> {
-            if (call.kind() == Kind.CREATE && call.path().toString().contains("log-start-offset")) {
-              writes.incrementAndGet();
-            }
-          });
+      disk.watch((call, bytes) -> {
+        if (call.kind() == Kind.CREATE && call.path().toString().contains("log-start-offset")) {
+          writes.incrementAndGet();
+        }
+      });
       lab.clock.advanceMs(8 * 86_400_000L);
       lab.store.enforceRetention();
       assertThat(lab.store.partitions()).allMatch(log -> log.view().start() == 1);

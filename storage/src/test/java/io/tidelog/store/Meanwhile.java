@@ -36,11 +36,10 @@ public final class Meanwhile {
    */
   public void start(Work work, BooleanSupplier hasToWait) {
     task =
-        new FutureTask<>(
-            () -> {
-              work.run();
-              return null;
-            });
+        new FutureTask<>(() -> {
+          work.run();
+          return null;
+        });
     new Thread(task, "meanwhile").start();
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
     while (!task.isDone() && !hasToWait.getAsBoolean()) {

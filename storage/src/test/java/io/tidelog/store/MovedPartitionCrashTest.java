@@ -46,12 +46,11 @@ class MovedPartitionCrashTest {
     long[] lastCut = {0};
     CrashSweep.<Long>of(MovedPartitionCrashTest::startAgain)
         .startingWith(MovedPartitionCrashTest::leaveBetweenTheRenames)
-        .afterEachCut(
-            (disk, durable) -> {
-              lastCut[0]++;
-              check(disk, List.of((long) OLD_RECORDS));
-              assertThat(disk.isDirectory(TwoDirectories.SECOND.resolve("orders-0"))).isTrue();
-            });
+        .afterEachCut((disk, durable) -> {
+          lastCut[0]++;
+          check(disk, List.of((long) OLD_RECORDS));
+          assertThat(disk.isDirectory(TwoDirectories.SECOND.resolve("orders-0"))).isTrue();
+        });
     assertThat(lastCut[0]).isGreaterThan(10);
   }
 

@@ -80,12 +80,11 @@ class OneBadPartitionTest {
 
       assertThat(lab.store.compactor().uncleanable())
           .singleElement()
-          .satisfies(
-              found -> {
-                assertThat(found.partition()).isEqualTo(X);
-                assertThat(found.file()).isEqualTo(bad.path(SegmentFiles.LOG));
-                assertThat(found.position()).isZero();
-              });
+          .satisfies(found -> {
+            assertThat(found.partition()).isEqualTo(X);
+            assertThat(found.file()).isEqualTo(bad.path(SegmentFiles.LOG));
+            assertThat(found.position()).isZero();
+          });
       assertThat(lab.events)
           .filteredOn(event -> event.startsWith("UNCLEANABLE"))
           .singleElement()

@@ -37,36 +37,33 @@ class PlannedStartTest {
   @ValueSource(ints = {2, END})
   void a_power_cut_revives_no_deleted_record_and_loses_no_other(int flushedTo) throws Exception {
     CrashSweep.<Deleted>of(PlannedStartTest::deleteTwice)
-        .startingWith(
-            disk -> {
-              try (Lab lab = open(disk)) {
-                for (TopicPartition partition : PARTITIONS) {
-                  fill(lab.store.create(partition, Lab.ORDERS_ID, LogSettings.DEFAULTS), flushedTo);
-                }
-              }
-            })
+        .startingWith(disk -> {
+          try (Lab lab = open(disk)) {
+            for (TopicPartition partition : PARTITIONS) {
+              fill(lab.store.create(partition, Lab.ORDERS_ID, LogSettings.DEFAULTS), flushedTo);
+            }
+          }
+        })
         .seeds(4)
-        .afterEachCut(
-            (disk, acknowledged) -> {
-              try (Lab lab = open(disk).harmed()) {
-                for (Deleted deleted : acknowledged) {
-                  assertThat(lab.store.find(deleted.partition).orElseThrow().view().start())
-                      .isGreaterThanOrEqualTo(deleted.start);
-                }
-                for (PartitionLog log : lab.store.partitions()) {
-                  assertThat(log.view().start())
-                      .isIn(0L, 4L, 6L)
-                      .isGreaterThanOrEqualTo(
-                          savedStarts(disk).getOrDefault(log.topicPartition(), 0L));
-                  assertThat(log.view().end()).isGreaterThanOrEqualTo(flushedTo);
-                  assertThat(Lab.values(log))
-                      .isEqualTo(
-                          LongStream.range(log.view().start(), log.view().end())
-                              .mapToObj(Long::toString)
-                              .toList());
-                }
-              }
-            });
+        .afterEachCut((disk, acknowledged) -> {
+          try (Lab lab = open(disk).harmed()) {
+            for (Deleted deleted : acknowledged) {
+              assertThat(lab.store.find(deleted.partition).orElseThrow().view().start())
+                  .isGreaterThanOrEqualTo(deleted.start);
+            }
+            for (PartitionLog log : lab.store.partitions()) {
+              assertThat(log.view().start())
+                  .isIn(0L, 4L, 6L)
+                  .isGreaterThanOrEqualTo(savedStarts(disk).getOrDefault(log.topicPartition(), 0L));
+              assertThat(log.view().end()).isGreaterThanOrEqualTo(flushedTo);
+              assertThat(Lab.values(log))
+                  .isEqualTo(
+                      LongStream.range(log.view().start(), log.view().end())
+                          .mapToObj(Long::toString)
+                          .toList());
+            }
+          }
+        });
   }
 
   private static void deleteTwice(SimDisk disk, Consumer<Deleted> acknowledge) throws IOException {

@@ -134,11 +134,10 @@ class PreallocatedSpaceTest {
           mayEnd.join();
         };
     FutureTask<Void> roll =
-        new FutureTask<>(
-            () -> {
-              lab.orders().rollIfNotEmpty();
-              return null;
-            });
+        new FutureTask<>(() -> {
+          lab.orders().rollIfNotEmpty();
+          return null;
+        });
     new Thread(roll).start();
     isWriting.join();
 

@@ -232,11 +232,10 @@ class PutBackSweepTest {
   void retention_keeps_the_recent_record_also_if_the_power_fails_during_the_rebuild()
       throws Exception {
     CrashSweep.<Boolean>of((disk, acknowledge) -> open(disk).close())
-        .startingWith(
-            disk -> {
-              backfillWithCorruptRecentBatch(disk);
-              putBack(disk);
-            })
+        .startingWith(disk -> {
+          backfillWithCorruptRecentBatch(disk);
+          putBack(disk);
+        })
         .sample(Sample.oneIn(2))
         .seeds(2)
         .afterEachCut(this::requireRecentRecordStays);
@@ -245,11 +244,10 @@ class PutBackSweepTest {
   @Test
   void it_also_keeps_the_record_after_a_rebuild_that_failed() throws Exception {
     CrashSweep.<Boolean>of((disk, acknowledge) -> open(disk).close())
-        .startingWith(
-            disk -> {
-              backfillWithCorruptRecentBatch(disk);
-              putBack(disk);
-            })
+        .startingWith(disk -> {
+          backfillWithCorruptRecentBatch(disk);
+          putBack(disk);
+        })
         .sample(Sample.oneIn(3))
         .afterEachFailure(this::requireRecentRecordStays);
   }

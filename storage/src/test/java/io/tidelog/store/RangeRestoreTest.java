@@ -239,12 +239,11 @@ class RangeRestoreTest {
             })
         .startingWith(disk -> damagedCopy(disk, loss, SMALL))
         .seeds(2)
-        .afterEachCut(
-            (disk, acknowledged) -> {
-              try (Replica replica = Replica.open(disk, DATA, SMALL)) {
-                restoreAndCompare(replica);
-              }
-            });
+        .afterEachCut((disk, acknowledged) -> {
+          try (Replica replica = Replica.open(disk, DATA, SMALL)) {
+            restoreAndCompare(replica);
+          }
+        });
   }
 
   @Test

@@ -57,22 +57,20 @@ class RecreatedPartitionCrashTest {
               disk.syncDirectory(DATA);
               lab.close();
             })
-        .startingWith(
-            disk -> {
-              try (Lab lab = Lab.open(disk, DATA, soon)) {
-                append(lab.orders(), 3);
-              }
-            })
+        .startingWith(disk -> {
+          try (Lab lab = Lab.open(disk, DATA, soon)) {
+            append(lab.orders(), 3);
+          }
+        })
         .sample(Sample.oneIn(1))
-        .afterEachCut(
-            (disk, acknowledged) -> {
-              try (Lab lab = Lab.open(disk, DATA, soon)) {
-                assertThat(lab.events).isEmpty();
-                if (!acknowledged.isEmpty()) {
-                  assertThat(lab.orders().view().end()).isZero();
-                }
-              }
-            });
+        .afterEachCut((disk, acknowledged) -> {
+          try (Lab lab = Lab.open(disk, DATA, soon)) {
+            assertThat(lab.events).isEmpty();
+            if (!acknowledged.isEmpty()) {
+              assertThat(lab.orders().view().end()).isZero();
+            }
+          }
+        });
   }
 
   private static void makeOld(SimDisk disk) throws IOException {

@@ -407,30 +407,28 @@ class ReplicaLogTest {
                 replica.log.replica().appendAsFollower(2, batch(offset, 2));
               }
             })
-        .startingWith(
-            empty -> {
-              try (Replica replica = Replica.open(empty, ONE, SMALL)) {
-                replica.log.replica().becomeFollower(1);
-                for (int i = 0; i < 14; i++) {
-                  replica.log.replica().appendAsFollower(1, batch(i, 1));
-                }
-                replica.commitAll(1);
-                replica.log.advanceStart(3);
-              }
-            })
+        .startingWith(empty -> {
+          try (Replica replica = Replica.open(empty, ONE, SMALL)) {
+            replica.log.replica().becomeFollower(1);
+            for (int i = 0; i < 14; i++) {
+              replica.log.replica().appendAsFollower(1, batch(i, 1));
+            }
+            replica.commitAll(1);
+            replica.log.advanceStart(3);
+          }
+        })
         .sample(Sample.oneIn(4))
         .seeds(2)
-        .afterEachCut(
-            (after, acknowledged) -> {
-              try (Replica replica = Replica.open(after, ONE, SMALL)) {
-                long start = replica.log.view().start();
-                assertThat(start).isIn(acknowledged.isEmpty() ? List.of(3L, offset) : acknowledged);
-                assertThat(replica.log.lostRanges()).isEmpty();
-                List<Lab.Entry> entries = Lab.entries(replica.log, 1_000);
-                assertThat(entries)
-                    .hasSize((int) (replica.log.view().end() - start))
-                    .allMatch(each -> replica.log.epochAt(each.offset()) == (start == 3 ? 1 : 2));
-              }
-            });
+        .afterEachCut((after, acknowledged) -> {
+          try (Replica replica = Replica.open(after, ONE, SMALL)) {
+            long start = replica.log.view().start();
+            assertThat(start).isIn(acknowledged.isEmpty() ? List.of(3L, offset) : acknowledged);
+            assertThat(replica.log.lostRanges()).isEmpty();
+            List<Lab.Entry> entries = Lab.entries(replica.log, 1_000);
+            assertThat(entries)
+                .hasSize((int) (replica.log.view().end() - start))
+                .allMatch(each -> replica.log.epochAt(each.offset()) == (start == 3 ? 1 : 2));
+          }
+        });
   }
 }

@@ -166,11 +166,10 @@ class ReservedSpaceTest {
   @Test
   void the_file_system_is_not_asked_for_each_append() throws IOException {
     AtomicInteger asked = new AtomicInteger();
-    disk.failWhen(
-        call -> {
-          asked.addAndGet(call.kind() == DiskCall.Kind.USABLE ? 1 : 0);
-          return false;
-        });
+    disk.failWhen(call -> {
+      asked.addAndGet(call.kind() == DiskCall.Kind.USABLE ? 1 : 0);
+      return false;
+    });
     for (int i = 0; i < 2_000; i++) {
       append("value " + i);
     }

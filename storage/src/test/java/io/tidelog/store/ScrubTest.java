@@ -35,12 +35,11 @@ class ScrubTest {
         Lab.append(lab.orders(), SimClock.START_MS, "value " + i);
       }
     }
-    disk.watch(
-        (call, bytes) -> {
-          if (call.kind() == Kind.READ && call.path().toString().endsWith(".log")) {
-            readBytes.addAndGet(bytes);
-          }
-        });
+    disk.watch((call, bytes) -> {
+      if (call.kind() == Kind.READ && call.path().toString().endsWith(".log")) {
+        readBytes.addAndGet(bytes);
+      }
+    });
   }
 
   private Scrub scrub(Lab lab, long bytesPerSecond) {

@@ -104,17 +104,16 @@ class SharedSyncCrashTest {
             })
         .sample(Sample.oneIn(5))
         .seeds(3)
-        .afterEachCut(
-            (disk, acknowledged) -> {
-              try (Lab lab = open(disk).leaving(FindingKind.TOPIC_ID_MISSING)) {
-                assertThat(lab.events).isEmpty();
-                if (!acknowledged.isEmpty()) {
-                  assertThat(lab.store.partitions())
-                      .hasSize(3)
-                      .allMatch(log -> log.topicId().equals(Lab.ORDERS_ID));
-                }
-              }
-            });
+        .afterEachCut((disk, acknowledged) -> {
+          try (Lab lab = open(disk).leaving(FindingKind.TOPIC_ID_MISSING)) {
+            assertThat(lab.events).isEmpty();
+            if (!acknowledged.isEmpty()) {
+              assertThat(lab.store.partitions())
+                  .hasSize(3)
+                  .allMatch(log -> log.topicId().equals(Lab.ORDERS_ID));
+            }
+          }
+        });
   }
 
   @Test
@@ -154,20 +153,19 @@ class SharedSyncCrashTest {
         .startingWith(this::prepare)
         .sample(Sample.oneIn(5))
         .seeds(3)
-        .afterEachCut(
-            (disk, acknowledged) -> {
-              if (!acknowledged.isEmpty()) {
-                requireCleanAndWhole(disk);
-                return;
-              }
-              try (Lab lab = open(disk).harmed()) {
-                assertThat(lab.events).noneMatch(event -> event.contains("leader"));
-                for (PartitionLog log : lab.store.partitions()) {
-                  assertThat(Lab.values(log)).startsWith(value(1));
-                  assertThat(log.latestEpoch()).isEqualTo((int) log.view().end());
-                }
-              }
-            });
+        .afterEachCut((disk, acknowledged) -> {
+          if (!acknowledged.isEmpty()) {
+            requireCleanAndWhole(disk);
+            return;
+          }
+          try (Lab lab = open(disk).harmed()) {
+            assertThat(lab.events).noneMatch(event -> event.contains("leader"));
+            for (PartitionLog log : lab.store.partitions()) {
+              assertThat(Lab.values(log)).startsWith(value(1));
+              assertThat(log.latestEpoch()).isEqualTo((int) log.view().end());
+            }
+          }
+        });
   }
 
   @Test
@@ -175,14 +173,13 @@ class SharedSyncCrashTest {
     SimDisk disk = new SimDisk(1);
     Lab lab = open(disk);
     List<Kind> kinds = new ArrayList<>();
-    disk.failWhen(
-        call -> {
-          kinds.add(call.kind());
-          if (call.kind() == Kind.SYNC_FILE_SYSTEM && kinds.contains(Kind.RENAME)) {
-            throw new IllegalStateException("the power goes here");
-          }
-          return false;
-        });
+    disk.failWhen(call -> {
+      kinds.add(call.kind());
+      if (call.kind() == Kind.SYNC_FILE_SYSTEM && kinds.contains(Kind.RENAME)) {
+        throw new IllegalStateException("the power goes here");
+      }
+      return false;
+    });
     assertThatThrownBy(() -> lab.store.createAll(THREE)).hasMessage("the power goes here");
     for (int seed = 0; seed < 30; seed++) {
       try (Lab after = open(disk.crash(seed)).harmed()) {

@@ -81,12 +81,11 @@ class TransactionCrashTest {
   @Test
   void recovery_itself() throws Exception {
     CrashSweep.<Long>of((disk, acknowledge) -> lab(disk).close())
-        .startingWith(
-            disk -> {
-              lived(disk);
-              disk.delete(DATA.resolve(".kafka_cleanshutdown"));
-              disk.delete(DATA.resolve("recovery-point-offset-checkpoint"));
-            })
+        .startingWith(disk -> {
+          lived(disk);
+          disk.delete(DATA.resolve(".kafka_cleanshutdown"));
+          disk.delete(DATA.resolve("recovery-point-offset-checkpoint"));
+        })
         .seeds(5)
         .afterEachCut(TransactionCrashTest::checkAndGoOn);
   }
@@ -94,15 +93,14 @@ class TransactionCrashTest {
   @Test
   void finding_again_what_a_damaged_index_lacks() throws Exception {
     CrashSweep.<Long>of((disk, acknowledge) -> lab(disk).close())
-        .startingWith(
-            disk -> {
-              lived(disk);
-              for (String name : disk.list(FOLDER)) {
-                if (name.endsWith(".txnindex")) {
-                  new Damage(disk).cut(FOLDER.resolve(name), 33);
-                }
-              }
-            })
+        .startingWith(disk -> {
+          lived(disk);
+          for (String name : disk.list(FOLDER)) {
+            if (name.endsWith(".txnindex")) {
+              new Damage(disk).cut(FOLDER.resolve(name), 33);
+            }
+          }
+        })
         .seeds(5)
         .afterEachCut(TransactionCrashTest::checkAndGoOn);
   }

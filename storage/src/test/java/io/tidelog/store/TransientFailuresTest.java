@@ -57,12 +57,11 @@ class TransientFailuresTest {
     AtomicInteger left = new AtomicInteger(opens);
     try (Lab lab = Lab.open(scarce, DATA, settings, new FileLimits(1, 1))) {
       PartitionLog log = lab.orders();
-      scarce.watch(
-          (call, bytes) -> {
-            if (OPENING.contains(call.kind()) && left.decrementAndGet() < 0) {
-              throw tooManyOpenFiles(call);
-            }
-          });
+      scarce.watch((call, bytes) -> {
+        if (OPENING.contains(call.kind()) && left.decrementAndGet() < 0) {
+          throw tooManyOpenFiles(call);
+        }
+      });
       for (int i = 0; i < 6; i++) {
         try {
           append(log);
@@ -90,12 +89,11 @@ class TransientFailuresTest {
   @Test
   void a_cache_that_is_larger_than_the_process_limit_gives_descriptors_back() throws IOException {
     settings.put("cleanup.policy", "compact");
-    disk.watch(
-        (call, bytes) -> {
-          if (OPENING.contains(call.kind()) && disk.openFiles() >= 10) {
-            throw tooManyOpenFiles(call);
-          }
-        });
+    disk.watch((call, bytes) -> {
+      if (OPENING.contains(call.kind()) && disk.openFiles() >= 10) {
+        throw tooManyOpenFiles(call);
+      }
+    });
     try (Lab lab = Lab.open(disk, DATA, settings)) {
       PartitionLog log = lab.orders();
       for (int i = 0; i < 60; i++) {
@@ -131,12 +129,11 @@ class TransientFailuresTest {
   void the_flush_after_a_roll_is_retried_with_backoff() throws IOException {
     try (Lab lab = lab()) {
       PartitionLog log = withSegments(lab, 0);
-      disk.watch(
-          (call, bytes) -> {
-            if (call.kind() == Kind.OPEN) {
-              throw tooManyOpenFiles(call);
-            }
-          });
+      disk.watch((call, bytes) -> {
+        if (call.kind() == Kind.OPEN) {
+          throw tooManyOpenFiles(call);
+        }
+      });
       lab.scheduler.advanceMs(7_000);
       assertThat(lab.events).hasSize(4).allMatch(event -> event.contains("could not be flushed"));
       disk.watch((call, bytes) -> {});
@@ -205,13 +202,12 @@ class TransientFailuresTest {
   /** Returns the times at which an error is thrown. */
   private List<Long> throwErrors(Lab lab, PartitionLog log, Predicate<DiskCall> when) {
     List<Long> timesMs = new ArrayList<>();
-    disk.watch(
-        (call, bytes) -> {
-          if (call.path().startsWith(log.directory()) && when.test(call)) {
-            timesMs.add(lab.clock.millis() - SimClock.START_MS);
-            throw new OutOfMemoryError("Cannot reserve direct buffer memory");
-          }
-        });
+    disk.watch((call, bytes) -> {
+      if (call.path().startsWith(log.directory()) && when.test(call)) {
+        timesMs.add(lab.clock.millis() - SimClock.START_MS);
+        throw new OutOfMemoryError("Cannot reserve direct buffer memory");
+      }
+    });
     return timesMs;
   }
 

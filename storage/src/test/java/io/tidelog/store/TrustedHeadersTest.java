@@ -220,11 +220,10 @@ class TrustedHeadersTest {
 
       assertThat(lab.store.compactor().uncleanable())
           .singleElement()
-          .satisfies(
-              found -> {
-                assertThat(found.file()).isEqualTo(first);
-                assertThat(found.position()).isEqualTo(position);
-              });
+          .satisfies(found -> {
+            assertThat(found.file()).isEqualTo(first);
+            assertThat(found.position()).isEqualTo(position);
+          });
       assertThat(contents(first)).isEqualTo(before);
       append(log, Lab.batch(Compression.NONE, 100, "b:1"));
 

@@ -50,13 +50,12 @@ class AgreementCheckTest {
   private void assertIdentityWrong(String found) throws IOException {
     assertThat(findings())
         .singleElement()
-        .satisfies(
-            finding -> {
-              assertThat(finding.kind()).isEqualTo(FindingKind.IDENTITY_WRONG);
-              assertThat(finding.file()).isEqualTo(SECOND.resolve(MetaProperties.FILE_NAME));
-              assertThat(finding.found()).isEqualTo(found);
-              assertThat(finding.expected()).contains("/first/meta.properties");
-            });
+        .satisfies(finding -> {
+          assertThat(finding.kind()).isEqualTo(FindingKind.IDENTITY_WRONG);
+          assertThat(finding.file()).isEqualTo(SECOND.resolve(MetaProperties.FILE_NAME));
+          assertThat(finding.found()).isEqualTo(found);
+          assertThat(finding.expected()).contains("/first/meta.properties");
+        });
   }
 
   @Test
@@ -135,12 +134,11 @@ class AgreementCheckTest {
 
     assertThat(findings())
         .singleElement()
-        .satisfies(
-            finding -> {
-              assertThat(finding.kind()).isEqualTo(FindingKind.TOPIC_ID_WRONG);
-              assertThat(finding.file())
-                  .isEqualTo(FIRST.resolve("orders-0").resolve(PartitionMetadata.FILE_NAME));
-              assertThat(finding.expected()).isEqualTo(id + ", as in orders-1");
-            });
+        .satisfies(finding -> {
+          assertThat(finding.kind()).isEqualTo(FindingKind.TOPIC_ID_WRONG);
+          assertThat(finding.file())
+              .isEqualTo(FIRST.resolve("orders-0").resolve(PartitionMetadata.FILE_NAME));
+          assertThat(finding.expected()).isEqualTo(id + ", as in orders-1");
+        });
   }
 }

@@ -56,11 +56,10 @@ class EveryByteCountsTest {
   private static final VerifyOptions OPTIONS =
       VerifyOptions.batches()
           .withThreads(1)
-          .withTopics(
-              topic ->
-                  topic.equals("orders")
-                      ? Optional.of(new TopicFacts(Lab.ORDERS_ID, 1, Cleanup.DELETE, 100))
-                      : Optional.empty());
+          .withTopics(topic ->
+              topic.equals("orders")
+                  ? Optional.of(new TopicFacts(Lab.ORDERS_ID, 1, Cleanup.DELETE, 100))
+                  : Optional.empty());
 
   private static final Path OTHER = Path.of("/other");
   private static final MetaProperties IDENTITY =
@@ -113,14 +112,13 @@ class EveryByteCountsTest {
                 .map(DATA::resolve)
                 .filter(path -> !disk.isDirectory(path) && !path.equals(MARKER)),
             disk.list(FOLDER).stream().map(FOLDER::resolve))
-        .filter(
-            path -> {
-              try {
-                return disk.sizeBytes(path) > 0;
-              } catch (IOException e) {
-                throw new AssertionError(e);
-              }
-            });
+        .filter(path -> {
+          try {
+            return disk.sizeBytes(path) > 0;
+          } catch (IOException e) {
+            throw new AssertionError(e);
+          }
+        });
   }
 
   @ParameterizedTest
@@ -204,10 +202,9 @@ class EveryByteCountsTest {
 
   private static boolean isNamed(Path file) throws IOException {
     return verify().atLeast(Severity.WARNING).stream()
-        .anyMatch(
-            finding ->
-                finding.file().equals(file)
-                    || finding.expected().contains(file.getFileName().toString()));
+        .anyMatch(finding ->
+            finding.file().equals(file)
+                || finding.expected().contains(file.getFileName().toString()));
   }
 
   private static void restore(Path file, byte[] bytes) throws IOException {

@@ -75,7 +75,8 @@ public final class S3Server implements AutoCloseable {
           """
           {"identities": [{"name": "test", "actions": ["Admin", "Read", "Write", "List"],
             "credentials": [{"accessKey": "%s", "secretKey": "%s"}]},
-            {"name": "anonymous", "actions": ["Read", "List"]}]}"""
+            {"name": "anonymous", "actions": ["Read", "List"]}]}\
+          """
               .formatted(ACCESS_KEY, SECRET_KEY);
       file.write(ByteBuffer.wrap(json.getBytes(StandardCharsets.UTF_8)), 0);
     }

@@ -52,10 +52,9 @@ public final class ScanGuard {
 
   private static boolean isCalledFrom(Pattern method) {
     return StackWalker.getInstance()
-        .walk(
-            frames ->
-                frames.anyMatch(
-                    at -> method.matcher(at.getClassName() + "." + at.getMethodName()).matches()));
+        .walk(frames ->
+            frames.anyMatch(
+                at -> method.matcher(at.getClassName() + "." + at.getMethodName()).matches()));
   }
 
   /** Fails with the stack trace of the first forbidden scan. */

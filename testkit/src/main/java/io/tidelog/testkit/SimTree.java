@@ -238,13 +238,12 @@ final class SimTree {
     SimDirectory copy = new SimDirectory();
     names
         .apply(directory)
-        .forEach(
-            (name, node) ->
-                copy.entries.put(
-                    name,
-                    node instanceof SimDirectory below
-                        ? copy(below, names, luck)
-                        : ((SimContents) node).afterCrash(luck)));
+        .forEach((name, node) ->
+            copy.entries.put(
+                name,
+                node instanceof SimDirectory below
+                    ? copy(below, names, luck)
+                    : ((SimContents) node).afterCrash(luck)));
     copy.durable.putAll(copy.entries);
     return copy;
   }

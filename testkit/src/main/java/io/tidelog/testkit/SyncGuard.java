@@ -32,12 +32,10 @@ public final class SyncGuard {
    */
   private static boolean isListedException() {
     return StackWalker.getInstance()
-        .walk(
-            frames ->
-                frames.anyMatch(
-                    at ->
-                        at.getMethodName().matches("flushIfDue|roll")
-                            || at.getClassName().endsWith(".LostRanges")));
+        .walk(frames ->
+            frames.anyMatch(at ->
+                at.getMethodName().matches("flushIfDue|roll")
+                    || at.getClassName().endsWith(".LostRanges")));
   }
 
   /** Fails with the stack trace of the first forbidden sync. */

@@ -35,16 +35,15 @@ public final class WrongStatements {
    */
   public static List<Harm> in(Map<Path, byte[]> files, long... numbers) {
     WrongStatements wrong = new WrongStatements(numbers);
-    files.forEach(
-        (file, bytes) -> {
-          if (file.toString().endsWith("-checkpoint")) {
-            String text = new String(bytes, StandardCharsets.UTF_8);
-            wrong.texts.put(file, text);
-            if (isOfOffsets(file)) {
-              lines(text).forEach(line -> wrong.partitions.add(partition(line)));
-            }
-          }
-        });
+    files.forEach((file, bytes) -> {
+      if (file.toString().endsWith("-checkpoint")) {
+        String text = new String(bytes, StandardCharsets.UTF_8);
+        wrong.texts.put(file, text);
+        if (isOfOffsets(file)) {
+          lines(text).forEach(line -> wrong.partitions.add(partition(line)));
+        }
+      }
+    });
     wrong.texts.forEach(wrong::add);
     return List.copyOf(wrong.all);
   }
@@ -64,13 +63,12 @@ public final class WrongStatements {
   private void add(Path file, String text) {
     all.add(new Harm(file, "gone", Optional.empty(), List.of(file)));
     say(file, "empty", "");
-    texts.forEach(
-        (other, itsText) -> {
-          boolean isBeside = other.getParent().equals(file.getParent());
-          if (isBeside && isOfOffsets(other) || other.endsWith(file.getFileName())) {
-            say(file, "a copy of " + other, itsText);
-          }
-        });
+    texts.forEach((other, itsText) -> {
+      boolean isBeside = other.getParent().equals(file.getParent());
+      if (isBeside && isOfOffsets(other) || other.endsWith(file.getFileName())) {
+        say(file, "a copy of " + other, itsText);
+      }
+    });
     List<String> lines = lines(text);
     for (int i = 0; i < lines.size(); i++) {
       replace(file, lines, i);

@@ -89,11 +89,10 @@ class CrashSweepTest {
   @Test
   void a_file_left_open_by_the_check_is_found() {
     CrashSweep<Integer> sweep = sweep(Step.SYNC_FILE, Step.SYNC_DIRECTORY);
-    assertThatThrownBy(
-            () ->
-                sweep
-                    .sample(Sample.ALL)
-                    .afterEachCut((disk, acknowledged) -> disk.create(DIRECTORY.resolve("x"))))
+    assertThatThrownBy(() ->
+            sweep
+                .sample(Sample.ALL)
+                .afterEachCut((disk, acknowledged) -> disk.create(DIRECTORY.resolve("x"))))
         .isInstanceOf(AssertionError.class)
         .cause()
         .hasMessageContaining("left open");
@@ -102,10 +101,9 @@ class CrashSweepTest {
   @Test
   void a_failure_of_the_action_itself_is_not_taken_for_the_cut() {
     CrashSweep<Integer> broken =
-        CrashSweep.of(
-            (disk, acknowledge) -> {
-              throw new IllegalStateException("a bug");
-            });
+        CrashSweep.of((disk, acknowledge) -> {
+          throw new IllegalStateException("a bug");
+        });
     assertThatThrownBy(() -> broken.sample(Sample.ALL).afterEachCut(CrashSweepTest::check))
         .isInstanceOf(IllegalStateException.class);
   }
@@ -121,10 +119,9 @@ class CrashSweepTest {
                 })
             .startingWith(disk -> disk.createDirectories(DIRECTORY))
             .sample(Sample.ALL)
-            .afterEachFailure(
-                (disk, acknowledged) ->
-                    assertThat(disk.exists(DIRECTORY.resolve("x")))
-                        .isEqualTo(acknowledged.equals(List.of(1))));
+            .afterEachFailure((disk, acknowledged) ->
+                assertThat(disk.exists(DIRECTORY.resolve("x")))
+                    .isEqualTo(acknowledged.equals(List.of(1))));
     assertThat(calls).isEqualTo(2);
   }
 }

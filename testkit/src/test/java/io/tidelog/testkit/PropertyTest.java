@@ -14,13 +14,11 @@ class PropertyTest {
     Property<Integer> property =
         Property.<Integer>named("no 7 comes before a 3")
             .operations(100, random -> random.nextInt(10));
-    assertThatThrownBy(
-            () ->
-                property.holds(
-                    numbers -> {
-                      int seven = numbers.indexOf(7);
-                      assertThat(seven >= 0 && numbers.lastIndexOf(3) > seven).isFalse();
-                    }))
+    assertThatThrownBy(() ->
+            property.holds(numbers -> {
+              int seven = numbers.indexOf(7);
+              assertThat(seven >= 0 && numbers.lastIndexOf(3) > seven).isFalse();
+            }))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining("2 of")
         .hasMessageContaining("[7, 3]")

@@ -79,16 +79,14 @@ class SimDiskFaultsTest {
     DiskLock lock = disk.lock(Path.of("/.lock"));
     assertThatThrownBy(disk::close)
         .isInstanceOf(IllegalStateException.class)
-        .satisfies(
-            e ->
-                assertThat(e.getSuppressed())
-                    .hasSize(2)
-                    .anySatisfy(opened -> assertThat(opened).hasMessageContaining("file /a"))
-                    .anySatisfy(opened -> assertThat(opened).hasMessageContaining("lock on /.lock"))
-                    .allSatisfy(
-                        opened ->
-                            assertThat(opened)
-                                .hasStackTraceContaining("closing_names_who_left_a_file_open")));
+        .satisfies(e ->
+            assertThat(e.getSuppressed())
+                .hasSize(2)
+                .anySatisfy(opened -> assertThat(opened).hasMessageContaining("file /a"))
+                .anySatisfy(opened -> assertThat(opened).hasMessageContaining("lock on /.lock"))
+                .allSatisfy(opened ->
+                    assertThat(opened)
+                        .hasStackTraceContaining("closing_names_who_left_a_file_open")));
     file.close();
     lock.close();
     disk.close();

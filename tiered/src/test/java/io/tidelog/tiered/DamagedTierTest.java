@@ -407,9 +407,8 @@ class DamagedTierTest {
     node.write("orders", 10, 11);
     await()
         .during(Duration.ofMillis(300))
-        .until(
-            () ->
-                node.partition("orders").log().segmentInfos().size() == 1
-                    && node.offsets("orders").localStart() == 10);
+        .until(() ->
+            node.partition("orders").log().segmentInfos().size() == 1
+                && node.offsets("orders").localStart() == 10);
   }
 }

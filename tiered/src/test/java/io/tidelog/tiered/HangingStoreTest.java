@@ -107,14 +107,13 @@ class HangingStoreTest {
           }
         }
         assertThat(topics).containsOnly("new");
-        assertThatThrownBy(
-                () ->
-                    node.admin
-                        .listOffsets(
-                            Map.of(remote, OffsetSpec.forTimestamp(0)),
-                            new ListOffsetsOptions().timeoutMs(100))
-                        .all()
-                        .get())
+        assertThatThrownBy(() ->
+                node.admin
+                    .listOffsets(
+                        Map.of(remote, OffsetSpec.forTimestamp(0)),
+                        new ListOffsetsOptions().timeoutMs(100))
+                    .all()
+                    .get())
             .hasCauseInstanceOf(TimeoutException.class);
         assertThat(node.list("new", OffsetSpec.forTimestamp(node.firstMs + 2))).isEqualTo(2);
         assertThat(node.offsets("new").localStart()).isZero();

@@ -272,10 +272,9 @@ final class TieredNode implements AutoCloseable {
     CombinedNode node = broker.internals().node();
     return Healer.toGiveUp(node.cache()).stream()
         .filter(one -> one.partition().topic().equals(topic))
-        .flatMap(
-            one ->
-                one.ranges().stream()
-                    .flatMap(range -> node.healer().giveUp(one.partition(), range).join().stream()))
+        .flatMap(one ->
+            one.ranges().stream()
+                .flatMap(range -> node.healer().giveUp(one.partition(), range).join().stream()))
         .toList();
   }
 
@@ -289,11 +288,10 @@ final class TieredNode implements AutoCloseable {
         .atMost(Duration.ofMinutes(1))
         .pollInterval(Duration.ofMillis(5))
         .pollInSameThread()
-        .until(
-            () -> {
-              probe().runNow().get();
-              return condition.call();
-            });
+        .until(() -> {
+          probe().runNow().get();
+          return condition.call();
+        });
   }
 
   void tierAll(String topic) {
@@ -304,10 +302,9 @@ final class TieredNode implements AutoCloseable {
   List<Path> objects(String topic, String suffix) throws IOException {
     try (Stream<Path> files = Files.walk(bucket)) {
       return files
-          .filter(
-              file ->
-                  bucket.relativize(file).toString().startsWith(topic + "-")
-                      && file.toString().endsWith(suffix))
+          .filter(file ->
+              bucket.relativize(file).toString().startsWith(topic + "-")
+                  && file.toString().endsWith(suffix))
           .filter(Files::isRegularFile)
           .sorted()
           .toList();

@@ -58,10 +58,9 @@ public final class Comparison {
     ClientView view =
         point
             .client()
-            .orElseThrow(
-                () ->
-                    new IllegalArgumentException(
-                        "Only a point that `backup create` took from a running cluster can be compared with it."));
+            .orElseThrow(() ->
+                new IllegalArgumentException(
+                    "Only a point that `backup create` took from a running cluster can be compared with it."));
     if (!cluster.id().equals(point.origin().clusterId())) {
       throw new IllegalArgumentException(
           "The point is of cluster %s, and the address belongs to cluster %s."
@@ -70,14 +69,13 @@ public final class Comparison {
     Comparison comparison =
         new Comparison(archive, new Fetcher(cluster, OptionalLong.empty()), progress);
     return new Retries(cluster, comparison.fetcher, reason -> {})
-        .run(
-            () -> {
-              Cutter.Cut cut = Cutter.take(cluster, Selection.of(point));
-              comparison.compareLogs(point, cut.logs());
-              comparison.compareCommits(view.commits(), cut.commits());
-              return new Result(
-                  comparison.differences, comparison.equalBatches, comparison.equalCommits);
-            });
+        .run(() -> {
+          Cutter.Cut cut = Cutter.take(cluster, Selection.of(point));
+          comparison.compareLogs(point, cut.logs());
+          comparison.compareCommits(view.commits(), cut.commits());
+          return new Result(
+              comparison.differences, comparison.equalBatches, comparison.equalCommits);
+        });
   }
 
   private void changed(Object subject, String detail) {
@@ -119,9 +117,8 @@ public final class Comparison {
     }
     copies
         .keySet()
-        .forEach(
-            id ->
-                mismatch(id, "the source has deleted this partition, or hides it from this user"));
+        .forEach(id ->
+            mismatch(id, "the source has deleted this partition, or hides it from this user"));
   }
 
   /** Compares the offsets that both have, up to the first mismatch. Counts the equal batches. */

@@ -257,13 +257,9 @@ public final class Cutter {
         .forEach(record -> delta.replay(record.message()));
     leaders
         .topicIds()
-        .forEach(
-            (name, id) ->
-                addTopic(
-                    delta,
-                    name,
-                    id,
-                    configs.of(name, selection.purpose() != Selection.Purpose.CLONE)));
+        .forEach((name, id) ->
+            addTopic(
+                delta, name, id, configs.of(name, selection.purpose() != Selection.Purpose.CLONE)));
     offsetsLogs.stream()
         .findFirst()
         .ifPresent(log -> addTopic(delta, log.topic(), log.topicId(), OFFSETS_CONFIGS));

@@ -37,9 +37,8 @@ public final class HiddenTopics {
       cluster
           .askAny(new MetadataRequest.Builder(List.copyOf(names), false), MetadataResponse.class)
           .topicsByError(Errors.TOPIC_AUTHORIZATION_FAILED)
-          .forEach(
-              name ->
-                  notes.add("Topics that are not copied, because the user lacks Describe", name));
+          .forEach(name ->
+              notes.add("Topics that are not copied, because the user lacks Describe", name));
     }
     return notes.sentences();
   }

@@ -83,9 +83,8 @@ final class Leaders {
       throw SourceException.lasting("Two topics of the source have the same id.");
     }
     if (coordinators.isEmpty()) {
-      absentBrokers.forEach(
-          id ->
-              omissions.addUnreadable("Groups may be missing, because these brokers are down", id));
+      absentBrokers.forEach(id ->
+          omissions.addUnreadable("Groups may be missing, because these brokers are down", id));
     }
   }
 
@@ -195,26 +194,24 @@ final class Leaders {
   private Map<LogId, Long> listOffsets(
       Map<LogId, Leader> wanted, long timestamp, IsolationLevel isolation) throws SourceException {
     Map<Node, Map<String, ListOffsetsTopic>> requests = new HashMap<>();
-    wanted.forEach(
-        (id, leader) ->
-            requests
-                .computeIfAbsent(leader.node, node -> new HashMap<>())
-                .computeIfAbsent(id.topic(), name -> new ListOffsetsTopic().setName(name))
-                .partitions()
-                .add(
-                    new ListOffsetsPartition()
-                        .setPartitionIndex(id.index())
-                        .setCurrentLeaderEpoch(leader.epoch)
-                        .setTimestamp(timestamp)));
+    wanted.forEach((id, leader) ->
+        requests
+            .computeIfAbsent(leader.node, node -> new HashMap<>())
+            .computeIfAbsent(id.topic(), name -> new ListOffsetsTopic().setName(name))
+            .partitions()
+            .add(
+                new ListOffsetsPartition()
+                    .setPartitionIndex(id.index())
+                    .setCurrentLeaderEpoch(leader.epoch)
+                    .setTimestamp(timestamp)));
     List<SourceCluster.Call> calls = new ArrayList<>();
-    requests.forEach(
-        (node, topics) ->
-            calls.add(
-                cluster.send(
-                    node,
-                    ListOffsetsRequest.Builder.forConsumer(true, isolation)
-                        .setTimeoutMs((int) cluster.timeoutMs())
-                        .setTargetTimes(List.copyOf(topics.values())))));
+    requests.forEach((node, topics) ->
+        calls.add(
+            cluster.send(
+                node,
+                ListOffsetsRequest.Builder.forConsumer(true, isolation)
+                    .setTimeoutMs((int) cluster.timeoutMs())
+                    .setTargetTimes(List.copyOf(topics.values())))));
     Map<String, Long> byName = new HashMap<>();
     for (SourceCluster.Call call : calls) {
       for (var topic : call.await(ListOffsetsResponse.class).topics()) {

@@ -48,12 +48,11 @@ final class SourceConfigs {
   SourceConfigs(SourceCluster cluster, Set<String> topics, Notes omissions) throws SourceException {
     List<DescribeConfigsResource> all =
         topics.stream()
-            .map(
-                name ->
-                    new DescribeConfigsResource()
-                        .setResourceType(ConfigResource.Type.TOPIC.id())
-                        .setResourceName(name)
-                        .setConfigurationKeys(null))
+            .map(name ->
+                new DescribeConfigsResource()
+                    .setResourceType(ConfigResource.Type.TOPIC.id())
+                    .setResourceName(name)
+                    .setConfigurationKeys(null))
             .toList();
     for (int from = 0; from < all.size(); from += TOPICS_AT_ONCE) {
       var request =
@@ -110,19 +109,16 @@ final class SourceConfigs {
       }
     }
     Map<String, String> usable = new TreeMap<>();
-    given.forEach(
-        (name, value) -> {
-          if (value != null
-              && !TIERING.matcher(name).matches()
-              && TopicConfigs.isValid(name, value)) {
-            usable.put(name, value.strip());
-          } else {
-            omissions.add(
-                "The config %s=%s does not apply to the copy, and is dropped from"
-                    .formatted(name, value),
-                topic.resourceName());
-          }
-        });
+    given.forEach((name, value) -> {
+      if (value != null && !TIERING.matcher(name).matches() && TopicConfigs.isValid(name, value)) {
+        usable.put(name, value.strip());
+      } else {
+        omissions.add(
+            "The config %s=%s does not apply to the copy, and is dropped from"
+                .formatted(name, value),
+            topic.resourceName());
+      }
+    });
     return usable;
   }
 

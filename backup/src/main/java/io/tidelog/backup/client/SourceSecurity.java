@@ -76,10 +76,9 @@ final class SourceSecurity {
             failure -> {})
         .stream()
         .flatMap(users -> users.data().results().stream())
-        .forEach(
-            user ->
-                omissions.add(
-                    "Passwords cannot be read, so create these SCRAM users again", user.user()));
+        .forEach(user ->
+            omissions.add(
+                "Passwords cannot be read, so create these SCRAM users again", user.user()));
   }
 
   /** Empty if the source lacks the feature, or does not show it to this user. */

@@ -30,10 +30,9 @@ public record MetadataCopy(List<ApiMessageAndVersion> plain, List<ApiMessageAndV
     image.write(writer, new ImageWriterOptions.Builder(image).build());
     Map<Boolean, List<ApiMessageAndVersion>> parts =
         writer.records().stream()
-            .filter(
-                one ->
-                    !(one.message() instanceof RegisterBrokerRecord
-                        || one.message() instanceof RegisterControllerRecord))
+            .filter(one ->
+                !(one.message() instanceof RegisterBrokerRecord
+                    || one.message() instanceof RegisterControllerRecord))
             .collect(Collectors.partitioningBy(one -> isSecret(one.message())));
     return new MetadataCopy(parts.get(false), parts.get(true));
   }

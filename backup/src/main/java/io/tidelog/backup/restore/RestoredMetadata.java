@@ -81,11 +81,9 @@ public final class RestoredMetadata {
     }
     point
         .client()
-        .ifPresent(
-            view ->
-                records.add(
-                    MetadataRecords.producerIds(
-                        point.origin().nodeId(), view.producers().nextId())));
+        .ifPresent(view ->
+            records.add(
+                MetadataRecords.producerIds(point.origin().nodeId(), view.producers().nextId())));
     stored = imageOf(records);
   }
 
@@ -103,20 +101,18 @@ public final class RestoredMetadata {
     imageOf(records).topics().topicsByName().forEach((name, topic) -> known.put(name, topic.id()));
     known.entrySet().retainAll(unknown.entrySet());
     unknown.keySet().removeAll(known.keySet());
-    records.removeIf(
-        one ->
-            (one.message() instanceof TopicRecord topic && !known.containsKey(topic.name()))
-                || (one.message() instanceof PartitionRecord partition
-                    && !known.containsValue(partition.topicId()))
-                || (one.message() instanceof ConfigRecord config
-                    && config.resourceType() == ConfigResource.Type.TOPIC.id()
-                    && !known.containsKey(config.resourceName())));
-    unknown.forEach(
-        (name, id) -> {
-          records.add(MetadataRecords.topic(name, id));
-          PendingTopics.KEEP_ALL.forEach(
-              (config, value) -> records.add(MetadataRecords.topicConfig(name, config, value)));
-        });
+    records.removeIf(one ->
+        (one.message() instanceof TopicRecord topic && !known.containsKey(topic.name()))
+            || (one.message() instanceof PartitionRecord partition
+                && !known.containsValue(partition.topicId()))
+            || (one.message() instanceof ConfigRecord config
+                && config.resourceType() == ConfigResource.Type.TOPIC.id()
+                && !known.containsKey(config.resourceName())));
+    unknown.forEach((name, id) -> {
+      records.add(MetadataRecords.topic(name, id));
+      PendingTopics.KEEP_ALL.forEach(
+          (config, value) -> records.add(MetadataRecords.topicConfig(name, config, value)));
+    });
     reader.gaps.lacks(
         "%s. %s%s"
             .formatted(
@@ -183,18 +179,17 @@ public final class RestoredMetadata {
   /** Each ACL as a phrase. */
   public Set<String> acls() {
     return stored.acls().acls().values().stream()
-        .map(
-            acl ->
-                Printable.of(
-                    "%s %s on %s %s %s for %s from %s"
-                        .formatted(
-                            acl.permissionType(),
-                            acl.operation(),
-                            acl.patternType(),
-                            acl.resourceType(),
-                            acl.resourceName(),
-                            acl.principal(),
-                            acl.host())))
+        .map(acl ->
+            Printable.of(
+                "%s %s on %s %s %s for %s from %s"
+                    .formatted(
+                        acl.permissionType(),
+                        acl.operation(),
+                        acl.patternType(),
+                        acl.resourceType(),
+                        acl.resourceName(),
+                        acl.principal(),
+                        acl.host())))
         .collect(Collectors.toSet());
   }
 
@@ -220,16 +215,13 @@ public final class RestoredMetadata {
       throws IOException {
     List<ApiMessageAndVersion> all = new ArrayList<>(records);
     Set<Uuid> topics = point.topicIds();
-    all.removeIf(
-        one ->
-            one.message() instanceof PartitionRecord
-                || one.message() instanceof ProducerIdsRecord
-                || (one.message() instanceof TopicRecord topic && !topics.contains(topic.topicId()))
-                || (one.message() instanceof ConfigRecord config
-                    && isDropped(config, node.nodeId())));
-    leaderEpochs.forEach(
-        (id, epoch) ->
-            all.add(MetadataRecords.partition(stored, node, id.topicId(), id.index(), epoch)));
+    all.removeIf(one ->
+        one.message() instanceof PartitionRecord
+            || one.message() instanceof ProducerIdsRecord
+            || (one.message() instanceof TopicRecord topic && !topics.contains(topic.topicId()))
+            || (one.message() instanceof ConfigRecord config && isDropped(config, node.nodeId())));
+    leaderEpochs.forEach((id, epoch) ->
+        all.add(MetadataRecords.partition(stored, node, id.topicId(), id.index(), epoch)));
     all.add(MetadataRecords.producerIdsAfterLoss(stored, node.nodeId(), around.random()));
     all.add(Features.disableEligibleLeaderReplicas());
     Disk disk = directory.disk();

@@ -114,9 +114,8 @@ final class Salvage {
     }
     long bit = run.flippedBit(bytes);
     if (batches.stream()
-        .anyMatch(
-            one ->
-                bit >= 8L * one.position() && bit < 8L * (one.position() + RecordBatch.MAGIC_AT))) {
+        .anyMatch(one ->
+            bit >= 8L * one.position() && bit < 8L * (one.position() + RecordBatch.MAGIC_AT))) {
       Run.flip(bytes, bit);
       return;
     }

@@ -41,13 +41,12 @@ public final class StoredRecords {
         forEachBatch(
             log,
             batch ->
-                batch.forEach(
-                    record -> {
-                      if (record.hasKey()) {
-                        keys.add(ByteBuffer.wrap(Utils.toArray(record.key())));
-                        states.add(record.key(), record.value()).ifPresent(this::noteIfSplit);
-                      }
-                    }));
+                batch.forEach(record -> {
+                  if (record.hasKey()) {
+                    keys.add(ByteBuffer.wrap(Utils.toArray(record.key())));
+                    states.add(record.key(), record.value()).ifPresent(this::noteIfSplit);
+                  }
+                }));
       }
     }
     // At the cut of a running cluster, a decided transaction that is open has no marker anywhere,

@@ -232,14 +232,13 @@ final class Backup {
         || endsPurge
         || isPointDue()
         || newest()
-            .filter(
-                last ->
-                    last.metadata().equals(plain)
-                        && last.origin().equals(origin())
-                        && last.client().equals(source.view())
-                        && last.losses().equals(losses)
-                        && last.lags().keySet().equals(lags.keySet())
-                        && last.logs().equals(copiesOf(cut, lags)))
+            .filter(last ->
+                last.metadata().equals(plain)
+                    && last.origin().equals(origin())
+                    && last.client().equals(source.view())
+                    && last.losses().equals(losses)
+                    && last.lags().keySet().equals(lags.keySet())
+                    && last.logs().equals(copiesOf(cut, lags)))
             .isEmpty()) {
       if (moved.isEmpty()) {
         merge(cut, lags.keySet(), MERGE_BYTES + 2 * newBytes);

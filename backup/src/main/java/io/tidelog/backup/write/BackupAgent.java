@@ -245,11 +245,10 @@ public final class BackupAgent implements BackupProbe, StoredCopy, NodeFeature {
     if (point == 0) {
       backup
           .newest()
-          .ifPresent(
-              last -> {
-                currentMs = last.timeMs();
-                point = last.number();
-              });
+          .ifPresent(last -> {
+            currentMs = last.timeMs();
+            point = last.number();
+          });
     }
     if (error.isEmpty()) {
       LOG.warn(
@@ -314,21 +313,19 @@ public final class BackupAgent implements BackupProbe, StoredCopy, NodeFeature {
     backup.lags().entrySet().stream()
         .sorted(Comparator.comparing(lag -> lag.getKey().partition()))
         .limit(MAX_LAGS_SHOWN)
-        .forEach(
-            lag ->
-                found.add(
-                    new Problem(
-                        BackupSpec.BACKUP_LAGGING,
-                        lag.getKey().topic(),
-                        "the restore points have %s: %s"
-                            .formatted(
-                                lag.getValue().describe(lag.getKey()), lag.getValue().reason()),
-                        "The other partitions are backed up, and a restore can %s. Remove the cause, and it catches up."
-                            .formatted(
-                                lag.getKey().topic().equals(RegistrySpec.TOPIC)
-                                    ? "lack the newest schemas of their records"
-                                    : "split their transactions with this one"),
-                        OptionalInt.of(lag.getKey().index()))));
+        .forEach(lag ->
+            found.add(
+                new Problem(
+                    BackupSpec.BACKUP_LAGGING,
+                    lag.getKey().topic(),
+                    "the restore points have %s: %s"
+                        .formatted(lag.getValue().describe(lag.getKey()), lag.getValue().reason()),
+                    "The other partitions are backed up, and a restore can %s. Remove the cause, and it catches up."
+                        .formatted(
+                            lag.getKey().topic().equals(RegistrySpec.TOPIC)
+                                ? "lack the newest schemas of their records"
+                                : "split their transactions with this one"),
+                    OptionalInt.of(lag.getKey().index()))));
     for (Lasting failure : Arrays.asList(cleanupFailure, checkFailure)) {
       if (failure != null && elapsedMs() - failure.sinceMs >= LAST_POINT_MS) {
         found.add(
@@ -341,15 +338,14 @@ public final class BackupAgent implements BackupProbe, StoredCopy, NodeFeature {
     }
     backup
         .damage()
-        .ifPresent(
-            damage ->
-                found.add(
-                    new Problem(
-                        BackupSpec.BACKUP_DAMAGED,
-                        "",
-                        "the restore points up to %d may be damaged: %s"
-                            .formatted(damage.getKey(), damage.getValue()),
-                        "Later points have the records that the node still has. `tidelog backup verify --all` checks each point. Find out what has changed the store.")));
+        .ifPresent(damage ->
+            found.add(
+                new Problem(
+                    BackupSpec.BACKUP_DAMAGED,
+                    "",
+                    "the restore points up to %d may be damaged: %s"
+                        .formatted(damage.getKey(), damage.getValue()),
+                    "Later points have the records that the node still has. `tidelog backup verify --all` checks each point. Find out what has changed the store.")));
     if (backup.lacksSecrets()) {
       found.add(
           new Problem(

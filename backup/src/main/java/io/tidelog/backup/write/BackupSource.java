@@ -114,13 +114,12 @@ final class BackupSource implements RestoreSource {
           }
         });
     try {
-      thread.execute(
-          () -> {
-            if ((mayTakeLong ? pending.getAndSet(null) : pending.get()) != null) {
-              response.complete(call(question));
-              pending.set(null);
-            }
-          });
+      thread.execute(() -> {
+        if ((mayTakeLong ? pending.getAndSet(null) : pending.get()) != null) {
+          response.complete(call(question));
+          pending.set(null);
+        }
+      });
     } catch (RejectedExecutionException closed) {
       response.complete(null);
     }

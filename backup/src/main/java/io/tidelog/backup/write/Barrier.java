@@ -196,12 +196,11 @@ final class Barrier {
                 hold.release();
               }
             });
-        yield drained.thenApply(
-            lacking -> {
-              require(mayLag || lacking.isEmpty(), "a transaction is still writing its markers");
-              return Stream.concat(Stream.of(OK), lacking.stream().map(TopicPartition::toString))
-                  .toList();
-            });
+        yield drained.thenApply(lacking -> {
+          require(mayLag || lacking.isEmpty(), "a transaction is still writing its markers");
+          return Stream.concat(Stream.of(OK), lacking.stream().map(TopicPartition::toString))
+              .toList();
+        });
       }
       case INTERNAL_ENDS -> describe(Topic::isInternal);
       case ENDS -> describe(topic -> !topic.isInternal());
@@ -216,12 +215,11 @@ final class Barrier {
     if (shared != null) {
       return shared;
     }
-    flushThread.execute(
-        () -> {
-          nextFlush.set(null);
-          flush();
-          own.complete(List.of(OK));
-        });
+    flushThread.execute(() -> {
+      nextFlush.set(null);
+      flush();
+      own.complete(List.of(OK));
+    });
     scheduler.after(MIN_HOLD_MS, () -> own.complete(List.of(OK)));
     return own;
   }

@@ -124,12 +124,11 @@ final class Cleanup {
     newest
         .runs()
         .collect(Collectors.groupingBy(Run::pack, Collectors.summingLong(Run::sizeBytes)))
-        .forEach(
-            (pack, usedBytes) -> {
-              if (packs.getOrDefault(pack, 0L) > Math.max(MIN_SPARSE_BYTES, 4 * usedBytes)) {
-                sparse.add(pack);
-              }
-            });
+        .forEach((pack, usedBytes) -> {
+          if (packs.getOrDefault(pack, 0L) > Math.max(MIN_SPARSE_BYTES, 4 * usedBytes)) {
+            sparse.add(pack);
+          }
+        });
     return packs;
   }
 }

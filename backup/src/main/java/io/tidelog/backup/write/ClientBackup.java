@@ -128,22 +128,21 @@ public final class ClientBackup {
               ? log.start()
               : Math.max(log.start(), copy.end());
         };
-    return retrying(
-        () -> {
-          source.cut();
-          Cutter.Cut cut = source.lastCut();
-          return new Survey(
-              cut.logs().size(),
-              cluster.sizes().estimate(cut.logs(), from),
-              cut.logs().stream()
-                  .filter(log -> log.deleteRetentionMs().isPresent())
-                  .map(log -> copies.get(log.id()))
-                  .filter(Objects::nonNull)
-                  .mapToLong(LogCopy::sizeBytes)
-                  .sum(),
-              source.view().orElseThrow().omissions(),
-              cut.acls());
-        });
+    return retrying(() -> {
+      source.cut();
+      Cutter.Cut cut = source.lastCut();
+      return new Survey(
+          cut.logs().size(),
+          cluster.sizes().estimate(cut.logs(), from),
+          cut.logs().stream()
+              .filter(log -> log.deleteRetentionMs().isPresent())
+              .map(log -> copies.get(log.id()))
+              .filter(Objects::nonNull)
+              .mapToLong(LogCopy::sizeBytes)
+              .sum(),
+          source.view().orElseThrow().omissions(),
+          cut.acls());
+    });
   }
 
   /** Whether the last survey or point has the source's ACLs. */

@@ -152,11 +152,10 @@ final class NodeSource implements Source {
     await(released);
     Map<LogId, Source.Log> ends = parse(lines);
     return Source.logsOf(image).stream()
-        .map(
-            id ->
-                starts.containsKey(id) && ends.containsKey(id) && !stuck.contains(id.toString())
-                    ? ends.get(id).startingAt(starts.get(id).start())
-                    : Source.Log.offline(id))
+        .map(id ->
+            starts.containsKey(id) && ends.containsKey(id) && !stuck.contains(id.toString())
+                ? ends.get(id).startingAt(starts.get(id).start())
+                : Source.Log.offline(id))
         .toList();
   }
 

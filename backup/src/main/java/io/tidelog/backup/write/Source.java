@@ -160,11 +160,10 @@ interface Source {
     return image.topics().topicsById().values().stream()
         .filter(topic -> BackupAgent.copies(topic.name()))
         .sorted(Comparator.comparing(TopicImage::name))
-        .flatMap(
-            topic ->
-                topic.partitions().keySet().stream()
-                    .sorted()
-                    .map(index -> new LogId(topic.name(), topic.id(), index)))
+        .flatMap(topic ->
+            topic.partitions().keySet().stream()
+                .sorted()
+                .map(index -> new LogId(topic.name(), topic.id(), index)))
         .toList();
   }
 

@@ -55,12 +55,9 @@ public final class StoppedDirectory implements Source {
               .find(id.partition())
               .filter(
                   found -> found.topicId().equals(Ids.topicId(id.topicId())) && !found.isClosed())
-              .orElseThrow(
-                  () ->
-                      new IOException(
-                          "The directory of "
-                              + id
-                              + " is missing or unreadable. Run tidelog verify."));
+              .orElseThrow(() ->
+                  new IOException(
+                      "The directory of " + id + " is missing or unreadable. Run tidelog verify."));
       if (log.settings().isTiered()) {
         throw new IOException(
             "Topic " + id.topic() + " is tiered, so only a running broker can back it up");

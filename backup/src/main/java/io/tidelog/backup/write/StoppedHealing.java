@@ -104,14 +104,13 @@ public record StoppedHealing(
   private static CompletableFuture<Result> plan(PartitionLog log, RestoreSource source) {
     return source
         .offsets()
-        .thenApply(
-            stored ->
-                new Result(
-                    log.topicPartition(),
-                    stored == null
-                        ? List.of()
-                        : OffsetRanges.of(log.lostRanges()).intersect(List.of(stored)),
-                    stored == null));
+        .thenApply(stored ->
+            new Result(
+                log.topicPartition(),
+                stored == null
+                    ? List.of()
+                    : OffsetRanges.of(log.lostRanges()).intersect(List.of(stored)),
+                stored == null));
   }
 
   private static CompletableFuture<Result> heal(
@@ -122,13 +121,12 @@ public record StoppedHealing(
     return round
         .restore()
         .thenCompose(none -> round.restoreFrom(List.of(source), leaderEpoch))
-        .thenApply(
-            none -> {
-              List<OffsetRange> restored = OffsetRanges.of(before).minus(log.lostRanges());
-              return new Result(
-                  log.topicPartition(),
-                  OffsetRanges.of(restored).from(log.view().start()),
-                  !round.undecided().isEmpty());
-            });
+        .thenApply(none -> {
+          List<OffsetRange> restored = OffsetRanges.of(before).minus(log.lostRanges());
+          return new Result(
+              log.topicPartition(),
+              OffsetRanges.of(restored).from(log.view().start()),
+              !round.undecided().isEmpty());
+        });
   }
 }

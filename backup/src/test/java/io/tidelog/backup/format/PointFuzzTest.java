@@ -59,9 +59,8 @@ class PointFuzzTest implements FuzzTarget {
     Point point = read(input);
     if (point != null) {
       assertThat(point.runs())
-          .allMatch(
-              run ->
-                  run.sizeBytes() >= 0 && run.position() >= 0 && Archive.numberOf(run.pack()) >= 0);
+          .allMatch(run ->
+              run.sizeBytes() >= 0 && run.position() >= 0 && Archive.numberOf(run.pack()) >= 0);
       assertThat(PointFormat.decode(PointFormat.encode(point)).logs()).isEqualTo(point.logs());
     }
   }

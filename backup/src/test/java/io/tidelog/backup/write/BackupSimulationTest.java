@@ -573,13 +573,12 @@ class BackupSimulationTest {
       throws Exception {
     CrashSweep.<Boolean>of((disk, acknowledge) -> world.restore(world.reliable, point, disk))
         .sample(cuts)
-        .afterEachCut(
-            (disk, acknowledged) -> {
-              if (!disk.exists(DATA.resolve("meta.properties"))) {
-                world.restore(world.reliable, point, disk);
-              }
-              world.assertRestored(point, disk);
-            });
+        .afterEachCut((disk, acknowledged) -> {
+          if (!disk.exists(DATA.resolve("meta.properties"))) {
+            world.restore(world.reliable, point, disk);
+          }
+          world.assertRestored(point, disk);
+        });
   }
 
   static List<Long> seedsOfRestores() {

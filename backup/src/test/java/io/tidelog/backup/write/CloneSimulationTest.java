@@ -178,9 +178,8 @@ class CloneSimulationTest {
         expected = logs.state();
         source
             .commits()
-            .forEach(
-                (topic, offset) ->
-                    expected.put("in " + topic, Math.min(offset, logs.log(topic).view().end())));
+            .forEach((topic, offset) ->
+                expected.put("in " + topic, Math.min(offset, logs.log(topic).view().end())));
       } else {
         SimDisk fresh = new SimDisk(1, logs.clock);
         round(fresh);

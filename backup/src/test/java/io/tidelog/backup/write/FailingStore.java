@@ -71,11 +71,10 @@ final class FailingStore implements ObjectStore {
     if (allowsRepairs) {
       objects.remove(key);
     }
-    call(
-        () ->
-            assertThat(Arrays.equals(objects.computeIfAbsent(key, absent -> bytes), bytes))
-                .as("no object is replaced")
-                .isTrue());
+    call(() ->
+        assertThat(Arrays.equals(objects.computeIfAbsent(key, absent -> bytes), bytes))
+            .as("no object is replaced")
+            .isTrue());
   }
 
   @Override

@@ -135,14 +135,13 @@ final class SimulatedKafka implements SourceCluster.Transport {
       Map<String, String> configs = new HashMap<>(SimulatedLogs.configsOf(topic));
       configs.keySet().removeIf(name -> !showsCompaction);
       configs.putIfAbsent("cleanup.policy", "delete");
-      configs.forEach(
-          (name, value) ->
-              result
-                  .configs()
-                  .add(
-                      new DescribeConfigsResponseData.DescribeConfigsResourceResult()
-                          .setName(name)
-                          .setValue(value)));
+      configs.forEach((name, value) ->
+          result
+              .configs()
+              .add(
+                  new DescribeConfigsResponseData.DescribeConfigsResourceResult()
+                      .setName(name)
+                      .setValue(value)));
       data.results().add(result);
     }
     return new DescribeConfigsResponse(data);
@@ -180,17 +179,16 @@ final class SimulatedKafka implements SourceCluster.Transport {
   private OffsetFetchResponse committed() {
     var group = new OffsetFetchResponseData.OffsetFetchResponseGroup().setGroupId(GROUP);
     commits()
-        .forEach(
-            (topic, offset) ->
-                group
-                    .topics()
-                    .add(
-                        new OffsetFetchResponseData.OffsetFetchResponseTopics()
-                            .setName(topic)
-                            .setPartitions(
-                                List.of(
-                                    new OffsetFetchResponseData.OffsetFetchResponsePartitions()
-                                        .setCommittedOffset(offset)))));
+        .forEach((topic, offset) ->
+            group
+                .topics()
+                .add(
+                    new OffsetFetchResponseData.OffsetFetchResponseTopics()
+                        .setName(topic)
+                        .setPartitions(
+                            List.of(
+                                new OffsetFetchResponseData.OffsetFetchResponsePartitions()
+                                    .setCommittedOffset(offset)))));
     return new OffsetFetchResponse(
         new OffsetFetchResponseData().setGroups(List.of(group)),
         ApiKeys.OFFSET_FETCH.latestVersion());

@@ -366,9 +366,8 @@ final class SimulatedLogs implements AutoCloseable {
         for (String topic : TOPICS) {
           delta.replay(MetadataRecords.topic(topic, idOf(topic).topicId()).message());
           configsOf(topic)
-              .forEach(
-                  (name, value) ->
-                      delta.replay(MetadataRecords.topicConfig(topic, name, value).message()));
+              .forEach((name, value) ->
+                  delta.replay(MetadataRecords.topicConfig(topic, name, value).message()));
         }
         delta.replay(MetadataRecords.topicConfig("plain", "segment.ms", segmentMs).message());
         return delta.apply(MetadataProvenance.EMPTY);
@@ -387,12 +386,10 @@ final class SimulatedLogs implements AutoCloseable {
         return new Source.Cut(
             image(),
             TOPICS.stream()
-                .map(
-                    topic ->
-                        isOffline
-                            ? Source.Log.offline(idOf(topic))
-                            : Source.Log.of(
-                                idOf(topic), 1, new SoleReplica(0, 1, epoch, log(topic))))
+                .map(topic ->
+                    isOffline
+                        ? Source.Log.offline(idOf(topic))
+                        : Source.Log.of(idOf(topic), 1, new SoleReplica(0, 1, epoch, log(topic))))
                 .toList());
       }
 

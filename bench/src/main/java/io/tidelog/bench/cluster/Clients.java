@@ -86,14 +86,13 @@ abstract class Clients implements AutoCloseable {
 
   final void run(Task task) {
     Thread thread =
-        new Thread(
-            () -> {
-              try {
-                task.run();
-              } catch (Exception e) {
-                fail(e);
-              }
-            });
+        new Thread(() -> {
+          try {
+            task.run();
+          } catch (Exception e) {
+            fail(e);
+          }
+        });
     thread.setUncaughtExceptionHandler((ended, error) -> fail(error));
     threads.add(thread);
     thread.start();

@@ -214,14 +214,13 @@ final class Traffic extends Clients {
   private Map<String, Double> addedTo(List<? extends Map<MetricName, ? extends Metric>> clients) {
     Map<String, Double> totals = new HashMap<>();
     for (Map<MetricName, ? extends Metric> client : clients) {
-      client.forEach(
-          (name, metric) -> {
-            if (name.tags().size() == 1
-                && name.name().endsWith("-total")
-                && metric.metricValue() instanceof Double value) {
-              totals.merge(name.group() + " " + name.name(), value, Double::sum);
-            }
-          });
+      client.forEach((name, metric) -> {
+        if (name.tags().size() == 1
+            && name.name().endsWith("-total")
+            && metric.metricValue() instanceof Double value) {
+          totals.merge(name.group() + " " + name.name(), value, Double::sum);
+        }
+      });
     }
     Map<String, Double> added = new HashMap<>();
     totals.forEach((name, total) -> added.put(name, total - metricsBefore.getOrDefault(name, 0.0)));

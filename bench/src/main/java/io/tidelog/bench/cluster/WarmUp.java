@@ -64,12 +64,11 @@ final class WarmUp {
     for (long pid : pids) {
       Usage.of(pid)
           .threads()
-          .forEach(
-              (id, thread) -> {
-                if (thread.isCompiler()) {
-                  command.add(id.toString());
-                }
-              });
+          .forEach((id, thread) -> {
+            if (thread.isCompiler()) {
+              command.add(id.toString());
+            }
+          });
     }
     var discard = ProcessBuilder.Redirect.DISCARD;
     return new ProcessBuilder(command)

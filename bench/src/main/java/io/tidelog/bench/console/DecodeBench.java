@@ -50,7 +50,8 @@ public final class DecodeBench {
       {"name":"customer","type":"string"},{"name":"total","type":"double"},\
       {"name":"status","type":{"type":"enum","name":"Status","symbols":["PAID","FAILED"]}},\
       {"name":"at","type":{"type":"long","logicalType":"timestamp-millis"}},\
-      {"name":"note","type":["null","string"]}]}""";
+      {"name":"note","type":["null","string"]}]}\
+      """;
   private static final Pattern PAGE_END =
       Pattern.compile("\"cursor\":\"(\\d+)\".*\"remaining\":(\\d+)");
 

@@ -104,11 +104,9 @@ final class LargeBroker {
       long batches = segmentBytes / batch.sizeInBytes();
       append(serving, ProduceWork.inTurn(oneSegment, batch), batches - 1);
       slowest(paths(batches))
-          .forEach(
-              (name, ms) ->
-                  report.add(
-                      new Comparison(
-                          "large-" + name, SLOWEST, List.of(ms), List.of(small.get(name)))));
+          .forEach((name, ms) ->
+              report.add(
+                  new Comparison("large-" + name, SLOWEST, List.of(ms), List.of(small.get(name)))));
       measureBystander(serving, List.copyOf(paths(batches).values()));
     }
   }

@@ -60,9 +60,8 @@ public final class RegistryBench {
   public static int run(Path apicurioJar) throws Exception {
     Runtime.getRuntime()
         .addShutdownHook(
-            new Thread(
-                () ->
-                    ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly)));
+            new Thread(() ->
+                ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly)));
     Report report = Report.begin(Checkout.JAVA, "registry");
     try (Scratch scratch = new Scratch()) {
       RegistryBench bench =

@@ -103,10 +103,9 @@ public final class LibraryBench {
     return Stream.of(Load.values())
         .filter(load -> load.name().equalsIgnoreCase(name))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "Unknown load %s: expected one of %s".formatted(name, List.of(Load.values()))));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "Unknown load %s: expected one of %s".formatted(name, List.of(Load.values()))));
   }
 
   private static Figure figure(Load load, Kind peer) {

@@ -72,18 +72,17 @@ public record CatchUp(int partitions) implements Load.OfRequests {
     PageCache pageCache = new PageCache(plan);
     pageCache.used(Files.size(path) / 2);
     ByteBuffer buffer = ByteBuffer.allocateDirect(1 << 20);
-    return Optional.of(
-        () -> {
-          PageCache.evict(List.of(path));
-          pageCache.touch();
-          long begun = System.nanoTime();
-          try (FileChannel file = FileChannel.open(path)) {
-            while (file.read(buffer) >= 0) {
-              buffer.clear();
-            }
-          }
-          return new Sample().with(JavaProduce.RATE, mebibytes * 1e9 / (System.nanoTime() - begun));
-        });
+    return Optional.of(() -> {
+      PageCache.evict(List.of(path));
+      pageCache.touch();
+      long begun = System.nanoTime();
+      try (FileChannel file = FileChannel.open(path)) {
+        while (file.read(buffer) >= 0) {
+          buffer.clear();
+        }
+      }
+      return new Sample().with(JavaProduce.RATE, mebibytes * 1e9 / (System.nanoTime() - begun));
+    });
   }
 
   private final class Running extends ServedSubject {

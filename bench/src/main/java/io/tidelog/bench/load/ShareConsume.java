@@ -101,12 +101,11 @@ public record ShareConsume(int consumers, boolean isPerRecord) implements Load.O
       var member =
           new KafkaShareConsumer<>(
               settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
-      member.setAcknowledgementCommitCallback(
-          (offsets, e) -> {
-            failure.compareAndSet(null, e);
-            offsets.values().forEach(all -> confirmed.addAndGet(all.size()));
-            confirmedAtNanos.set(System.nanoTime());
-          });
+      member.setAcknowledgementCommitCallback((offsets, e) -> {
+        failure.compareAndSet(null, e);
+        offsets.values().forEach(all -> confirmed.addAndGet(all.size()));
+        confirmedAtNanos.set(System.nanoTime());
+      });
       member.subscribe(List.of(topic.name()));
       return member;
     }

@@ -26,10 +26,9 @@ public record SmallRecords(SmallClient client, Payload payload) implements Load.
   /** Each client, without compression and with lz4. */
   public static final List<SmallRecords> ALL =
       Stream.of(SmallClient.values())
-          .flatMap(
-              client ->
-                  Stream.of(Compression.NONE, Compression.lz4().build())
-                      .map(codec -> new SmallRecords(client, Payload.small(codec))))
+          .flatMap(client ->
+              Stream.of(Compression.NONE, Compression.lz4().build())
+                  .map(codec -> new SmallRecords(client, Payload.small(codec))))
           .toList();
 
   @Override

@@ -44,12 +44,11 @@ final class Latencies {
         LockSupport.parkNanos(dueNs - System.nanoTime());
       }
       send.apply(i)
-          .whenComplete(
-              (result, failure) -> {
-                failed.compareAndSet(null, failure);
-                nanos.recordValue(System.nanoTime() - dueNs);
-                ended.release();
-              });
+          .whenComplete((result, failure) -> {
+            failed.compareAndSet(null, failure);
+            nanos.recordValue(System.nanoTime() - dueNs);
+            ended.release();
+          });
     }
     ended.acquire(count);
     if (failed.get() != null) {
@@ -62,13 +61,12 @@ final class Latencies {
     long endNs = System.nanoTime() + span.toNanos();
     List<Callable<Void>> loops = new ArrayList<>();
     for (Operation client : clients) {
-      loops.add(
-          () -> {
-            while (System.nanoTime() < endNs) {
-              time(client);
-            }
-            return null;
-          });
+      loops.add(() -> {
+        while (System.nanoTime() < endNs) {
+          time(client);
+        }
+        return null;
+      });
     }
     ExecutorService threads = Executors.newFixedThreadPool(clients.size());
     try {

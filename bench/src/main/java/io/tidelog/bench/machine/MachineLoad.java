@@ -72,11 +72,10 @@ enum MachineLoad {
       byte[] large = new byte[250_000];
       return times -> {
         FutureTask<Void> neighbour =
-            new FutureTask<>(
-                () -> {
-                  new Latencies(times.span()).atRate(60, i -> send(bulk, "bulk", i % 12, large));
-                  return null;
-                });
+            new FutureTask<>(() -> {
+              new Latencies(times.span()).atRate(60, i -> send(bulk, "bulk", i % 12, large));
+              return null;
+            });
         new Thread(neighbour, "neighbour").start();
         transactions.into(times);
         neighbour.get();
@@ -186,22 +185,21 @@ enum MachineLoad {
     byte[] large = new byte[500_000];
     return times -> {
       FutureTask<Void> neighbour =
-          new FutureTask<>(
-              () -> {
-                long endNs = System.nanoTime() + times.span().toNanos() * 2 / 3;
-                do {
-                  Brokers.writeToEach(bulk, TOPIC, 12, large);
-                  LockSupport.parkNanos(Duration.ofSeconds(1).toNanos());
-                } while (System.nanoTime() < endNs);
-                producer.beginTransaction();
-                Brokers.writeToEach(producer, TOPIC, 12, VALUE);
-                if (aborts) {
-                  producer.abortTransaction();
-                } else {
-                  producer.commitTransaction();
-                }
-                return null;
-              });
+          new FutureTask<>(() -> {
+            long endNs = System.nanoTime() + times.span().toNanos() * 2 / 3;
+            do {
+              Brokers.writeToEach(bulk, TOPIC, 12, large);
+              LockSupport.parkNanos(Duration.ofSeconds(1).toNanos());
+            } while (System.nanoTime() < endNs);
+            producer.beginTransaction();
+            Brokers.writeToEach(producer, TOPIC, 12, VALUE);
+            if (aborts) {
+              producer.abortTransaction();
+            } else {
+              producer.commitTransaction();
+            }
+            return null;
+          });
       new Thread(neighbour, "neighbour").start();
       times.atRate(100, i -> send(bystander, "bystander", i % 3));
       neighbour.get();

@@ -137,12 +137,8 @@ public final class MachinesBench {
           default -> List.of();
         };
     return plain.stream()
-        .map(
-            figure ->
-                targets.stream()
-                    .filter(one -> one.key().equals(figure.key()))
-                    .findAny()
-                    .orElse(figure))
+        .map(figure ->
+            targets.stream().filter(one -> one.key().equals(figure.key())).findAny().orElse(figure))
         .toList();
   }
 

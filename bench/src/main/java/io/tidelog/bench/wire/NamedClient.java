@@ -31,11 +31,8 @@ public record NamedClient(RawConnection connection, String clientId) {
   public void fetch(String topic, int first, int count) throws IOException {
     var partitions =
         IntStream.range(first, first + count)
-            .mapToObj(
-                index ->
-                    new FetchRequestData.FetchPartition()
-                        .setPartition(index)
-                        .setPartitionMaxBytes(1))
+            .mapToObj(index ->
+                new FetchRequestData.FetchPartition().setPartition(index).setPartitionMaxBytes(1))
             .toList();
     var wanted = new FetchRequestData.FetchTopic().setTopic(topic).setPartitions(partitions);
     ask(new FetchRequestData().setMaxBytes(1).setTopics(List.of(wanted)), FETCH_VERSION);
@@ -45,11 +42,10 @@ public record NamedClient(RawConnection connection, String clientId) {
   public boolean commit(String group, Topic topic, long offset) throws IOException {
     var partitions =
         IntStream.range(0, topic.partitions())
-            .mapToObj(
-                index ->
-                    new OffsetCommitRequestPartition()
-                        .setPartitionIndex(index)
-                        .setCommittedOffset(offset))
+            .mapToObj(index ->
+                new OffsetCommitRequestPartition()
+                    .setPartitionIndex(index)
+                    .setCommittedOffset(offset))
             .toList();
     var offsets =
         new OffsetCommitRequestData.OffsetCommitRequestTopic()

@@ -35,12 +35,11 @@ public final class WideFetchWork implements Work {
     long offset = requests++ * batchRecords;
     List<FetchPartition> partitions =
         IntStream.range(0, topic.partitions())
-            .mapToObj(
-                index ->
-                    new FetchPartition()
-                        .setPartition(index)
-                        .setFetchOffset(offset)
-                        .setPartitionMaxBytes(batchBytes))
+            .mapToObj(index ->
+                new FetchPartition()
+                    .setPartition(index)
+                    .setFetchOffset(offset)
+                    .setPartitionMaxBytes(batchBytes))
             .toList();
     return Frame.of(
         ApiKeys.FETCH,

@@ -112,10 +112,9 @@ class AnswersEndALoadTest {
 
   @Test
   void a_fetch_that_brings_fewer_bytes_or_another_offset_ends_the_load() {
-    assertThatThrownBy(
-            () ->
-                fetch(BATCH.sizeInBytes() + 1)
-                    .answered(0, fetched(Errors.NONE, new PartitionData().setRecords(BATCH))))
+    assertThatThrownBy(() ->
+            fetch(BATCH.sizeInBytes() + 1)
+                .answered(0, fetched(Errors.NONE, new PartitionData().setRecords(BATCH))))
         .isInstanceOf(RefusedException.class);
     FetchWork second = fetch(BATCH.sizeInBytes());
     assertThatThrownBy(

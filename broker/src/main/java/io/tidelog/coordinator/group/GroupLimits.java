@@ -132,13 +132,12 @@ final class GroupLimits {
     CompletableFuture<JoinGroupResponseData> joining = join.get();
     Holding waiting = new Holding();
     waiting.resize(memory, bytes, client);
-    return joining.whenComplete(
-        (response, failure) -> {
-          if (response != null) {
-            classicMembers.joined(request, bytes, client, response);
-          }
-          waiting.resize(memory, 0, null);
-        });
+    return joining.whenComplete((response, failure) -> {
+      if (response != null) {
+        classicMembers.joined(request, bytes, client, response);
+      }
+      waiting.resize(memory, 0, null);
+    });
   }
 
   /** The leader of a classic group chooses the size of the assignments. */

@@ -61,10 +61,9 @@ record GroupServices(
             .withExecutorService(
                 new CoordinatorBackgroundThreadPoolExecutor(
                     "group-coordinator-background-", config.numBackgroundThreads(), time, dropped))
-            .withCoordinatorShardBuilderSupplier(
-                () ->
-                    new GroupCoordinatorShard.Builder(config, groupConfigs)
-                        .withAuthorizerPlugin(authorizer))
+            .withCoordinatorShardBuilderSupplier(() ->
+                new GroupCoordinatorShard.Builder(config, groupConfigs)
+                    .withAuthorizerPlugin(authorizer))
             .withLoader(loader)
             .withPartitionWriter(writer)
             .withSerializer(new GroupCoordinatorRecordSerde())

@@ -148,54 +148,48 @@ public final class Groups implements TopicsListener, Closeable {
 
   public CompletableFuture<JoinGroupResponseData> join(
       AuthorizableRequestContext from, JoinGroupRequestData request) {
-    return limited(
-        (groups, limits) ->
-            limits.join(
-                request,
-                from.clientId(),
-                ClientName.of(from),
-                () -> groups.joinGroup(from, request, BufferSupplier.NO_CACHING)));
+    return limited((groups, limits) ->
+        limits.join(
+            request,
+            from.clientId(),
+            ClientName.of(from),
+            () -> groups.joinGroup(from, request, BufferSupplier.NO_CACHING)));
   }
 
   public CompletableFuture<SyncGroupResponseData> sync(
       AuthorizableRequestContext from, SyncGroupRequestData request) {
-    return limited(
-        (groups, limits) -> {
-          limits.check(request, ClientName.of(from));
-          return groups
-              .syncGroup(from, request, BufferSupplier.NO_CACHING)
-              .whenComplete(
-                  (response, failure) ->
-                      limits.classicMembers().seen(request.groupId(), request.memberId()));
-        });
+    return limited((groups, limits) -> {
+      limits.check(request, ClientName.of(from));
+      return groups
+          .syncGroup(from, request, BufferSupplier.NO_CACHING)
+          .whenComplete((response, failure) ->
+              limits.classicMembers().seen(request.groupId(), request.memberId()));
+    });
   }
 
   /** Runs on the caller's thread: it writes nothing, and is as quick in a group of any size. */
   public CompletableFuture<HeartbeatResponseData> heartbeat(
       AuthorizableRequestContext from, HeartbeatRequestData request) {
-    return limited(
-        (groups, limits) -> {
-          limits.classicMembers().seen(request.groupId(), request.memberId());
-          return readOnCaller(request.groupId(), () -> groups.heartbeat(from, request));
-        });
+    return limited((groups, limits) -> {
+      limits.classicMembers().seen(request.groupId(), request.memberId());
+      return readOnCaller(request.groupId(), () -> groups.heartbeat(from, request));
+    });
   }
 
   public CompletableFuture<LeaveGroupResponseData> leave(
       AuthorizableRequestContext from, LeaveGroupRequestData request) {
-    return limited(
-        (groups, limits) ->
-            groups
-                .leaveGroup(from, request)
-                .thenApply(response -> limits.classicMembers().left(request.groupId(), response)));
+    return limited((groups, limits) ->
+        groups
+            .leaveGroup(from, request)
+            .thenApply(response -> limits.classicMembers().left(request.groupId(), response)));
   }
 
   public CompletableFuture<ConsumerGroupHeartbeatResponseData> consumerHeartbeat(
       AuthorizableRequestContext from, ConsumerGroupHeartbeatRequestData request) {
-    return limited(
-        (groups, limits) -> {
-          limits.check(request, ClientName.of(from));
-          return groups.consumerGroupHeartbeat(from, request);
-        });
+    return limited((groups, limits) -> {
+      limits.check(request, ClientName.of(from));
+      return groups.consumerGroupHeartbeat(from, request);
+    });
   }
 
   public CompletableFuture<List<ConsumerGroupDescribeResponseData.DescribedGroup>> describeConsumer(
@@ -206,11 +200,10 @@ public final class Groups implements TopicsListener, Closeable {
   /** The heartbeat of a member of a streams group. */
   public CompletableFuture<StreamsHeartbeat> streamsHeartbeat(
       AuthorizableRequestContext from, StreamsGroupHeartbeatRequestData request) {
-    return limited(
-        (groups, limits) -> {
-          limits.check(request, from.requestVersion(), ClientName.of(from));
-          return groups.streamsGroupHeartbeat(from, request).thenApply(StreamsHeartbeat::of);
-        });
+    return limited((groups, limits) -> {
+      limits.check(request, from.requestVersion(), ClientName.of(from));
+      return groups.streamsGroupHeartbeat(from, request).thenApply(StreamsHeartbeat::of);
+    });
   }
 
   public CompletableFuture<StreamsGroupTopologyDescriptionUpdateResponseData> describeTopology(
@@ -228,10 +221,9 @@ public final class Groups implements TopicsListener, Closeable {
 
   public CompletableFuture<List<StreamsGroupDescribeResponseData.DescribedGroup>> describeStreams(
       AuthorizableRequestContext from, StreamsGroupDescribeRequestData request) {
-    return call(
-        groups ->
-            groups.streamsGroupDescribe(
-                from, request.groupIds(), request.includeTopologyDescription()));
+    return call(groups ->
+        groups.streamsGroupDescribe(
+            from, request.groupIds(), request.includeTopologyDescription()));
   }
 
   public ReusedOffsets reusedOffsets() {
@@ -245,11 +237,10 @@ public final class Groups implements TopicsListener, Closeable {
 
   public CompletableFuture<ShareGroupHeartbeatResponseData> shareHeartbeat(
       AuthorizableRequestContext from, ShareGroupHeartbeatRequestData request) {
-    return limited(
-        (groups, limits) -> {
-          limits.check(request, ClientName.of(from));
-          return groups.shareGroupHeartbeat(from, request);
-        });
+    return limited((groups, limits) -> {
+      limits.check(request, ClientName.of(from));
+      return groups.shareGroupHeartbeat(from, request);
+    });
   }
 
   public CompletableFuture<List<ShareGroupDescribeResponseData.DescribedGroup>> describeShare(
@@ -260,21 +251,19 @@ public final class Groups implements TopicsListener, Closeable {
   /** The start offsets and the lag of a share group, for all topics if the request has null. */
   public CompletableFuture<DescribeShareGroupOffsetsResponseGroup> describeShareOffsets(
       AuthorizableRequestContext from, DescribeShareGroupOffsetsRequestGroup request) {
-    return call(
-        groups ->
-            request.topics() == null
-                ? groups.describeShareGroupAllOffsets(from, request)
-                : groups.describeShareGroupOffsets(from, request));
+    return call(groups ->
+        request.topics() == null
+            ? groups.describeShareGroupAllOffsets(from, request)
+            : groups.describeShareGroupOffsets(from, request));
   }
 
   /** Sets the start offsets of an empty share group, and creates the group if necessary. */
   public CompletableFuture<AlterShareGroupOffsetsResponseData> alterShareOffsets(
       AuthorizableRequestContext from, AlterShareGroupOffsetsRequestData request) {
-    return limited(
-        (groups, limits) -> {
-          limits.check(request, ClientName.of(from));
-          return groups.alterShareGroupOffsets(from, request.groupId(), request);
-        });
+    return limited((groups, limits) -> {
+      limits.check(request, ClientName.of(from));
+      return groups.alterShareGroupOffsets(from, request.groupId(), request);
+    });
   }
 
   public CompletableFuture<DeleteShareGroupOffsetsResponseData> deleteShareOffsets(
@@ -304,16 +293,15 @@ public final class Groups implements TopicsListener, Closeable {
   public CompletableFuture<OffsetCommitResponseData> commitOffsets(
       AuthorizableRequestContext from, OffsetCommitRequestData request) {
     return host.started()
-        .thenCompose(
-            groups -> {
-              groups.limits().check(request, ClientName.of(from));
-              GroupCoordinator coordinator = groups.coordinator();
-              return groups
-                  .commits()
-                  .run(
-                      request,
-                      () -> coordinator.commitOffsets(from, request, BufferSupplier.NO_CACHING));
-            });
+        .thenCompose(groups -> {
+          groups.limits().check(request, ClientName.of(from));
+          GroupCoordinator coordinator = groups.coordinator();
+          return groups
+              .commits()
+              .run(
+                  request,
+                  () -> coordinator.commitOffsets(from, request, BufferSupplier.NO_CACHING));
+        });
   }
 
   /**
@@ -322,21 +310,18 @@ public final class Groups implements TopicsListener, Closeable {
    */
   public CompletableFuture<TxnOffsetCommitResponseData> commitTransactionalOffsets(
       AuthorizableRequestContext from, TxnOffsetCommitRequestData request) {
-    return limited(
-        (groups, limits) -> {
-          limits.check(request, ClientName.of(from));
-          return groups.commitTransactionalOffsets(from, request, BufferSupplier.NO_CACHING);
-        });
+    return limited((groups, limits) -> {
+      limits.check(request, ClientName.of(from));
+      return groups.commitTransactionalOffsets(from, request, BufferSupplier.NO_CACHING);
+    });
   }
 
   /** The partition of {@code __consumer_offsets} that holds a group's offsets. */
   public CompletableFuture<TopicPartition> offsetsOf(String groupId) {
     return topic()
-        .thenApply(
-            offsets ->
-                new TopicPartition(
-                    OFFSETS_TOPIC,
-                    LazyCoordinator.partitionFor(groupId, offsets.partitionCount())));
+        .thenApply(offsets ->
+            new TopicPartition(
+                OFFSETS_TOPIC, LazyCoordinator.partitionFor(groupId, offsets.partitionCount())));
   }
 
   /**

@@ -46,12 +46,11 @@ final class MissedDeletions implements Deserializer<CoordinatorRecord> {
   /** A delta that deletes the noted topics that this image lacks; empty if there are none. */
   Optional<MetadataDelta> before(MetadataImage image) {
     MetadataDelta creation = new MetadataDelta.Builder().setImage(MetadataImage.EMPTY).build();
-    names.forEach(
-        (id, name) -> {
-          if (image.topics().getTopic(id) == null && !withoutId.contains(name)) {
-            creation.replay(new TopicRecord().setTopicId(id).setName(name));
-          }
-        });
+    names.forEach((id, name) -> {
+      if (image.topics().getTopic(id) == null && !withoutId.contains(name)) {
+        creation.replay(new TopicRecord().setTopicId(id).setName(name));
+      }
+    });
     MetadataImage gone = creation.apply(image.provenance());
     MetadataDelta deletion = new MetadataDelta.Builder().setImage(gone).build();
     for (Uuid id : gone.topics().topicsById().keySet()) {

@@ -73,11 +73,10 @@ public final class ReusedOffsets {
     int crashes = loaded.leaderEpoch() - loaded.latestEpoch();
     return crashes <= 0
         ? Optional.empty()
-        : Optional.of(
-            (commit, partition) ->
-                partition.leaderEpoch() < crashes
-                    ? OptionalInt.empty()
-                    : OptionalInt.of(partition.leaderEpoch() - crashes));
+        : Optional.of((commit, partition) ->
+            partition.leaderEpoch() < crashes
+                ? OptionalInt.empty()
+                : OptionalInt.of(partition.leaderEpoch() - crashes));
   }
 
   private OptionalInt epochAtStartup(Commit commit, Partition partition) {

@@ -140,12 +140,11 @@ final class RunningGroups implements GroupGauges, LazyCoordinator.Hosted {
     Map<String, Number> counts = new HashMap<>();
     registry
         .allMetrics()
-        .forEach(
-            (name, metric) -> {
-              if (metric instanceof Gauge<?> gauge && gauge.value() instanceof Number count) {
-                counts.put(name.getName(), count);
-              }
-            });
+        .forEach((name, metric) -> {
+          if (metric instanceof Gauge<?> gauge && gauge.value() instanceof Number count) {
+            counts.put(name.getName(), count);
+          }
+        });
     return counts;
   }
 
@@ -196,28 +195,26 @@ final class RunningGroups implements GroupGauges, LazyCoordinator.Hosted {
   private Optional<CommitsPastTheEnd> pastTheEnd(LedPartitions.Led loading) {
     return reused
         .crashesSince(loading.partition())
-        .map(
-            crashes -> {
-              CommitsPastTheEnd past = new CommitsPastTheEnd(node, reused, crashes);
-              CompletableFuture<?> unused =
-                  loading
-                      .settled()
-                      .thenRun(past::endLoad)
-                      .thenRun(() -> check(past, loading.partition()));
-              return past;
-            });
+        .map(crashes -> {
+          CommitsPastTheEnd past = new CommitsPastTheEnd(node, reused, crashes);
+          CompletableFuture<?> unused =
+              loading
+                  .settled()
+                  .thenRun(past::endLoad)
+                  .thenRun(() -> check(past, loading.partition()));
+          return past;
+        });
   }
 
   /** After a power cut, some partitions get their leader later than the coordinator. */
   private void check(CommitsPastTheEnd past, Partition loaded) {
     CompletableFuture<?> unused =
         past.check(executor)
-            .thenRun(
-                () -> {
-                  if (!past.isDone() && (loaded.hasStayedLeader() || !loaded.isFenced())) {
-                    checkLater(past, loaded);
-                  }
-                });
+            .thenRun(() -> {
+              if (!past.isDone() && (loaded.hasStayedLeader() || !loaded.isFenced())) {
+                checkLater(past, loaded);
+              }
+            });
   }
 
   private void checkLater(CommitsPastTheEnd past, Partition loaded) {

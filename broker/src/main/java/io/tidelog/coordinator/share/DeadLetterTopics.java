@@ -48,13 +48,12 @@ record DeadLetterTopics(CombinedNode node, ShareSettings settings, Scheduler sch
             .withConfigs(Map.of(ENABLE, "true", "message.timestamp.type", "CreateTime"));
     return node.control()
         .createTopics(List.of(wanted), Controller.Mode.APPLY)
-        .thenAccept(
-            outcomes -> {
-              if (outcomes.get(0).isRejected()
-                  && !(outcomes.get(0).error() instanceof TopicExistsException)) {
-                throw outcomes.get(0).error();
-              }
-            });
+        .thenAccept(outcomes -> {
+          if (outcomes.get(0).isRejected()
+              && !(outcomes.get(0).error() instanceof TopicExistsException)) {
+            throw outcomes.get(0).error();
+          }
+        });
   }
 
   private DeadLetterTopic checked(String name) {
@@ -82,10 +81,9 @@ record DeadLetterTopics(CombinedNode node, ShareSettings settings, Scheduler sch
     return CompletableFuture.supplyAsync(
             () -> node.cache().find(name.topic()).orElseThrow(() -> missing(name.topic())),
             scheduler::execute)
-        .thenCompose(
-            topic ->
-                node.leaders()
-                    .of(topic, name.partition(), Leaders.Lane.NODE)
-                    .append(batch, COMMIT_TIMEOUT_MS));
+        .thenCompose(topic ->
+            node.leaders()
+                .of(topic, name.partition(), Leaders.Lane.NODE)
+                .append(batch, COMMIT_TIMEOUT_MS));
   }
 }

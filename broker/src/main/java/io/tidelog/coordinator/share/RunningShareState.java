@@ -232,29 +232,27 @@ final class RunningShareState implements LazyCoordinator.Hosted {
             new ReadShareGroupStateSummaryRequestData()
                 .setGroupId(request.groupId())
                 .setTopics(List.of(summary)))
-        .thenCompose(
-            response -> {
-              var stored =
-                  response.results().stream()
-                      .flatMap(result -> result.partitions().stream())
-                      .filter(found -> found.errorCode() == 0)
-                      .toList();
-              if (stored.stream()
-                  .anyMatch(found -> found.stateEpoch() == 0 && found.startOffset() < 0)) {
-                return CompletableFuture.completedFuture(
-                    ReadShareGroupStateResponse.toErrorResponseData(
-                        topic.topicId(),
-                        index,
-                        Errors.INVALID_REQUEST,
-                        "The group has not subscribed to this partition."));
-              }
-              int leaderEpoch = topic.partitions().get(0).leaderEpoch();
-              var read = coordinator.readState(null, request);
-              return stored.stream().anyMatch(found -> found.leaderEpoch() < leaderEpoch)
-                  ? read.thenCompose(
-                      state -> synced(state, request.groupId(), topic.topicId(), index))
-                  : read;
-            });
+        .thenCompose(response -> {
+          var stored =
+              response.results().stream()
+                  .flatMap(result -> result.partitions().stream())
+                  .filter(found -> found.errorCode() == 0)
+                  .toList();
+          if (stored.stream()
+              .anyMatch(found -> found.stateEpoch() == 0 && found.startOffset() < 0)) {
+            return CompletableFuture.completedFuture(
+                ReadShareGroupStateResponse.toErrorResponseData(
+                    topic.topicId(),
+                    index,
+                    Errors.INVALID_REQUEST,
+                    "The group has not subscribed to this partition."));
+          }
+          int leaderEpoch = topic.partitions().get(0).leaderEpoch();
+          var read = coordinator.readState(null, request);
+          return stored.stream().anyMatch(found -> found.leaderEpoch() < leaderEpoch)
+              ? read.thenCompose(state -> synced(state, request.groupId(), topic.topicId(), index))
+              : read;
+        });
   }
 
   /**
@@ -266,12 +264,11 @@ final class RunningShareState implements LazyCoordinator.Hosted {
     TopicPartition name = new TopicPartition(stateTopic, partitionFor(group, topicId, index));
     return CompletableFuture.completedFuture(name)
         .thenCompose(stored -> led.require(stored).flush())
-        .handle(
-            (done, failure) ->
-                failure == null
-                    ? response
-                    : ReadShareGroupStateResponse.toErrorResponseData(
-                        topicId, index, Errors.NOT_COORDINATOR, Errors.NOT_COORDINATOR.message()));
+        .handle((done, failure) ->
+            failure == null
+                ? response
+                : ReadShareGroupStateResponse.toErrorResponseData(
+                    topicId, index, Errors.NOT_COORDINATOR, Errors.NOT_COORDINATOR.message()));
   }
 
   /** Each acknowledgement is a small write, and two hand-offs would cost more than the write. */
@@ -323,13 +320,12 @@ final class RunningShareState implements LazyCoordinator.Hosted {
   @Override
   public CompletableFuture<?> finish() {
     return feed.close()
-        .thenCompose(
-            done ->
-                CompletableFuture.allOf(
-                    runtime
-                        .scheduleWriteAllOperation(
-                            "finish", shard -> new CoordinatorResult<>(List.of()))
-                        .toArray(CompletableFuture<?>[]::new)));
+        .thenCompose(done ->
+            CompletableFuture.allOf(
+                runtime
+                    .scheduleWriteAllOperation(
+                        "finish", shard -> new CoordinatorResult<>(List.of()))
+                    .toArray(CompletableFuture<?>[]::new)));
   }
 
   @Override

@@ -63,12 +63,9 @@ record StateApi<P, R>(
               response ->
                   ((InitializeShareGroupStateResponseData) response)
                       .results().stream()
-                          .flatMap(
-                              t ->
-                                  t.partitions().stream()
-                                      .map(
-                                          p ->
-                                              result(t.topicId(), p.partition(), p.errorCode(), p)))
+                          .flatMap(t ->
+                              t.partitions().stream()
+                                  .map(p -> result(t.topicId(), p.partition(), p.errorCode(), p)))
                           .toList());
 
   static final StateApi<
@@ -88,12 +85,9 @@ record StateApi<P, R>(
               response ->
                   ((ReadShareGroupStateResponseData) response)
                       .results().stream()
-                          .flatMap(
-                              t ->
-                                  t.partitions().stream()
-                                      .map(
-                                          p ->
-                                              result(t.topicId(), p.partition(), p.errorCode(), p)))
+                          .flatMap(t ->
+                              t.partitions().stream()
+                                  .map(p -> result(t.topicId(), p.partition(), p.errorCode(), p)))
                           .toList());
 
   static final StateApi<
@@ -113,12 +107,9 @@ record StateApi<P, R>(
               response ->
                   ((WriteShareGroupStateResponseData) response)
                       .results().stream()
-                          .flatMap(
-                              t ->
-                                  t.partitions().stream()
-                                      .map(
-                                          p ->
-                                              result(t.topicId(), p.partition(), p.errorCode(), p)))
+                          .flatMap(t ->
+                              t.partitions().stream()
+                                  .map(p -> result(t.topicId(), p.partition(), p.errorCode(), p)))
                           .toList());
 
   static final StateApi<
@@ -138,12 +129,9 @@ record StateApi<P, R>(
               response ->
                   ((DeleteShareGroupStateResponseData) response)
                       .results().stream()
-                          .flatMap(
-                              t ->
-                                  t.partitions().stream()
-                                      .map(
-                                          p ->
-                                              result(t.topicId(), p.partition(), p.errorCode(), p)))
+                          .flatMap(t ->
+                              t.partitions().stream()
+                                  .map(p -> result(t.topicId(), p.partition(), p.errorCode(), p)))
                           .toList());
 
   static final StateApi<
@@ -165,12 +153,9 @@ record StateApi<P, R>(
               response ->
                   ((ReadShareGroupStateSummaryResponseData) response)
                       .results().stream()
-                          .flatMap(
-                              t ->
-                                  t.partitions().stream()
-                                      .map(
-                                          p ->
-                                              result(t.topicId(), p.partition(), p.errorCode(), p)))
+                          .flatMap(t ->
+                              t.partitions().stream()
+                                  .map(p -> result(t.topicId(), p.partition(), p.errorCode(), p)))
                           .toList());
 
   static <P, T> List<T> list(Map<Uuid, List<P>> topics, BiFunction<Uuid, List<P>, T> topic) {

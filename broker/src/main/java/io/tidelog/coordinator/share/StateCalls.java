@@ -163,20 +163,19 @@ final class StateCalls<P, R> {
     CompletableFuture<?> unused =
         node.leaders()
             .send(lane.brokerId, api.request().apply(lane.group, topics), Leaders.Lane.NODE)
-            .whenComplete(
-                (response, failure) -> {
-                  if (failure == null) {
-                    // First, so that the calls that these results cause share the next request.
-                    finish(calls, response.data(), null);
-                    sendNext(lane);
-                  } else {
-                    // The broker may be gone, so the waiting calls look for their coordinator too.
-                    List<Call> waiting = abandon(lane);
-                    Errors error = Errors.COORDINATOR_NOT_AVAILABLE;
-                    calls.values().forEach(call -> finish(call, failure(call, error)));
-                    waiting.forEach(call -> finish(call, failure(call, error)));
-                  }
-                });
+            .whenComplete((response, failure) -> {
+              if (failure == null) {
+                // First, so that the calls that these results cause share the next request.
+                finish(calls, response.data(), null);
+                sendNext(lane);
+              } else {
+                // The broker may be gone, so the waiting calls look for their coordinator too.
+                List<Call> waiting = abandon(lane);
+                Errors error = Errors.COORDINATOR_NOT_AVAILABLE;
+                calls.values().forEach(call -> finish(call, failure(call, error)));
+                waiting.forEach(call -> finish(call, failure(call, error)));
+              }
+            });
   }
 
   private void finish(Map<Key, Call> calls, ApiMessage response, Throwable failure) {
@@ -187,9 +186,8 @@ final class StateCalls<P, R> {
       }
     }
     Errors otherwise = failure == null ? Errors.UNKNOWN_SERVER_ERROR : Errors.forException(failure);
-    calls.forEach(
-        (key, call) ->
-            finish(call, results.containsKey(key) ? results.get(key) : failure(call, otherwise)));
+    calls.forEach((key, call) ->
+        finish(call, results.containsKey(key) ? results.get(key) : failure(call, otherwise)));
   }
 
   /** A coordinator may not know a new topic yet, so UNKNOWN_TOPIC_OR_PARTITION is retried too. */

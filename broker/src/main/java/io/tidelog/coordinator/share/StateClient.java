@@ -115,10 +115,9 @@ final class StateClient {
                     .setStateEpoch(each.stateEpoch())
                     .setStartOffset(each.startOffset()),
             (id, all) -> new InitializeStateResult().setTopicId(id).setPartitions(all))
-        .thenApply(
-            all ->
-                InitializeShareGroupStateResult.from(
-                    new InitializeShareGroupStateResponseData().setResults(all)));
+        .thenApply(all ->
+            InitializeShareGroupStateResult.from(
+                new InitializeShareGroupStateResponseData().setResults(all)));
   }
 
   CompletableFuture<DeleteShareGroupStateResult> delete(DeleteShareGroupStateParameters wanted) {
@@ -128,10 +127,9 @@ final class StateClient {
             each ->
                 new DeleteShareGroupStateRequestData.PartitionData().setPartition(each.partition()),
             (id, all) -> new DeleteStateResult().setTopicId(id).setPartitions(all))
-        .thenApply(
-            all ->
-                DeleteShareGroupStateResult.from(
-                    new DeleteShareGroupStateResponseData().setResults(all)));
+        .thenApply(all ->
+            DeleteShareGroupStateResult.from(
+                new DeleteShareGroupStateResponseData().setResults(all)));
   }
 
   CompletableFuture<ReadShareGroupStateSummaryResult> summarize(
@@ -144,10 +142,9 @@ final class StateClient {
                     .setPartition(each.partition())
                     .setLeaderEpoch(each.leaderEpoch()),
             (id, all) -> new ReadStateSummaryResult().setTopicId(id).setPartitions(all))
-        .thenApply(
-            all ->
-                ReadShareGroupStateSummaryResult.from(
-                    new ReadShareGroupStateSummaryResponseData().setResults(all)));
+        .thenApply(all ->
+            ReadShareGroupStateSummaryResult.from(
+                new ReadShareGroupStateSummaryResponseData().setResults(all)));
   }
 
   /** Makes one call for each partition, and collects the results by topic. */

@@ -102,13 +102,12 @@ record TruncatedState(
     List<StateBatch> kept =
         stored.stateBatches().stream()
             .filter(batch -> batch.firstOffset() < end)
-            .map(
-                batch ->
-                    new StateBatch()
-                        .setFirstOffset(batch.firstOffset())
-                        .setLastOffset(Math.min(batch.lastOffset(), end - 1))
-                        .setDeliveryState(batch.deliveryState())
-                        .setDeliveryCount(batch.deliveryCount()))
+            .map(batch ->
+                new StateBatch()
+                    .setFirstOffset(batch.firstOffset())
+                    .setLastOffset(Math.min(batch.lastOffset(), end - 1))
+                    .setDeliveryState(batch.deliveryState())
+                    .setDeliveryCount(batch.deliveryCount()))
             .toList();
     PartitionData state =
         new PartitionData()
@@ -121,10 +120,9 @@ record TruncatedState(
     // Only a reset lowers a start offset. A crash before the write delivers the kept records again.
     return client
         .reset(group, topicId, source.index(), stored.stateEpoch(), start)
-        .thenCompose(
-            result ->
-                result != Errors.NONE || kept.isEmpty()
-                    ? CompletableFuture.completedFuture(result)
-                    : client.write(group, topicId, state));
+        .thenCompose(result ->
+            result != Errors.NONE || kept.isEmpty()
+                ? CompletableFuture.completedFuture(result)
+                : client.write(group, topicId, state));
   }
 }

@@ -136,10 +136,9 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
                 (records, partition) -> {},
                 this::reportCommit))
         .withLoader(new StateLoader<>(led, executor, time, loadBufferBytes, format))
-        .withCoordinatorShardBuilderSupplier(
-            () ->
-                new TransactionShard.Builder(
-                    topics.limits(), timer::nowMs, this::newCompleter, this::resume))
+        .withCoordinatorShardBuilderSupplier(() ->
+            new TransactionShard.Builder(
+                topics.limits(), timer::nowMs, this::newCompleter, this::resume))
         .withCoordinatorRuntimeMetrics(runtimeMetrics)
         .withCoordinatorMetrics(new NoShardMetrics())
         .withSerializer(format)
@@ -290,20 +289,18 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
     List<CompletableFuture<List<TransactionMetadata>>> shards =
         readAll("inquire", (shard, committed) -> statesFor(inquiry, shard, committed));
     return CompletableFuture.allOf(shards.toArray(CompletableFuture<?>[]::new))
-        .handle(
-            (done, anyFailure) ->
-                shards.stream()
-                    .filter(shard -> !shard.isCompletedExceptionally())
-                    .map(CompletableFuture::join)
-                    .toList())
-        .thenCompose(
-            served ->
-                served.stream()
-                    .flatMap(List::stream)
-                    .findFirst()
-                    .map(state -> verdictOn(inquiry, state))
-                    .orElse(CompletableFuture.completedFuture(Verdict.NOT_HERE))
-                    .thenApply(verdict -> new Inquiry.Result(verdict, served.size())));
+        .handle((done, anyFailure) ->
+            shards.stream()
+                .filter(shard -> !shard.isCompletedExceptionally())
+                .map(CompletableFuture::join)
+                .toList())
+        .thenCompose(served ->
+            served.stream()
+                .flatMap(List::stream)
+                .findFirst()
+                .map(state -> verdictOn(inquiry, state))
+                .orElse(CompletableFuture.completedFuture(Verdict.NOT_HERE))
+                .thenApply(verdict -> new Inquiry.Result(verdict, served.size())));
   }
 
   /** A transaction that is ending counts as open, so its marker must still be on the way. */
@@ -360,10 +357,9 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
             shard
                 .find(ending.transactionalId())
                 .filter(ending::equals)
-                .map(
-                    state ->
-                        Decision.<Void>move(
-                            Transition.after(state, last -> last.prepareComplete(nowMs())), null))
+                .map(state ->
+                    Decision.<Void>move(
+                        Transition.after(state, last -> last.prepareComplete(nowMs())), null))
                 .orElse(Decision.stay(null)));
   }
 
@@ -397,10 +393,9 @@ final class RunningTransactions implements LazyCoordinator.Hosted {
     runtime
         .scheduleWriteAllOperation(
             "abort", shard -> expiry.abort(shard, nowMs(), expiryMs.getAsLong()))
-        .forEach(
-            aborted -> {
-              CompletableFuture<?> unused = aborted.thenAccept(TransactionExpiry::log);
-            });
+        .forEach(aborted -> {
+          CompletableFuture<?> unused = aborted.thenAccept(TransactionExpiry::log);
+        });
     runtime.scheduleWriteAllOperation("resume", this::decided);
   }
 

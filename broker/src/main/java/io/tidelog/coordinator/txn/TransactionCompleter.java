@@ -93,13 +93,12 @@ final class TransactionCompleter {
     undecided.addAndGet(endings);
     CompletableFuture<Void> committed = new CompletableFuture<>();
     CompletableFuture<?> unused =
-        committed.whenComplete(
-            (done, failure) -> {
-              undecided.addAndGet(-endings);
-              if (failure == null) {
-                states.forEach(this::committed);
-              }
-            });
+        committed.whenComplete((done, failure) -> {
+          undecided.addAndGet(-endings);
+          if (failure == null) {
+            states.forEach(this::committed);
+          }
+        });
     return committed;
   }
 
@@ -319,14 +318,13 @@ final class TransactionCompleter {
       CompletableFuture<?> unused =
           CompletableFuture.completedFuture(ending)
               .thenCompose(complete) // It throws at shutdown.
-              .whenComplete(
-                  (done, failure) -> {
-                    if (failure == null || isOver(failure)) {
-                      inProgress.remove(ending.transactionalId(), this);
-                    } else {
-                      again(this::finish);
-                    }
-                  });
+              .whenComplete((done, failure) -> {
+                if (failure == null || isOver(failure)) {
+                  inProgress.remove(ending.transactionalId(), this);
+                } else {
+                  again(this::finish);
+                }
+              });
     }
 
     /** Whether this coordinator no longer owns the transaction. */

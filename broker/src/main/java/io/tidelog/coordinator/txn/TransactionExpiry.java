@@ -70,10 +70,8 @@ final class TransactionExpiry {
     List<TransactionRecord> tombstones =
         shard
             .all(SnapshotRegistry.LATEST_EPOCH)
-            .filter(
-                state ->
-                    state.state().isExpirationAllowed()
-                        && state.txnLastUpdateTimestamp() <= cutoffMs)
+            .filter(state ->
+                state.state().isExpirationAllowed() && state.txnLastUpdateTimestamp() <= cutoffMs)
             .map(state -> TransactionRecord.tombstone(state.transactionalId()))
             .toList();
     return new CoordinatorResult<>(tombstones, null, null, true, false);

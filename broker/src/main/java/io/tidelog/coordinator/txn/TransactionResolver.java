@@ -136,11 +136,8 @@ final class TransactionResolver {
     Map<Integer, Integer> shards = new TreeMap<>();
     node.cache()
         .find(TRANSACTION_STATE_TOPIC_NAME)
-        .ifPresent(
-            topic ->
-                topic
-                    .partitions()
-                    .forEach(one -> shards.merge(one.state().leader, 1, Integer::sum)));
+        .ifPresent(topic ->
+            topic.partitions().forEach(one -> shards.merge(one.state().leader, 1, Integer::sum)));
     return shards;
   }
 

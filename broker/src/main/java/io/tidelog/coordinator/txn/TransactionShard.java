@@ -214,10 +214,9 @@ final class TransactionShard implements CoordinatorShard<TransactionRecord> {
   /** The state as of a committed offset. */
   Optional<TransactionMetadata> find(String transactionalId, long committedOffset) {
     return Optional.ofNullable(active.get(transactionalId, committedOffset))
-        .or(
-            () ->
-                Optional.ofNullable(idle.get(transactionalId, committedOffset))
-                    .map(state -> state.toKafka(transactionalId)));
+        .or(() ->
+            Optional.ofNullable(idle.get(transactionalId, committedOffset))
+                .map(state -> state.toKafka(transactionalId)));
   }
 
   /** All states as of an offset. Those of idle ids are copies, so do not collect them all. */

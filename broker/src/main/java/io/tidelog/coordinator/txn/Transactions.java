@@ -195,35 +195,33 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
     // A known transactional id keeps its producer id, so it must not wait for the controller.
     CompletableFuture<Void> available = ids.available();
     return grant(producer, client)
-        .exceptionallyCompose(
-            failure ->
-                TransactionErrors.cause(failure) instanceof ProducerIds.NoneReservedException
-                    ? available.thenCompose(done -> grant(producer, client))
-                    : CompletableFuture.failedFuture(failure))
+        .exceptionallyCompose(failure ->
+            TransactionErrors.cause(failure) instanceof ProducerIds.NoneReservedException
+                ? available.thenCompose(done -> grant(producer, client))
+                : CompletableFuture.failedFuture(failure))
         .exceptionally(failure -> ProducerGrant.of(TransactionErrors.of(failure)));
   }
 
   private CompletableFuture<ProducerGrant> grant(StartingProducer producer, String client) {
     return host.started()
-        .thenCompose(
-            running ->
-                running.change(
-                    "start",
-                    producer.transactionalId(),
-                    shard -> {
-                      Optional<TransactionMetadata> known = shard.find(producer.transactionalId());
-                      if (known.isEmpty()) {
-                        limits.checkNewId(producer.transactionalId(), client);
-                      }
-                      shard.writing(producer.transactionalId(), client);
-                      return new InitProducerId(
-                              producer,
-                              ids::take,
-                              this::usedEpoch,
-                              running.transactionVersion(),
-                              running.nowMs())
-                          .decide(known);
-                    }));
+        .thenCompose(running ->
+            running.change(
+                "start",
+                producer.transactionalId(),
+                shard -> {
+                  Optional<TransactionMetadata> known = shard.find(producer.transactionalId());
+                  if (known.isEmpty()) {
+                    limits.checkNewId(producer.transactionalId(), client);
+                  }
+                  shard.writing(producer.transactionalId(), client);
+                  return new InitProducerId(
+                          producer,
+                          ids::take,
+                          this::usedEpoch,
+                          running.transactionVersion(),
+                          running.nowMs())
+                      .decide(known);
+                }));
   }
 
   /** A single node forgets only epochs from before startup, so each producer needs one search. */
@@ -296,16 +294,15 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
       return CompletableFuture.completedFuture(all(partitions, Errors.INVALID_REQUEST));
     }
     TransactionMembership members = new TransactionMembership(producer, partitions);
-    return existing(
-            running ->
-                running.read(
-                    "verify",
-                    producer.transactionalId(),
-                    (shard, committed) ->
-                        members.verify(
-                            shard
-                                .find(producer.transactionalId(), committed)
-                                .orElseThrow(Errors.INVALID_PRODUCER_ID_MAPPING::exception))))
+    return existing(running ->
+            running.read(
+                "verify",
+                producer.transactionalId(),
+                (shard, committed) ->
+                    members.verify(
+                        shard
+                            .find(producer.transactionalId(), committed)
+                            .orElseThrow(Errors.INVALID_PRODUCER_ID_MAPPING::exception))))
         .exceptionally(failure -> all(partitions, TransactionErrors.of(failure)));
   }
 
@@ -346,17 +343,16 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
   private static Map<TopicPartition, Errors> rejections(
       Map<TopicPartition, Errors> outcomes, PartitionVerificationMode rule) {
     Map<TopicPartition, Errors> rejections = new HashMap<>();
-    outcomes.forEach(
-        (partition, error) -> {
-          if (error == Errors.PRODUCER_FENCED) {
-            rejections.put(partition, Errors.INVALID_PRODUCER_EPOCH);
-          } else if (error == Errors.TRANSACTION_ABORTABLE
-              && rule == PartitionVerificationMode.VERIFY_OLD) {
-            rejections.put(partition, Errors.INVALID_TXN_STATE);
-          } else if (error != Errors.NONE) {
-            rejections.put(partition, error);
-          }
-        });
+    outcomes.forEach((partition, error) -> {
+      if (error == Errors.PRODUCER_FENCED) {
+        rejections.put(partition, Errors.INVALID_PRODUCER_EPOCH);
+      } else if (error == Errors.TRANSACTION_ABORTABLE
+          && rule == PartitionVerificationMode.VERIFY_OLD) {
+        rejections.put(partition, Errors.INVALID_TXN_STATE);
+      } else if (error != Errors.NONE) {
+        rejections.put(partition, error);
+      }
+    });
     return rejections;
   }
 
@@ -366,14 +362,13 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
     if (!producer.isNamed()) {
       return CompletableFuture.completedFuture(ProducerGrant.of(Errors.INVALID_REQUEST));
     }
-    return existing(
-            running ->
-                running.change(
-                    "end",
-                    producer.transactionalId(),
-                    shard ->
-                        new TransactionEnd(producer, result, version, ids::take, running.nowMs())
-                            .decide(shard.require(producer.transactionalId()))))
+    return existing(running ->
+            running.change(
+                "end",
+                producer.transactionalId(),
+                shard ->
+                    new TransactionEnd(producer, result, version, ids::take, running.nowMs())
+                        .decide(shard.require(producer.transactionalId()))))
         .exceptionally(failure -> ProducerGrant.of(TransactionErrors.of(failure)));
   }
 
@@ -422,16 +417,15 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
     if (transactionalId.isEmpty()) {
       return CompletableFuture.completedFuture(row.setErrorCode(Errors.INVALID_REQUEST.code()));
     }
-    return existing(
-            running ->
-                running.read(
-                    "describe",
-                    transactionalId,
-                    (shard, committed) ->
-                        shard
-                            .find(transactionalId, committed)
-                            .map(state -> fill(row, state))
-                            .orElseThrow(Errors.TRANSACTIONAL_ID_NOT_FOUND::exception)))
+    return existing(running ->
+            running.read(
+                "describe",
+                transactionalId,
+                (shard, committed) ->
+                    shard
+                        .find(transactionalId, committed)
+                        .map(state -> fill(row, state))
+                        .orElseThrow(Errors.TRANSACTIONAL_ID_NOT_FOUND::exception)))
         .exceptionally(failure -> row.setErrorCode(TransactionErrors.of(failure).code()));
   }
 
@@ -466,15 +460,12 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
           new ListTransactionsResponseData().setUnknownStateFilters(nothing.unknownStates()));
     }
     return host.started()
-        .thenCompose(
-            running -> {
-              TransactionListing listing = new TransactionListing(request, running.nowMs());
-              return gather(listing, running, onRows);
-            })
-        .exceptionally(
-            failure ->
-                new ListTransactionsResponseData()
-                    .setErrorCode(TransactionErrors.of(failure).code()));
+        .thenCompose(running -> {
+          TransactionListing listing = new TransactionListing(request, running.nowMs());
+          return gather(listing, running, onRows);
+        })
+        .exceptionally(failure ->
+            new ListTransactionsResponseData().setErrorCode(TransactionErrors.of(failure).code()));
   }
 
   /**
@@ -495,12 +486,11 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
                 .map(some -> some.exceptionally(Transactions::unlessNotServed))
                 .toList();
     return CompletableFuture.allOf(found.toArray(CompletableFuture<?>[]::new))
-        .thenApply(
-            done ->
-                found.stream()
-                    .flatMap(some -> some.join().stream())
-                    .map(TransactionMetadata::txnStartTimestamp)
-                    .toList());
+        .thenApply(done ->
+            found.stream()
+                .flatMap(some -> some.join().stream())
+                .map(TransactionMetadata::txnStartTimestamp)
+                .toList());
   }
 
   private static boolean isOpen(TransactionMetadata state) {
@@ -522,14 +512,13 @@ public final class Transactions implements TransactionAdmission, TopicsListener,
             .map(some -> some.exceptionally(Transactions::unlessNotServed))
             .toList();
     return CompletableFuture.allOf(found.toArray(CompletableFuture<?>[]::new))
-        .thenApply(
-            done -> {
-              List<ListTransactionsResponseData.TransactionState> rows = new ArrayList<>();
-              found.forEach(ofShard -> rows.addAll(ofShard.join()));
-              return new ListTransactionsResponseData()
-                  .setUnknownStateFilters(listing.unknownStates())
-                  .setTransactionStates(rows);
-            });
+        .thenApply(done -> {
+          List<ListTransactionsResponseData.TransactionState> rows = new ArrayList<>();
+          found.forEach(ofShard -> rows.addAll(ofShard.join()));
+          return new ListTransactionsResponseData()
+              .setUnknownStateFilters(listing.unknownStates())
+              .setTransactionStates(rows);
+        });
   }
 
   /** Skips a partition that failed to load or has just moved. */

@@ -66,24 +66,22 @@ record AclHandler(MetadataCache cache, ConfiguredAuthorizer authorizer, Executor
     AclChanges.checkLimits(cache.image(), valid);
     return authorizer
         .createAcls(request, valid)
-        .thenApply(
-            created -> {
-              Iterator<AclCreateResult> results = created.iterator();
-              CreateAclsResponseData body = new CreateAclsResponseData();
-              for (AclBinding acl : all) {
-                ApiError error = check(acl);
-                if (error.isSuccess()) {
-                  error =
-                      results.next().exception().map(ApiError::fromThrowable).orElse(ApiError.NONE);
-                }
-                body.results()
-                    .add(
-                        new AclCreationResult()
-                            .setErrorCode(error.error().code())
-                            .setErrorMessage(error.message()));
-              }
-              return body;
-            });
+        .thenApply(created -> {
+          Iterator<AclCreateResult> results = created.iterator();
+          CreateAclsResponseData body = new CreateAclsResponseData();
+          for (AclBinding acl : all) {
+            ApiError error = check(acl);
+            if (error.isSuccess()) {
+              error = results.next().exception().map(ApiError::fromThrowable).orElse(ApiError.NONE);
+            }
+            body.results()
+                .add(
+                    new AclCreationResult()
+                        .setErrorCode(error.error().code())
+                        .setErrorMessage(error.message()));
+          }
+          return body;
+        });
   }
 
   private static List<AclBinding> bindings(CreateAclsRequest request) {
@@ -116,10 +114,8 @@ record AclHandler(MetadataCache cache, ConfiguredAuthorizer authorizer, Executor
     }
     return authorizer
         .deleteAcls(request, filters)
-        .thenApply(
-            results ->
-                new DeleteAclsResponseData()
-                    .setFilterResults(
-                        results.stream().map(DeleteAclsResponse::filterResult).toList()));
+        .thenApply(results ->
+            new DeleteAclsResponseData()
+                .setFilterResults(results.stream().map(DeleteAclsResponse::filterResult).toList()));
   }
 }

@@ -70,10 +70,8 @@ final class AlterPartitionReassignmentsHandler implements RequestHandler {
     Topic topic =
         cache
             .find(name)
-            .orElseThrow(
-                () ->
-                    new UnknownTopicOrPartitionException(
-                        "Unable to find a topic named " + name + "."));
+            .orElseThrow(() ->
+                new UnknownTopicOrPartitionException("Unable to find a topic named " + name + "."));
     if (topic.partition(index).isEmpty()) {
       throw new UnknownTopicOrPartitionException(
           "Unable to find partition " + name + ":" + index + ".");

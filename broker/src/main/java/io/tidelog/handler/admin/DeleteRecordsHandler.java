@@ -72,11 +72,10 @@ final class DeleteRecordsHandler implements RequestHandler {
     CompletableFuture<?> unused =
         CompletableFuture.allOf(saves)
             .thenRun(() -> awaitFollowers(deletions, response, request, responder))
-            .exceptionally(
-                failure -> {
-                  responder.fail(failure.getCause());
-                  return null;
-                });
+            .exceptionally(failure -> {
+              responder.fail(failure.getCause());
+              return null;
+            });
   }
 
   private void awaitFollowers(
@@ -136,15 +135,14 @@ final class DeleteRecordsHandler implements RequestHandler {
         .found
         .partition()
         .advanceStartSoon(deletion.start)
-        .exceptionally(
-            failure -> {
-              Errors error =
-                  failure instanceof Exception thrown
-                      ? errors.of(thrown, deletion.found)
-                      : Errors.UNKNOWN_SERVER_ERROR;
-              deletion.result.setErrorCode(error.code());
-              return null;
-            });
+        .exceptionally(failure -> {
+          Errors error =
+              failure instanceof Exception thrown
+                  ? errors.of(thrown, deletion.found)
+                  : Errors.UNKNOWN_SERVER_ERROR;
+          deletion.result.setErrorCode(error.code());
+          return null;
+        });
   }
 
   private Errors rejection(PartitionLookup found) {

@@ -122,11 +122,10 @@ final class DescribeLogDirsHandler implements RequestHandler {
       requested
           .data()
           .topics()
-          .forEach(
-              topic ->
-                  topic
-                      .partitions()
-                      .forEach(index -> partitions.add(new TopicPartition(topic.topic(), index))));
+          .forEach(topic ->
+              topic
+                  .partitions()
+                  .forEach(index -> partitions.add(new TopicPartition(topic.topic(), index))));
       return new Wanted(false, partitions);
     }
 

@@ -42,10 +42,8 @@ final class ElectLeadersHandler implements RequestHandler {
     ElectLeadersResponseData body = new ElectLeadersResponseData();
     cache
         .all()
-        .forEach(
-            topic ->
-                body.replicaElectionResults()
-                    .add(new ReplicaElectionResult().setTopic(topic.name())));
+        .forEach(topic ->
+            body.replicaElectionResults().add(new ReplicaElectionResult().setTopic(topic.name())));
     return body;
   }
 

@@ -127,11 +127,10 @@ final class MetadataHandler implements RequestHandler {
   private MetadataResponseTopic byId(Request request, Uuid id) {
     return cache
         .find(id)
-        .map(
-            topic ->
-                access.allows(request, Permission.DESCRIBE_TOPIC, topic.name())
-                    ? describe(request, topic)
-                    : missing(null, Errors.TOPIC_AUTHORIZATION_FAILED).setTopicId(id))
+        .map(topic ->
+            access.allows(request, Permission.DESCRIBE_TOPIC, topic.name())
+                ? describe(request, topic)
+                : missing(null, Errors.TOPIC_AUTHORIZATION_FAILED).setTopicId(id))
         .orElseGet(() -> missing(null, Errors.UNKNOWN_TOPIC_ID).setTopicId(id));
   }
 
@@ -166,11 +165,10 @@ final class MetadataHandler implements RequestHandler {
     if (!mayWait && !creation.isCompletedExceptionally()) {
       return done(missing(name, Errors.UNKNOWN_TOPIC_OR_PARTITION));
     }
-    return creation.handle(
-        (topic, failure) ->
-            failure == null
-                ? describe(request, topic)
-                : missing(name, Errors.forException(Errors.maybeUnwrapException(failure))));
+    return creation.handle((topic, failure) ->
+        failure == null
+            ? describe(request, topic)
+            : missing(name, Errors.forException(Errors.maybeUnwrapException(failure))));
   }
 
   /** The error for a topic that does not exist: its name is either invalid or unknown. */

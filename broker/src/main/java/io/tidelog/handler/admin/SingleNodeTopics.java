@@ -41,15 +41,14 @@ record SingleNodeTopics(MetadataCache cache, Controller controller) implements T
             request,
             accepted,
             () -> controller.createTopics(topics, mode, RequestQuota.mutationsOf(request)))
-        .thenApply(
-            outcomes -> {
-              CreateTopicsResponseData body = new CreateTopicsResponseData();
-              for (int i = 0; i < topics.size(); i++) {
-                String name = topics.get(i).name();
-                body.topics().add(result(name, outcomes.get(i), describable.contains(name)));
-              }
-              return body;
-            });
+        .thenApply(outcomes -> {
+          CreateTopicsResponseData body = new CreateTopicsResponseData();
+          for (int i = 0; i < topics.size(); i++) {
+            String name = topics.get(i).name();
+            body.topics().add(result(name, outcomes.get(i), describable.contains(name)));
+          }
+          return body;
+        });
   }
 
   private static NewTopic toNewTopic(CreatableTopic topic) {
@@ -85,14 +84,13 @@ record SingleNodeTopics(MetadataCache cache, Controller controller) implements T
   private List<CreatableTopicConfigs> configs(Map<String, String> own) {
     return new ConfigDescriber(cache.configs())
         .topic(cache.image().configs(), own).stream()
-            .map(
-                row ->
-                    new CreatableTopicConfigs()
-                        .setName(row.name())
-                        .setValue(row.value())
-                        .setConfigSource(row.source())
-                        .setReadOnly(false)
-                        .setIsSensitive(false))
+            .map(row ->
+                new CreatableTopicConfigs()
+                    .setName(row.name())
+                    .setValue(row.value())
+                    .setConfigSource(row.source())
+                    .setReadOnly(false)
+                    .setIsSensitive(false))
             .toList();
   }
 
@@ -104,14 +102,12 @@ record SingleNodeTopics(MetadataCache cache, Controller controller) implements T
             topics.stream().map(SingleNodeTopics::toChange).toList(),
             Controller.Mode.of(validateOnly),
             RequestQuota.mutationsOf(request))
-        .thenApply(
-            outcomes ->
-                IntStream.range(0, topics.size())
-                    .mapToObj(
-                        i ->
-                            CreatePartitionsHandler.result(
-                                topics.get(i).name(), ApiErrors.of(outcomes.get(i))))
-                    .toList());
+        .thenApply(outcomes ->
+            IntStream.range(0, topics.size())
+                .mapToObj(i ->
+                    CreatePartitionsHandler.result(
+                        topics.get(i).name(), ApiErrors.of(outcomes.get(i))))
+                .toList());
   }
 
   private static MorePartitions toChange(CreatePartitionsTopic topic) {

@@ -12,14 +12,13 @@ public final class Background {
   /** Runs the work on the executor. The request fails if the work throws or cannot be submitted. */
   public static void run(Executor executor, Responder responder, Runnable work) {
     try {
-      executor.execute(
-          () -> {
-            try {
-              work.run();
-            } catch (Throwable thrown) {
-              responder.fail(thrown);
-            }
-          });
+      executor.execute(() -> {
+        try {
+          work.run();
+        } catch (Throwable thrown) {
+          responder.fail(thrown);
+        }
+      });
     } catch (RejectedExecutionException shuttingDown) {
       responder.fail(Errors.COORDINATOR_NOT_AVAILABLE.exception("The broker is shutting down."));
     }

@@ -46,14 +46,13 @@ public final class ResponseBudget {
       CompletableFuture<?> unused =
           CompletableFuture.completedFuture(claim)
               .thenCompose(own -> build.apply(request, own))
-              .whenComplete(
-                  (body, failure) -> {
-                    if (failure == null) {
-                      responder.complete(body);
-                    } else {
-                      responder.fail(Errors.maybeUnwrapException(failure));
-                    }
-                  })
+              .whenComplete((body, failure) -> {
+                if (failure == null) {
+                  responder.complete(body);
+                } else {
+                  responder.fail(Errors.maybeUnwrapException(failure));
+                }
+              })
               .whenComplete((body, failure) -> claim.releaseOnLoop());
     };
   }

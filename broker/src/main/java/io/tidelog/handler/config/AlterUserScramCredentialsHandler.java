@@ -49,14 +49,13 @@ record AlterUserScramCredentialsHandler(CredentialWriter writer) implements Requ
     return (request, accepted) ->
         controller
             .alterCredentials(accepted)
-            .thenApply(
-                outcomes -> {
-                  AlterUserScramCredentialsResponseData body =
-                      new AlterUserScramCredentialsResponseData();
-                  outcomes.forEach(
-                      (user, outcome) -> body.results().add(result(user, ApiErrors.of(outcome))));
-                  return body;
-                });
+            .thenApply(outcomes -> {
+              AlterUserScramCredentialsResponseData body =
+                  new AlterUserScramCredentialsResponseData();
+              outcomes.forEach(
+                  (user, outcome) -> body.results().add(result(user, ApiErrors.of(outcome))));
+              return body;
+            });
   }
 
   private static AlterUserScramCredentialsResult result(String user, ApiError error) {

@@ -114,12 +114,11 @@ public final class ConfigApis {
                 () ->
                     controller.alterConfigs(
                         new LinkedHashMap<>(changes), Controller.Mode.of(validateOnly)))
-            .thenApply(
-                outcomes ->
-                    outcomes.entrySet().stream()
-                        .collect(
-                            Collectors.toMap(
-                                Map.Entry::getKey, each -> ApiErrors.of(each.getValue()))));
+            .thenApply(outcomes ->
+                outcomes.entrySet().stream()
+                    .collect(
+                        Collectors.toMap(
+                            Map.Entry::getKey, each -> ApiErrors.of(each.getValue()))));
   }
 
   /** The same handlers, for a controller of a cluster. */

@@ -70,10 +70,9 @@ record GiveUpHandler(CombinedNode node, RequestHandler others) implements Reques
             .filter(one -> UnavailableConfigs.name(one.partition()).equals(config.name()))
             .filter(one -> one.isEndUnknown() ? one.ranges().equals(ranges) : covers(one, ranges))
             .findFirst()
-            .orElseThrow(
-                () ->
-                    new InvalidRequestException(
-                        "These are not the unavailable offsets of this replica; they may have changed."));
+            .orElseThrow(() ->
+                new InvalidRequestException(
+                    "These are not the unavailable offsets of this replica; they may have changed."));
     if (data.validateOnly()) {
       return CompletableFuture.completedFuture(null);
     }
@@ -87,16 +86,15 @@ record GiveUpHandler(CombinedNode node, RequestHandler others) implements Reques
     List<CompletableFuture<List<OffsetRange>>> orders =
         ranges.stream().map(range -> node.healer().giveUp(replica.partition(), range)).toList();
     return CompletableFuture.allOf(orders.toArray(CompletableFuture<?>[]::new))
-        .thenRun(
-            () -> {
-              List<OffsetRange> givenUp =
-                  orders.stream().flatMap(order -> order.join().stream()).toList();
-              // The Admin client only shows the message of an error.
-              if (!replica.isEndUnknown() && !givenUp.equals(ranges)) {
-                throw Errors.OFFSET_OUT_OF_RANGE.exception(
-                    UnavailableConfigs.PARTLY + UnavailableConfigs.format(givenUp));
-              }
-            });
+        .thenRun(() -> {
+          List<OffsetRange> givenUp =
+              orders.stream().flatMap(order -> order.join().stream()).toList();
+          // The Admin client only shows the message of an error.
+          if (!replica.isEndUnknown() && !givenUp.equals(ranges)) {
+            throw Errors.OFFSET_OUT_OF_RANGE.exception(
+                UnavailableConfigs.PARTLY + UnavailableConfigs.format(givenUp));
+          }
+        });
   }
 
   private static boolean covers(Unavailable replica, List<OffsetRange> ranges) {
@@ -133,13 +131,12 @@ record GiveUpHandler(CombinedNode node, RequestHandler others) implements Reques
     return new IncrementalAlterConfigsResponseData()
         .setResponses(
             data.resources().stream()
-                .map(
-                    resource ->
-                        new AlterConfigsResourceResponse()
-                            .setResourceType(resource.resourceType())
-                            .setResourceName(resource.resourceName())
-                            .setErrorCode(error.error().code())
-                            .setErrorMessage(error.message()))
+                .map(resource ->
+                    new AlterConfigsResourceResponse()
+                        .setResourceType(resource.resourceType())
+                        .setResourceName(resource.resourceName())
+                        .setErrorCode(error.error().code())
+                        .setErrorMessage(error.message()))
                 .toList());
   }
 }

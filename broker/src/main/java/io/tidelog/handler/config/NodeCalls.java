@@ -79,14 +79,11 @@ record NodeCalls(
     if (!isNode && !access.allowsQuietly(request, Permission.DESCRIBE_CLUSTER)) {
       return Optional.empty();
     }
-    return Optional.of(
-        () ->
-            new Reporter(asked, transactions, around)
-                .respond(
-                    query,
-                    topic ->
-                        isNode || access.allowsQuietly(request, Permission.DESCRIBE_TOPIC, topic),
-                    topic ->
-                        isNode || access.allowsQuietly(request, Permission.READ_TOPIC, topic)));
+    return Optional.of(() ->
+        new Reporter(asked, transactions, around)
+            .respond(
+                query,
+                topic -> isNode || access.allowsQuietly(request, Permission.DESCRIBE_TOPIC, topic),
+                topic -> isNode || access.allowsQuietly(request, Permission.READ_TOPIC, topic)));
   }
 }

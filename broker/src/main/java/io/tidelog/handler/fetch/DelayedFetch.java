@@ -118,11 +118,10 @@ final class DelayedFetch implements FetchedPartitions.Waiter {
   @Override
   public void logChanged() {
     if (isRetryQueued.compareAndSet(false, true)) {
-      onLoop(
-          () -> {
-            isRetryQueued.set(false);
-            tryComplete();
-          });
+      onLoop(() -> {
+        isRetryQueued.set(false);
+        tryComplete();
+      });
     }
   }
 

@@ -576,13 +576,12 @@ final class FetchPass {
     if (response.nodeEndpoints().find(leaderId) == null && !params.isFromFollower()) {
       params
           .endpointOf(leaderId)
-          .map(
-              node ->
-                  new NodeEndpoint()
-                      .setNodeId(node.id())
-                      .setHost(node.host())
-                      .setPort(node.port())
-                      .setRack(node.rack()))
+          .map(node ->
+              new NodeEndpoint()
+                  .setNodeId(node.id())
+                  .setHost(node.host())
+                  .setPort(node.port())
+                  .setRack(node.rack()))
           .ifPresent(response.nodeEndpoints()::add);
     }
   }

@@ -51,11 +51,10 @@ final class FetchSessions {
   private final Map<Integer, Slot> byId = new ConcurrentHashMap<>();
 
   private final TreeSet<Slot> evictable =
-      new TreeSet<>(
-          (a, b) ->
-              a.size() != b.size()
-                  ? Integer.compare(a.size(), b.size())
-                  : Integer.compare(a.id(), b.id()));
+      new TreeSet<>((a, b) ->
+          a.size() != b.size()
+              ? Integer.compare(a.size(), b.size())
+              : Integer.compare(a.id(), b.id()));
 
   /**
    * @param slots max.incremental.fetch.session.cache.slots

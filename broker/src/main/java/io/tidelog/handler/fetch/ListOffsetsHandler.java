@@ -116,9 +116,8 @@ final class ListOffsetsHandler implements RequestHandler {
     EventLoop.Timeout timeout =
         loop.schedule(
             () ->
-                lookups.forEach(
-                    each ->
-                        each.result.completeExceptionally(Errors.REQUEST_TIMED_OUT.exception())),
+                lookups.forEach(each ->
+                    each.result.completeExceptionally(Errors.REQUEST_TIMED_OUT.exception())),
             timeoutMs > 0 ? timeoutMs : Integer.MAX_VALUE);
     CompletableFuture<?> unused =
         CompletableFuture.allOf(
@@ -189,17 +188,16 @@ final class ListOffsetsHandler implements RequestHandler {
       CompletableFuture<OffsetAtTime> lookup,
       PartitionLookup found,
       short version) {
-    return lookup.whenComplete(
-        (result, failure) -> {
-          if (failure != null) {
-            set(response, OffsetAtTime.NONE, version);
-            Throwable cause = Errors.maybeUnwrapException(failure);
-            response.setErrorCode(
-                errors.of(cause instanceof Exception e ? e : new IOException(cause), found).code());
-          } else if (result.offset() >= 0) {
-            set(response, result, version);
-          }
-        });
+    return lookup.whenComplete((result, failure) -> {
+      if (failure != null) {
+        set(response, OffsetAtTime.NONE, version);
+        Throwable cause = Errors.maybeUnwrapException(failure);
+        response.setErrorCode(
+            errors.of(cause instanceof Exception e ? e : new IOException(cause), found).code());
+      } else if (result.offset() >= 0) {
+        set(response, result, version);
+      }
+    });
   }
 
   /** Null if the remote store has no part in the result. */
@@ -214,18 +212,17 @@ final class ListOffsetsHandler implements RequestHandler {
     }
     return partition
         .lastUploaded()
-        .thenApply(
-            last -> {
-              LogView view = partition.offsets();
-              long offset =
-                  timestamp == ListOffsetsRequest.LATEST_TIERED_TIMESTAMP
-                      ? last
-                      : Math.max(last + 1, view.start());
-              // As in Kafka, there is no pending offset while no record is pending.
-              return !partition.settings().isTiered() || offset < 0 || offset >= view.end()
-                  ? OffsetAtTime.NONE
-                  : new OffsetAtTime(offset, -1, partition.epochAt(offset));
-            });
+        .thenApply(last -> {
+          LogView view = partition.offsets();
+          long offset =
+              timestamp == ListOffsetsRequest.LATEST_TIERED_TIMESTAMP
+                  ? last
+                  : Math.max(last + 1, view.start());
+          // As in Kafka, there is no pending offset while no record is pending.
+          return !partition.settings().isTiered() || offset < 0 || offset >= view.end()
+              ? OffsetAtTime.NONE
+              : new OffsetAtTime(offset, -1, partition.epochAt(offset));
+        });
   }
 
   /** A new leader's high watermark may be below one that the previous leader has returned. */

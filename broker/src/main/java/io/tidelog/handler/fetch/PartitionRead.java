@@ -121,11 +121,10 @@ final class PartitionRead {
     if (!slice.aborted().isEmpty()) {
       data.setAbortedTransactions(
           slice.aborted().stream()
-              .map(
-                  aborted ->
-                      new AbortedTransaction()
-                          .setProducerId(aborted.producerId())
-                          .setFirstOffset(aborted.firstOffset()))
+              .map(aborted ->
+                  new AbortedTransaction()
+                      .setProducerId(aborted.producerId())
+                      .setFirstOffset(aborted.firstOffset()))
               .toList());
     }
     return slice;

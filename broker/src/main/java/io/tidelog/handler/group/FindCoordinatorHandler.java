@@ -166,15 +166,13 @@ final class FindCoordinatorHandler implements RequestHandler {
     int index = LazyCoordinator.partitionFor(key, topic.partitionCount());
     int leaderId = topic.partitions().get(index).state().leader;
     return Brokers.find(cache.image(), leaderId, request.listenerName())
-        .map(
-            node ->
-                new Coordinator().setNodeId(node.id()).setHost(node.host()).setPort(node.port()))
-        .orElseGet(
-            () ->
-                withoutNode(
-                    Errors.COORDINATOR_NOT_AVAILABLE,
-                    "%s-%d has no leader with listener %s."
-                        .formatted(topic.name(), index, request.listenerName())));
+        .map(node ->
+            new Coordinator().setNodeId(node.id()).setHost(node.host()).setPort(node.port()))
+        .orElseGet(() ->
+            withoutNode(
+                Errors.COORDINATOR_NOT_AVAILABLE,
+                "%s-%d has no leader with listener %s."
+                    .formatted(topic.name(), index, request.listenerName())));
   }
 
   private Coordinator thisBroker(Request request) {

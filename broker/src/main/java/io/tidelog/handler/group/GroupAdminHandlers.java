@@ -112,12 +112,11 @@ final class GroupAdminHandlers {
     heap.add(ResponseBudget.ROW_BYTES * cache.limits().groups().used());
     return groups
         .list(request, request.body(ListGroupsRequest.class).data())
-        .thenApply(
-            listed -> {
-              List<ListedGroup> visible = listed.groups().stream().filter(isVisible).toList();
-              visible.forEach(group -> heap.add(ResponseBudget.encodingBytes(group.groupId())));
-              return listed.setGroups(visible);
-            });
+        .thenApply(listed -> {
+          List<ListedGroup> visible = listed.groups().stream().filter(isVisible).toList();
+          visible.forEach(group -> heap.add(ResponseBudget.encodingBytes(group.groupId())));
+          return listed.setGroups(visible);
+        });
   }
 
   void delete(Request request, Responder responder) {

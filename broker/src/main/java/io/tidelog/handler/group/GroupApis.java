@@ -75,9 +75,8 @@ public final class GroupApis {
       AccessControl access) {
     RequestHandler forClients =
         new FeatureGate(cache, ShareVersion.FEATURE_NAME, /* isEnabled= */ true)
-            .before(
-                (request, responder) ->
-                    new ShareGroupHandlers(groups, cache, access, request, responder).handle());
+            .before((request, responder) ->
+                new ShareGroupHandlers(groups, cache, access, request, responder).handle());
     handlers.put(ApiKeys.SHARE_GROUP_HEARTBEAT, forClients);
     handlers.put(ApiKeys.SHARE_GROUP_DESCRIBE, forClients);
     handlers.put(ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS, forClients);

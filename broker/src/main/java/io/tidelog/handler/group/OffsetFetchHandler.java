@@ -48,10 +48,9 @@ final class OffsetFetchHandler {
       fetches.add(
           fetchGroup(request, group)
               .thenApply(fetched -> counted(fetched, heap))
-              .exceptionally(
-                  failure ->
-                      OffsetFetchResponse.groupError(
-                          group, Errors.forException(failure), request.version())));
+              .exceptionally(failure ->
+                  OffsetFetchResponse.groupError(
+                      group, Errors.forException(failure), request.version())));
     }
     CompletableFuture<List<OffsetFetchResponseGroup>> all =
         CompletableFuture.allOf(fetches.toArray(CompletableFuture<?>[]::new))
@@ -135,13 +134,12 @@ final class OffsetFetchHandler {
         .setTopicId(wanted.topicId())
         .setPartitions(
             wanted.partitionIndexes().stream()
-                .map(
-                    index ->
-                        new OffsetFetchResponsePartitions()
-                            .setPartitionIndex(index)
-                            .setErrorCode(error.code())
-                            .setCommittedOffset(OffsetFetchResponse.INVALID_OFFSET)
-                            .setMetadata(OffsetFetchResponse.NO_METADATA))
+                .map(index ->
+                    new OffsetFetchResponsePartitions()
+                        .setPartitionIndex(index)
+                        .setErrorCode(error.code())
+                        .setCommittedOffset(OffsetFetchResponse.INVALID_OFFSET)
+                        .setMetadata(OffsetFetchResponse.NO_METADATA))
                 .toList());
   }
 

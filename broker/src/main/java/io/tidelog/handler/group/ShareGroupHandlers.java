@@ -132,12 +132,11 @@ record ShareGroupHandlers(
     if (group.topics() == null) {
       return groups
           .describeShareOffsets(request, group)
-          .thenApply(
-              found ->
-                  found.setTopics(
-                      found.topics().stream()
-                          .filter(topic -> mayDescribe(topic.topicName()))
-                          .toList()));
+          .thenApply(found ->
+              found.setTopics(
+                  found.topics().stream()
+                      .filter(topic -> mayDescribe(topic.topicName()))
+                      .toList()));
     }
     Map<Boolean, List<DescribeShareGroupOffsetsRequestTopic>> byPermission =
         group.topics().stream()
@@ -151,15 +150,14 @@ record ShareGroupHandlers(
                 new DescribeShareGroupOffsetsRequestGroup()
                     .setGroupId(group.groupId())
                     .setTopics(byPermission.get(true)));
-    return allowed.thenApply(
-        found ->
-            found.errorCode() != Errors.NONE.code()
-                ? found
-                : found.setTopics(
-                    Stream.concat(
-                            found.topics().stream(),
-                            byPermission.get(false).stream().map(ShareGroupHandlers::denial))
-                        .toList()));
+    return allowed.thenApply(found ->
+        found.errorCode() != Errors.NONE.code()
+            ? found
+            : found.setTopics(
+                Stream.concat(
+                        found.topics().stream(),
+                        byPermission.get(false).stream().map(ShareGroupHandlers::denial))
+                    .toList()));
   }
 
   private boolean mayDescribe(String topic) {

@@ -181,13 +181,12 @@ final class StreamsGroupHandlers {
     }
     return controller
         .createTopics(beat.missing(), Controller.Mode.APPLY)
-        .handle(
-            (outcomes, failure) ->
-                withFailures(
-                    beat.answer(),
-                    failure == null
-                        ? failures(beat.missing(), outcomes)
-                        : List.of(failure.getMessage())));
+        .handle((outcomes, failure) ->
+            withFailures(
+                beat.answer(),
+                failure == null
+                    ? failures(beat.missing(), outcomes)
+                    : List.of(failure.getMessage())));
   }
 
   private static StreamsGroupHeartbeatResponseData withDenial(
@@ -265,13 +264,12 @@ final class StreamsGroupHandlers {
       return Stream.empty();
     }
     return group.topology().subtopologies().stream()
-        .flatMap(
-            part ->
-                Stream.of(
-                    part.sourceTopics().stream(),
-                    part.repartitionSinkTopics().stream(),
-                    part.repartitionSourceTopics().stream().map(topic -> topic.name()),
-                    part.stateChangelogTopics().stream().map(topic -> topic.name())))
+        .flatMap(part ->
+            Stream.of(
+                part.sourceTopics().stream(),
+                part.repartitionSinkTopics().stream(),
+                part.repartitionSourceTopics().stream().map(topic -> topic.name()),
+                part.stateChangelogTopics().stream().map(topic -> topic.name())))
         .flatMap(names -> names);
   }
 

@@ -213,9 +213,8 @@ final class PartitionAppend implements Pipeline {
           features
               .find(SchemaIds.class)
               .map(ids -> ids.ruleFor(found.topic().name(), parts))
-              .orElse(
-                  (record, mayWait) ->
-                      "the topic has tidelog.schema.validation, but this broker has no tidelog.registry.address"));
+              .orElse((record, mayWait) ->
+                  "the topic has tidelog.schema.validation, but this broker has no tidelog.registry.address"));
     }
   }
 
@@ -321,11 +320,10 @@ final class PartitionAppend implements Pipeline {
 
   private static List<BatchIndexAndErrorMessage> recordErrors(InvalidBatchException invalid) {
     return invalid.recordErrors().stream()
-        .map(
-            record ->
-                new BatchIndexAndErrorMessage()
-                    .setBatchIndex(record.batchIndex())
-                    .setBatchIndexErrorMessage(record.message()))
+        .map(record ->
+            new BatchIndexAndErrorMessage()
+                .setBatchIndex(record.batchIndex())
+                .setBatchIndexErrorMessage(record.message()))
         .toList();
   }
 

@@ -321,13 +321,12 @@ final class ProduceOperation implements AppendQueue.Entry {
     result.currentLeader().setLeaderId(state.leader).setLeaderEpoch(state.leaderEpoch);
     if (response.nodeEndpoints().find(state.leader) == null) {
       Brokers.find(image, state.leader, request.listenerName())
-          .map(
-              node ->
-                  new NodeEndpoint()
-                      .setNodeId(node.id())
-                      .setHost(node.host())
-                      .setPort(node.port())
-                      .setRack(node.rack()))
+          .map(node ->
+              new NodeEndpoint()
+                  .setNodeId(node.id())
+                  .setHost(node.host())
+                  .setPort(node.port())
+                  .setRack(node.rack()))
           .ifPresent(response.nodeEndpoints()::add);
     }
   }

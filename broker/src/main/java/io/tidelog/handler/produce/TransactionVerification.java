@@ -77,14 +77,13 @@ final class TransactionVerification implements AppendQueue.Entry {
     CompletableFuture<?> unused =
         transactions
             .admit(producer, partitions, mode)
-            .thenAccept(
-                errors -> {
-                  try {
-                    request.loop().execute(guarded(() -> handleResult(errors)));
-                  } catch (RejectedExecutionException loopEnded) {
-                    request.releaseBuffer();
-                  }
-                });
+            .thenAccept(errors -> {
+              try {
+                request.loop().execute(guarded(() -> handleResult(errors)));
+              } catch (RejectedExecutionException loopEnded) {
+                request.releaseBuffer();
+              }
+            });
   }
 
   private void handleResult(Map<TopicPartition, Errors> errors) {

@@ -136,11 +136,10 @@ final class ShareFetch implements SharePartition.Waiter {
   public void wake() {
     if (isRetryQueued.compareAndSet(false, true)) {
       try {
-        loop.execute(
-            () -> {
-              isRetryQueued.set(false);
-              tryComplete();
-            });
+        loop.execute(() -> {
+          isRetryQueued.set(false);
+          tryComplete();
+        });
       } catch (RejectedExecutionException loopEnded) {
         // The connection closed with its loop.
       }

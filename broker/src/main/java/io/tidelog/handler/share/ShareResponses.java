@@ -29,31 +29,29 @@ final class ShareResponses {
       Map<PartitionId, PartitionData> fetched,
       Map<PartitionId, ApiError> acknowledged,
       int lockDurationMs) {
-    acknowledged.forEach(
-        (id, result) ->
-            fetched
-                .computeIfAbsent(id, ShareResponses::empty)
-                .setAcknowledgeErrorCode(result.error().code())
-                .setAcknowledgeErrorMessage(result.message()));
+    acknowledged.forEach((id, result) ->
+        fetched
+            .computeIfAbsent(id, ShareResponses::empty)
+            .setAcknowledgeErrorCode(result.error().code())
+            .setAcknowledgeErrorMessage(result.message()));
     ShareFetchResponseData response =
         new ShareFetchResponseData().setAcquisitionLockTimeoutMs(lockDurationMs);
-    fetched.forEach(
-        (id, data) -> {
-          if (data.errorCode() == Errors.NOT_LEADER_OR_FOLLOWER.code()) {
-            PartitionRegistration state = call.leaderOf(id);
-            data.currentLeader()
-                .setLeaderId(state == null ? -1 : state.leader)
-                .setLeaderEpoch(state == null ? -1 : state.leaderEpoch);
-          } else if (data.acknowledgeErrorCode() == Errors.NOT_LEADER_OR_FOLLOWER.code()) {
-            data.currentLeader().setLeaderId(-1).setLeaderEpoch(-1);
-          }
-          ShareFetchableTopicResponse topic = response.responses().find(id.topicId());
-          if (topic == null) {
-            topic = new ShareFetchableTopicResponse().setTopicId(id.topicId());
-            response.responses().add(topic);
-          }
-          topic.partitions().add(data);
-        });
+    fetched.forEach((id, data) -> {
+      if (data.errorCode() == Errors.NOT_LEADER_OR_FOLLOWER.code()) {
+        PartitionRegistration state = call.leaderOf(id);
+        data.currentLeader()
+            .setLeaderId(state == null ? -1 : state.leader)
+            .setLeaderEpoch(state == null ? -1 : state.leaderEpoch);
+      } else if (data.acknowledgeErrorCode() == Errors.NOT_LEADER_OR_FOLLOWER.code()) {
+        data.currentLeader().setLeaderId(-1).setLeaderEpoch(-1);
+      }
+      ShareFetchableTopicResponse topic = response.responses().find(id.topicId());
+      if (topic == null) {
+        topic = new ShareFetchableTopicResponse().setTopicId(id.topicId());
+        response.responses().add(topic);
+      }
+      topic.partitions().add(data);
+    });
     for (Node node : call.leaders()) {
       response
           .nodeEndpoints()
@@ -71,26 +69,25 @@ final class ShareResponses {
       ShareCall call, Map<PartitionId, ApiError> acknowledged, int lockDurationMs) {
     ShareAcknowledgeResponseData response =
         new ShareAcknowledgeResponseData().setAcquisitionLockTimeoutMs(lockDurationMs);
-    acknowledged.forEach(
-        (id, result) -> {
-          ShareAcknowledgeResponseData.PartitionData data =
-              new ShareAcknowledgeResponseData.PartitionData()
-                  .setPartitionIndex(id.index())
-                  .setErrorCode(result.error().code())
-                  .setErrorMessage(result.message());
-          if (result.is(Errors.NOT_LEADER_OR_FOLLOWER)) {
-            PartitionRegistration state = call.leaderOf(id);
-            data.currentLeader()
-                .setLeaderId(state == null ? -1 : state.leader)
-                .setLeaderEpoch(state == null ? -1 : state.leaderEpoch);
-          }
-          ShareAcknowledgeTopicResponse topic = response.responses().find(id.topicId());
-          if (topic == null) {
-            topic = new ShareAcknowledgeTopicResponse().setTopicId(id.topicId());
-            response.responses().add(topic);
-          }
-          topic.partitions().add(data);
-        });
+    acknowledged.forEach((id, result) -> {
+      ShareAcknowledgeResponseData.PartitionData data =
+          new ShareAcknowledgeResponseData.PartitionData()
+              .setPartitionIndex(id.index())
+              .setErrorCode(result.error().code())
+              .setErrorMessage(result.message());
+      if (result.is(Errors.NOT_LEADER_OR_FOLLOWER)) {
+        PartitionRegistration state = call.leaderOf(id);
+        data.currentLeader()
+            .setLeaderId(state == null ? -1 : state.leader)
+            .setLeaderEpoch(state == null ? -1 : state.leaderEpoch);
+      }
+      ShareAcknowledgeTopicResponse topic = response.responses().find(id.topicId());
+      if (topic == null) {
+        topic = new ShareAcknowledgeTopicResponse().setTopicId(id.topicId());
+        response.responses().add(topic);
+      }
+      topic.partitions().add(data);
+    });
     for (Node node : call.leaders()) {
       response
           .nodeEndpoints()

@@ -63,12 +63,11 @@ record SingleNodeTokens(DelegationTokens tokens) implements TokenWriter {
     CompletableFuture<?> unused =
         tokens
             .removeExpired()
-            .exceptionally(
-                failure -> {
-                  LOG.warn(
-                      "Could not remove expired delegation tokens: {}",
-                      Errors.maybeUnwrapException(failure).getMessage());
-                  return null;
-                });
+            .exceptionally(failure -> {
+              LOG.warn(
+                  "Could not remove expired delegation tokens: {}",
+                  Errors.maybeUnwrapException(failure).getMessage());
+              return null;
+            });
   }
 }

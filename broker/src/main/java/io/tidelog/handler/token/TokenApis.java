@@ -148,18 +148,17 @@ public final class TokenApis {
     }
     return writer
         .write(request)
-        .handle(
-            (body, failure) -> {
-              if (failure != null) {
-                return notCreated(request, Errors.maybeUnwrapException(failure));
-              }
-              CreateDelegationTokenResponseData created = (CreateDelegationTokenResponseData) body;
-              // QuorumController sets these fields at every version, and the old ones cannot be
-              // written then.
-              return request.version() < FIRST_VERSION_WITH_REQUESTER
-                  ? created.setTokenRequesterPrincipalType("").setTokenRequesterPrincipalName("")
-                  : created;
-            });
+        .handle((body, failure) -> {
+          if (failure != null) {
+            return notCreated(request, Errors.maybeUnwrapException(failure));
+          }
+          CreateDelegationTokenResponseData created = (CreateDelegationTokenResponseData) body;
+          // QuorumController sets these fields at every version, and the old ones cannot be
+          // written then.
+          return request.version() < FIRST_VERSION_WITH_REQUESTER
+              ? created.setTokenRequesterPrincipalType("").setTokenRequesterPrincipalName("")
+              : created;
+        });
   }
 
   private void checkCreation(Request request) {

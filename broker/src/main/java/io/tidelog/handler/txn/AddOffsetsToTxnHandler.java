@@ -35,10 +35,8 @@ final class AddOffsetsToTxnHandler implements RequestHandler {
     responder.completeWhenDone(
         groups
             .offsetsOf(requested.groupId())
-            .thenCompose(
-                partition ->
-                    transactions.addPartitions(
-                        producer, Set.of(partition), TransactionVersion.TV_0)),
+            .thenCompose(partition ->
+                transactions.addPartitions(producer, Set.of(partition), TransactionVersion.TV_0)),
         error ->
             new AddOffsetsToTxnResponseData()
                 .setErrorCode(FencedErrors.forVersion(request.body(), error).code()));

@@ -100,10 +100,8 @@ final class AddPartitionsToTxnHandler implements RequestHandler {
             producer,
             Set.copyOf(partitions),
             TransactionVersion.transactionVersionForAddPartitionsToTxn(requested))
-        .thenApply(
-            error ->
-                requested.errorResponseForTransaction(
-                    id, FencedErrors.forVersion(requested, error)));
+        .thenApply(error ->
+            requested.errorResponseForTransaction(id, FencedErrors.forVersion(requested, error)));
   }
 
   /** Empty if all may be added, else an error for each. */

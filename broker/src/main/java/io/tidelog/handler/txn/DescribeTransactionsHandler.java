@@ -46,14 +46,12 @@ final class DescribeTransactionsHandler implements RequestHandler {
     }
     return transactions
         .describe(id)
-        .thenApply(
-            state -> {
-              state
-                  .topics()
-                  .removeIf(
-                      topic ->
-                          !access.allowsQuietly(request, Permission.DESCRIBE_TOPIC, topic.topic()));
-              return state;
-            });
+        .thenApply(state -> {
+          state
+              .topics()
+              .removeIf(topic ->
+                  !access.allowsQuietly(request, Permission.DESCRIBE_TOPIC, topic.topic()));
+          return state;
+        });
   }
 }

@@ -47,10 +47,9 @@ record ListTransactionsHandler(
       Request request, String pattern, ListTransactionsResponseData listed) {
     List<TransactionState> visible =
         listed.transactionStates().stream()
-            .filter(
-                state ->
-                    access.allowsQuietly(
-                        request, Permission.DESCRIBE_TRANSACTIONAL_ID, state.transactionalId()))
+            .filter(state ->
+                access.allowsQuietly(
+                    request, Permission.DESCRIBE_TRANSACTIONAL_ID, state.transactionalId()))
             .toList();
     return pattern == null || pattern.isEmpty()
         ? visible

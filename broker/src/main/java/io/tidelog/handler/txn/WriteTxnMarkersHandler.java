@@ -70,11 +70,10 @@ final class WriteTxnMarkersHandler implements RequestHandler {
             writes.stream().map(Write::outcome).toArray(CompletableFuture<?>[]::new));
     if (!written.isDone()) {
       EventLoop loop = request.loop();
-      loop.execute(
-          () -> {
-            EventLoop.Timeout timeout = loop.schedule(() -> timeOut(writes), TIMEOUT_MS);
-            CompletableFuture<?> unused = written.thenRunAsync(timeout::cancel, loop);
-          });
+      loop.execute(() -> {
+        EventLoop.Timeout timeout = loop.schedule(() -> timeOut(writes), TIMEOUT_MS);
+        CompletableFuture<?> unused = written.thenRunAsync(timeout::cancel, loop);
+      });
     }
     responder.completeWhenDone(written, done -> body(writes));
   }

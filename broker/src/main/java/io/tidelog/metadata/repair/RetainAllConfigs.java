@@ -38,13 +38,12 @@ final class RetainAllConfigs {
     if (!"delete".equals(own.get("cleanup.policy"))) {
       keeping.putAll(NO_COMPACTION);
     }
-    keeping.forEach(
-        (config, value) -> {
-          records.add(MetadataRecords.topicConfig(topic, config, value));
-          if (!own.getOrDefault(config, value).equals(value)) {
-            replaced.add("%s %s=%s".formatted(topic, config, own.get(config)));
-          }
-        });
+    keeping.forEach((config, value) -> {
+      records.add(MetadataRecords.topicConfig(topic, config, value));
+      if (!own.getOrDefault(config, value).equals(value)) {
+        replaced.add("%s %s=%s".formatted(topic, config, own.get(config)));
+      }
+    });
   }
 
   List<ApiMessageAndVersion> records() {

@@ -135,14 +135,13 @@ public final class ConfiguredAuthorizer implements AccessControl, Closeable {
       try {
         delta
             .changes()
-            .forEach(
-                (id, acl) -> {
-                  if (acl.isPresent()) {
-                    fed.addAcl(id, acl.get());
-                  } else {
-                    fed.removeAcl(id);
-                  }
-                });
+            .forEach((id, acl) -> {
+              if (acl.isPresent()) {
+                fed.addAcl(id, acl.get());
+              } else {
+                fed.removeAcl(id);
+              }
+            });
       } finally {
         aclsChanged();
       }

@@ -68,14 +68,13 @@ final class PluginThreads {
 
   private synchronized void start(Client client) {
     Runnable task = client.waiting.iterator().next();
-    executor.execute(
-        () -> {
-          try {
-            task.run();
-          } finally {
-            ended(client);
-          }
-        });
+    executor.execute(() -> {
+      try {
+        task.run();
+      } finally {
+        ended(client);
+      }
+    });
     client.waiting.remove(task);
     client.running++;
     running++;

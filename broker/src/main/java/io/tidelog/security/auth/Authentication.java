@@ -110,14 +110,13 @@ public final class Authentication implements Closeable {
   public void follow(MetadataCache cache) throws SecuritySettingException {
     image = cache::image;
     applyAtStartup(dynamicConfigs(cache));
-    cache.addListener(
-        (delta, next) -> {
-          if (delta.configsDelta() != null
-              && delta.configsDelta().changes().containsKey(cache.configs().thisBroker())) {
-            // A controller gets its first image only after its listeners have opened.
-            reconfigure(dynamicConfigs(cache), delta.image().isEmpty());
-          }
-        });
+    cache.addListener((delta, next) -> {
+      if (delta.configsDelta() != null
+          && delta.configsDelta().changes().containsKey(cache.configs().thisBroker())) {
+        // A controller gets its first image only after its listeners have opened.
+        reconfigure(dynamicConfigs(cache), delta.image().isEmpty());
+      }
+    });
   }
 
   private void applyAtStartup(Map<String, String> stored) throws SecuritySettingException {
@@ -140,12 +139,11 @@ public final class Authentication implements Closeable {
   private static Map<String, Stored> needingRestart(
       ListenerConfig next, Map<String, String> stored) {
     Map<String, Stored> found = new HashMap<>();
-    stored.forEach(
-        (name, text) -> {
-          if (next.uses(name) && !isStore(name)) {
-            found.put(name, new Stored(text, next.brokerWide(name)));
-          }
-        });
+    stored.forEach((name, text) -> {
+      if (next.uses(name) && !isStore(name)) {
+        found.put(name, new Stored(text, next.brokerWide(name)));
+      }
+    });
     return found;
   }
 
@@ -187,16 +185,15 @@ public final class Authentication implements Closeable {
    * @throws InvalidRequestException if another security setting gets a new value
    */
   public static void validateForOtherNode(Map<String, String> current, Map<String, String> wanted) {
-    wanted.forEach(
-        (name, value) -> {
-          String plain = name.replaceFirst("^listener\\.name\\.[^.]+\\.", "");
-          if (!value.equals(current.get(name))
-              && isSecuritySetting(plain, !plain.equals(name))
-              && !isStore(name)) {
-            throw new InvalidRequestException(
-                name + " cannot change while the node runs. Edit the settings file and restart.");
-          }
-        });
+    wanted.forEach((name, value) -> {
+      String plain = name.replaceFirst("^listener\\.name\\.[^.]+\\.", "");
+      if (!value.equals(current.get(name))
+          && isSecuritySetting(plain, !plain.equals(name))
+          && !isStore(name)) {
+        throw new InvalidRequestException(
+            name + " cannot change while the node runs. Edit the settings file and restart.");
+      }
+    });
   }
 
   /** The security of one of the listeners that this was opened with. */

@@ -125,10 +125,9 @@ final class SecureListener implements ListenerSecurity, AutoCloseable {
     Map<String, Object> after = next.values();
     Set<String> names = new TreeSet<>(before.keySet());
     names.addAll(after.keySet());
-    names.removeIf(
-        name ->
-            Objects.equals(before.get(name), after.get(name))
-                || !Authentication.isSecuritySetting(name, true));
+    names.removeIf(name ->
+        Objects.equals(before.get(name), after.get(name))
+            || !Authentication.isSecuritySetting(name, true));
     return names;
   }
 

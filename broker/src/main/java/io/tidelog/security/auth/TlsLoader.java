@@ -99,12 +99,11 @@ final class TlsLoader {
       if (values.get(KEYSTORE) instanceof String location) {
         PemKeyStore.complete(location)
             .map(Password::new)
-            .ifPresent(
-                text -> {
-                  values.put(KEYSTORE, null);
-                  values.putIfAbsent(KEY, text);
-                  values.putIfAbsent(CHAIN, text);
-                });
+            .ifPresent(text -> {
+              values.put(KEYSTORE, null);
+              values.putIfAbsent(KEY, text);
+              values.putIfAbsent(CHAIN, text);
+            });
       }
     } catch (IOException e) {
       throw config.invalid(config.nameOf(KEYSTORE), e);

@@ -123,9 +123,8 @@ class InitProducerIdTest {
     var taken = loaded(start(loaded(retry)));
     assertThatThrownBy(() -> start(taken, known(7, epoch)))
         .isInstanceOf(ProducerFencedException.class);
-    assertThatThrownBy(
-            () ->
-                start(taken, known(bump.response().producerId(), bump.response().producerEpoch())))
+    assertThatThrownBy(() ->
+            start(taken, known(bump.response().producerId(), bump.response().producerEpoch())))
         .isInstanceOf(ProducerFencedException.class);
   }
 

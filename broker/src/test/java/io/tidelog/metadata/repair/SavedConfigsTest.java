@@ -233,10 +233,9 @@ class SavedConfigsTest {
   private void addIfMissed(Path snapshot, String what, List<String> missed) throws IOException {
     boolean isNamed =
         findingsWithoutCatalog().stream()
-            .anyMatch(
-                finding ->
-                    finding.kind() == FindingKind.METADATA_SNAPSHOT_DAMAGED
-                        && finding.file().equals(snapshot));
+            .anyMatch(finding ->
+                finding.kind() == FindingKind.METADATA_SNAPSHOT_DAMAGED
+                    && finding.file().equals(snapshot));
     if (!isNamed) {
       missed.add(what);
     }

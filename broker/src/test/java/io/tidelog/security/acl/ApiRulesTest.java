@@ -53,11 +53,10 @@ class ApiRulesTest {
 
   private static Set<String> names(List<Permission> permissions) {
     return permissions.stream()
-        .map(
-            permission ->
-                (permission.operation() + "/" + permission.resourceType())
-                    .replace("_", "")
-                    .toLowerCase(Locale.ROOT))
+        .map(permission ->
+            (permission.operation() + "/" + permission.resourceType())
+                .replace("_", "")
+                .toLowerCase(Locale.ROOT))
         .collect(Collectors.toSet());
   }
 

@@ -294,12 +294,11 @@ public final class BackupCommand {
       progress.erase();
       output.table(
           result.differences().stream()
-              .map(
-                  found ->
-                      Row.of("difference")
-                          .with("subject", found.subject())
-                          .with("status", found.isMismatch() ? "different" : "changed")
-                          .with("detail", found.detail()))
+              .map(found ->
+                  Row.of("difference")
+                      .with("subject", found.subject())
+                      .with("status", found.isMismatch() ? "different" : "changed")
+                      .with("detail", found.detail()))
               .toList());
       boolean hasMismatch =
           result.differences().stream().anyMatch(Comparison.Difference::isMismatch);
@@ -341,12 +340,9 @@ public final class BackupCommand {
           problems.keySet().retainAll(listed);
         }
         List<Row> rows = new ArrayList<>();
-        problems.forEach(
-            (number, found) ->
-                found.forEach(
-                    problem ->
-                        rows.add(
-                            Row.of("problem").with("point", number).with("problem", problem))));
+        problems.forEach((number, found) ->
+            found.forEach(problem ->
+                rows.add(Row.of("problem").with("point", number).with("problem", problem))));
         progress.erase();
         if (!rows.isEmpty()) {
           output.table(rows);

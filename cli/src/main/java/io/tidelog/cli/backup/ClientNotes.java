@@ -19,19 +19,18 @@ final class ClientNotes {
   static void print(Point point, List<String> printed, Output output) {
     point
         .client()
-        .ifPresent(
-            view -> {
-              output.note(
-                  "Check the counts: the source hides the topics and groups that this user may not describe. Broker configs and quotas are not copied.");
-              view.omissions().stream().filter(one -> !printed.contains(one)).forEach(output::note);
-              if (!view.isQuiet()) {
-                output.note("The source was busy. " + String.join(" ", view.activity()));
-              }
-              if (view.maySplitTransactions()) {
-                output.note(
-                    "A transaction that was being committed may be complete in only some of its partitions.");
-              }
-            });
+        .ifPresent(view -> {
+          output.note(
+              "Check the counts: the source hides the topics and groups that this user may not describe. Broker configs and quotas are not copied.");
+          view.omissions().stream().filter(one -> !printed.contains(one)).forEach(output::note);
+          if (!view.isQuiet()) {
+            output.note("The source was busy. " + String.join(" ", view.activity()));
+          }
+          if (view.maySplitTransactions()) {
+            output.note(
+                "A transaction that was being committed may be complete in only some of its partitions.");
+          }
+        });
   }
 
   static void printFirst(ClientBackup.Survey survey, Output output) {

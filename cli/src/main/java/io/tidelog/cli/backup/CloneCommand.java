@@ -123,16 +123,15 @@ public final class CloneCommand implements Callable<Integer> {
             false,
             new ServerSettings(Map.of()));
     Map<String, String> settings = Map.of(BackupSettings.LOCATION, store().toUri().toString());
-    return StoreOptions.reportingFailures(
-        () -> {
-          try (Archive archive = Archive.of(settings, disk)) {
-            archive.requireOutside(List.of(directory));
-            CloneDirectory target =
-                new CloneDirectory(disk, directory, archive, CloneDirectory.OVERLAP_BYTES);
-            target.inspect();
-            return source.with(cluster -> copy(target, archive, cluster, options));
-          }
-        });
+    return StoreOptions.reportingFailures(() -> {
+      try (Archive archive = Archive.of(settings, disk)) {
+        archive.requireOutside(List.of(directory));
+        CloneDirectory target =
+            new CloneDirectory(disk, directory, archive, CloneDirectory.OVERLAP_BYTES);
+        target.inspect();
+        return source.with(cluster -> copy(target, archive, cluster, options));
+      }
+    });
   }
 
   private Slice slice() {

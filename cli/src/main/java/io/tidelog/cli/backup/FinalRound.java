@@ -64,18 +64,16 @@ final class FinalRound {
     Notes notes = new Notes();
     last.stream()
         .filter(acl -> !first.contains(acl))
-        .forEach(
-            acl ->
-                notes.add(
-                    "These ACLs were added since the first copy, and apply to the new cluster too",
-                    acl));
+        .forEach(acl ->
+            notes.add(
+                "These ACLs were added since the first copy, and apply to the new cluster too",
+                acl));
     first.stream()
         .filter(acl -> !last.contains(acl))
-        .forEach(
-            acl ->
-                notes.add(
-                    "These ACLs were removed since the first copy, and the new cluster lacks them too",
-                    acl));
+        .forEach(acl ->
+            notes.add(
+                "These ACLs were removed since the first copy, and the new cluster lacks them too",
+                acl));
     notes.sentences().forEach(output::note);
   }
 

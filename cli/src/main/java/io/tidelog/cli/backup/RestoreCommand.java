@@ -348,9 +348,8 @@ public final class RestoreCommand implements Callable<Integer> {
     ClientNotes.print(point, output);
     point
         .lags()
-        .forEach(
-            (id, lag) ->
-                output.note("The point has %s: %s".formatted(lag.describe(id), lag.reason())));
+        .forEach((id, lag) ->
+            output.note("The point has %s: %s".formatted(lag.describe(id), lag.reason())));
     if (!point.lags().isEmpty()) {
       Set<String> split = new StoredRecords(reader).splitTransactions();
       output.note(
@@ -376,10 +375,9 @@ public final class RestoreCommand implements Callable<Integer> {
     point.earlier().stream()
         .filter(one -> point.isImpaired() && one.precedesLoss())
         .reduce((first, second) -> second)
-        .ifPresent(
-            one ->
-                output.note(
-                    "Point %d of %s is the last before that."
-                        .formatted(one.number(), Instant.ofEpochMilli(one.timeMs()))));
+        .ifPresent(one ->
+            output.note(
+                "Point %d of %s is the last before that."
+                    .formatted(one.number(), Instant.ofEpochMilli(one.timeMs()))));
   }
 }

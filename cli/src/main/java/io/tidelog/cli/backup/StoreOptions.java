@@ -54,13 +54,12 @@ final class StoreOptions {
 
   /** Returns the action's exit code. */
   int with(Disk disk, Action action) {
-    return reportingFailures(
-        () -> {
-          Map<String, String> settings = settings();
-          try (Archive archive = Archive.of(settings, disk)) {
-            return action.run(archive, settings);
-          }
-        });
+    return reportingFailures(() -> {
+      Map<String, String> settings = settings();
+      try (Archive archive = Archive.of(settings, disk)) {
+        return action.run(archive, settings);
+      }
+    });
   }
 
   /** A command's work, which returns its exit code. */
@@ -150,12 +149,11 @@ final class StoreOptions {
             .with("bytes", point.sizeBytes());
     point
         .client()
-        .ifPresent(
-            view ->
-                row.with(
-                        "groups",
-                        view.commits().stream().map(ClientView.Commit::group).distinct().count())
-                    .with("source", view.isQuiet() ? "quiet" : "busy"));
+        .ifPresent(view ->
+            row.with(
+                    "groups",
+                    view.commits().stream().map(ClientView.Commit::group).distinct().count())
+                .with("source", view.isQuiet() ? "quiet" : "busy"));
     return row;
   }
 
@@ -163,11 +161,9 @@ final class StoreOptions {
   static String adviceAfterDamage(PointCheck check, List<Point.Entry> points) throws IOException {
     return check
         .newestWhole(points)
-        .map(
-            whole ->
-                "The newest whole point is %d, of %s. Restore it with --point %d, or restore all that is valid in a later one with --skip-damage."
-                    .formatted(
-                        whole.number(), Instant.ofEpochMilli(whole.timeMs()), whole.number()))
+        .map(whole ->
+            "The newest whole point is %d, of %s. Restore it with --point %d, or restore all that is valid in a later one with --skip-damage."
+                .formatted(whole.number(), Instant.ofEpochMilli(whole.timeMs()), whole.number()))
         .orElse(
             "No point is whole. `tidelog restore --skip-damage` restores all that is valid, and lists the gaps.");
   }

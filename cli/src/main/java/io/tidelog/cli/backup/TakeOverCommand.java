@@ -96,10 +96,9 @@ public final class TakeOverCommand implements Callable<Integer> {
     List<Path> directories = data.isEmpty() ? directoriesIn(settings) : data;
     NodeIdentity node =
         IdentityFiles.read(disk, directories, OptionalInt.empty())
-            .orElseThrow(
-                () ->
-                    CommandException.usage(
-                        "Give the data directories of a node, with --data or in --config."));
+            .orElseThrow(() ->
+                CommandException.usage(
+                    "Give the data directories of a node, with --data or in --config."));
     List<Place> places = placesIn(settings, node);
     if (places.isEmpty()) {
       throw CommandException.usage(

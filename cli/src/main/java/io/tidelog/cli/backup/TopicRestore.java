@@ -98,13 +98,12 @@ record TopicRestore(
         }
         List<AlterConfigOp> back =
             WHILE_PRODUCING.keySet().stream()
-                .map(
-                    name ->
-                        new AlterConfigOp(
-                            new ConfigEntry(name, configs.get(name)),
-                            configs.containsKey(name)
-                                ? AlterConfigOp.OpType.SET
-                                : AlterConfigOp.OpType.DELETE))
+                .map(name ->
+                    new AlterConfigOp(
+                        new ConfigEntry(name, configs.get(name)),
+                        configs.containsKey(name)
+                            ? AlterConfigOp.OpType.SET
+                            : AlterConfigOp.OpType.DELETE))
                 .toList();
         admin.await(
             "the records are restored, but not the configs",

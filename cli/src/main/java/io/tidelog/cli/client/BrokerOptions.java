@@ -225,17 +225,15 @@ public final class BrokerOptions {
         file != null || profile().isPresent() || variable(ADDRESS_VARIABLE).isEmpty();
     ClientConfigs.ofOptions(clientSettings)
         .strayAddress(SERVERS, bootstrap())
-        .or(
-            () ->
-                saved()
-                    .strayAddress(SERVERS, bootstrap())
-                    .filter(unused -> fileDecides && !clientOptions().containsKey(SERVERS)))
-        .or(
-            () ->
-                IgnoredInput.misspeltIn(environment).keySet().stream()
-                    .filter(name -> !hasAddress())
-                    .filter(name -> !ClientKeys.overlap(environment.get(name), bootstrap()))
-                    .findFirst())
+        .or(() ->
+            saved()
+                .strayAddress(SERVERS, bootstrap())
+                .filter(unused -> fileDecides && !clientOptions().containsKey(SERVERS)))
+        .or(() ->
+            IgnoredInput.misspeltIn(environment).keySet().stream()
+                .filter(name -> !hasAddress())
+                .filter(name -> !ClientKeys.overlap(environment.get(name), bootstrap()))
+                .findFirst())
         .ifPresent(stray -> ignored.strayAddress(stray, bootstrap(), "--bootstrap-server"));
   }
 

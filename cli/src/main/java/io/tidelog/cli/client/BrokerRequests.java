@@ -96,9 +96,8 @@ public final class BrokerRequests implements AutoCloseable {
     List<Node> nodes = new ArrayList<>();
     options
         .addresses()
-        .forEach(
-            address ->
-                nodes.add(new Node(-1 - nodes.size(), address.getHostString(), address.getPort())));
+        .forEach(address ->
+            nodes.add(new Node(-1 - nodes.size(), address.getHostString(), address.getPort())));
     return nodes;
   }
 

@@ -108,10 +108,9 @@ public record ClientConfigs(
     Map<String, String> addresses = unread();
     addresses
         .entrySet()
-        .removeIf(
-            one ->
-                one.getValue().isBlank()
-                    || !ClientKeys.meant(one.getKey(), one.getValue()).equals(Optional.of(config)));
+        .removeIf(one ->
+            one.getValue().isBlank()
+                || !ClientKeys.meant(one.getKey(), one.getValue()).equals(Optional.of(config)));
     if (values().containsKey(config)
         || addresses.values().stream().anyMatch(one -> ClientKeys.overlap(one, used))) {
       return Optional.empty();

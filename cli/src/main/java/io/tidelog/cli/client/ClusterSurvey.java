@@ -108,12 +108,11 @@ public final class ClusterSurvey implements ClientSurvey.Connections, AutoClosea
       all.add(
           sender
               .send(node, new MetadataRequest.Builder(List.of(), false), options.timeoutMs())
-              .thenAccept(
-                  response -> {
-                    bootstrapResponses.put(
-                        RequestSender.addressOf(node), (MetadataResponseData) response.data());
-                    first.complete(node);
-                  }));
+              .thenAccept(response -> {
+                bootstrapResponses.put(
+                    RequestSender.addressOf(node), (MetadataResponseData) response.data());
+                first.complete(node);
+              }));
     }
     await(
         CompletableFuture.anyOf(
@@ -165,10 +164,9 @@ public final class ClusterSurvey implements ClientSurvey.Connections, AutoClosea
     return sendToController(
             new DescribeQuorumRequest.Builder(
                 DescribeQuorumRequest.singletonRequest(Topic.CLUSTER_METADATA_TOPIC_PARTITION)))
-        .handle(
-            (response, failure) ->
-                failure == null
-                    && response.errorCounts().keySet().stream().allMatch(Errors.NONE::equals))
+        .handle((response, failure) ->
+            failure == null
+                && response.errorCounts().keySet().stream().allMatch(Errors.NONE::equals))
         .completeOnTimeout(false, waitMs, TimeUnit.MILLISECONDS)
         .join();
   }

@@ -83,10 +83,8 @@ public record ConfigChange(ConfigResource resource, Map<String, String> set, Lis
 
   private void send(BrokerAdmin admin, boolean validateOnly) {
     List<AlterConfigOp> operations = new ArrayList<>();
-    set.forEach(
-        (name, value) ->
-            operations.add(
-                new AlterConfigOp(new ConfigEntry(name, value), AlterConfigOp.OpType.SET)));
+    set.forEach((name, value) ->
+        operations.add(new AlterConfigOp(new ConfigEntry(name, value), AlterConfigOp.OpType.SET)));
     for (String name : unset) {
       operations.add(new AlterConfigOp(new ConfigEntry(name, null), AlterConfigOp.OpType.DELETE));
     }

@@ -43,18 +43,17 @@ public final class ExecuteOption {
    */
   public <K> void report(Output output, Map<K, Row> plan, Consumer<K> complete, String action) {
     List<CommandException> failures = new ArrayList<>();
-    plan.forEach(
-        (step, row) -> {
-          try {
-            if (execute) {
-              complete.accept(step);
-            }
-            row.with("status", status());
-          } catch (CommandException failure) {
-            row.with("status", "failed");
-            failures.add(failure);
-          }
-        });
+    plan.forEach((step, row) -> {
+      try {
+        if (execute) {
+          complete.accept(step);
+        }
+        row.with("status", status());
+      } catch (CommandException failure) {
+        row.with("status", "failed");
+        failures.add(failure);
+      }
+    });
     output.table(List.copyOf(plan.values()));
     if (!failures.isEmpty()) {
       throw failures.get(0);

@@ -66,12 +66,11 @@ public final class IgnoredInput {
   static Map<String, String> misspeltIn(Map<String, String> environment) {
     List<String> known = List.of(ADDRESS_VARIABLE, FILE_VARIABLE, PROFILE_VARIABLE);
     Map<String, String> meant = new TreeMap<>();
-    environment.forEach(
-        (name, value) ->
-            Suggestion.closest(name, known)
-                .or(() -> Optional.of(ADDRESS_VARIABLE).filter(any -> name.matches(LIKE_ADDRESS)))
-                .filter(proper -> !value.isBlank() && !environment.containsKey(proper))
-                .ifPresent(proper -> meant.put(name, proper)));
+    environment.forEach((name, value) ->
+        Suggestion.closest(name, known)
+            .or(() -> Optional.of(ADDRESS_VARIABLE).filter(any -> name.matches(LIKE_ADDRESS)))
+            .filter(proper -> !value.isBlank() && !environment.containsKey(proper))
+            .ifPresent(proper -> meant.put(name, proper)));
     return meant;
   }
 
@@ -85,17 +84,16 @@ public final class IgnoredInput {
                 : AdminClientConfig.configNames();
     List<String> names = new ArrayList<>();
     new TreeMap<>(saved.values())
-        .forEach(
-            (name, value) -> {
-              Object actual = used.get(name);
-              String text = actual instanceof Class<?> type ? type.getName() : "" + actual;
-              if (ofClient.contains(name)
-                  && !name.equals(ClientKeys.SERVERS)
-                  && !text.strip().equals(value.strip())
-                  && replaced.add(name)) {
-                names.add(name);
-              }
-            });
+        .forEach((name, value) -> {
+          Object actual = used.get(name);
+          String text = actual instanceof Class<?> type ? type.getName() : "" + actual;
+          if (ofClient.contains(name)
+              && !name.equals(ClientKeys.SERVERS)
+              && !text.strip().equals(value.strip())
+              && replaced.add(name)) {
+            names.add(name);
+          }
+        });
     if (!names.isEmpty()) {
       warn(
           "%s has configs that the command's own settings replace: %s"

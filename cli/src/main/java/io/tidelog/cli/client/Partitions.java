@@ -41,11 +41,10 @@ public final class Partitions {
             UnknownTopicOrPartitionException.class,
             topic + " could not be described",
             admin.admin().describeTopics(List.of(topic)).topicNameValues().get(topic))
-        .orElseThrow(
-            () ->
-                CommandException.failed(
-                    "topic %s does not exist; `tidelog topics list` prints the topics"
-                        .formatted(topic)));
+        .orElseThrow(() ->
+            CommandException.failed(
+                "topic %s does not exist; `tidelog topics list` prints the topics"
+                    .formatted(topic)));
   }
 
   /** All topics that the user may see, internal ones too, without those deleted meanwhile. */
@@ -56,9 +55,8 @@ public final class Partitions {
             what, admin.admin().listTopics(new ListTopicsOptions().listInternal(true)).names());
     return new TreeMap<>(admin.admin().describeTopics(names).topicNameValues())
         .values().stream()
-            .flatMap(
-                topic ->
-                    admin.awaitUnless(UnknownTopicOrPartitionException.class, what, topic).stream())
+            .flatMap(topic ->
+                admin.awaitUnless(UnknownTopicOrPartitionException.class, what, topic).stream())
             .toList();
   }
 

@@ -40,10 +40,9 @@ public final class Profiles {
     }
     Path parent =
         OperatingSystem.configDirectory(environment)
-            .orElseThrow(
-                () ->
-                    CommandException.usage(
-                        "profiles need the variable HOME or XDG_CONFIG_HOME, or APPDATA on Windows"));
+            .orElseThrow(() ->
+                CommandException.usage(
+                    "profiles need the variable HOME or XDG_CONFIG_HOME, or APPDATA on Windows"));
     return new Profiles(parent.resolve("tidelog").resolve("profiles"));
   }
 

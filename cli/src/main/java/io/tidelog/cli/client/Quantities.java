@@ -38,14 +38,13 @@ public final class Quantities {
   /** The configs, with a plain number in place of each duration or size that has a unit. */
   public static Map<String, String> inConfigs(Map<String, String> configs) {
     Map<String, String> plain = new LinkedHashMap<>(configs);
-    configs.forEach(
-        (name, value) -> {
-          if (name.endsWith(".ms")) {
-            millis(value).ifPresent(number -> plain.put(name, Long.toString(number)));
-          } else if (name.endsWith(".bytes")) {
-            bytes(value).ifPresent(number -> plain.put(name, Long.toString(number)));
-          }
-        });
+    configs.forEach((name, value) -> {
+      if (name.endsWith(".ms")) {
+        millis(value).ifPresent(number -> plain.put(name, Long.toString(number)));
+      } else if (name.endsWith(".bytes")) {
+        bytes(value).ifPresent(number -> plain.put(name, Long.toString(number)));
+      }
+    });
     return plain;
   }
 

@@ -18,15 +18,14 @@ final class Secrets {
   private final List<String> values = new ArrayList<>();
 
   void addFrom(Map<String, String> configs) {
-    configs.forEach(
-        (name, value) -> {
-          if (SECRET_NAME.matcher(name).matches()) {
-            values.add(value.strip());
-            for (Matcher option = JAAS_SECRET.matcher(value); option.find(); ) {
-              values.add(option.group(option.group(1) == null ? 2 : 1));
-            }
-          }
-        });
+    configs.forEach((name, value) -> {
+      if (SECRET_NAME.matcher(name).matches()) {
+        values.add(value.strip());
+        for (Matcher option = JAAS_SECRET.matcher(value); option.find(); ) {
+          values.add(option.group(option.group(1) == null ? 2 : 1));
+        }
+      }
+    });
     values.removeIf(String::isEmpty);
     values.sort(Comparator.comparingInt(String::length).reversed());
   }

@@ -82,12 +82,11 @@ final class CanStopCommand implements Callable<Integer> {
     boolean isSafe = risks.stream().allMatch(this::isAccepted);
     output.table(
         risks.stream()
-            .map(
-                risk ->
-                    Row.of("risk")
-                        .with("reason", risk.reason())
-                        .with("accepted", isAccepted(risk))
-                        .with("detail", risk.detail()))
+            .map(risk ->
+                Row.of("risk")
+                    .with("reason", risk.reason())
+                    .with("accepted", isAccepted(risk))
+                    .with("detail", risk.detail()))
             .toList());
     down.forEach(id -> output.note("Node " + id + " is already down, or cut off from the quorum."));
     String subject = nodes.size() == 1 ? "Node " + nodes.iterator().next() : "Nodes " + ids();
@@ -137,10 +136,9 @@ final class CanStopCommand implements Callable<Integer> {
       if (!safety.voters().isEmpty()) {
         down =
             Stream.concat(nodes.stream().filter(cluster::isMember), cluster.brokers().stream())
-                .filter(
-                    id ->
-                        !(cluster.brokers().contains(id) ? safety.upBrokers() : safety.upVoters())
-                            .contains(id))
+                .filter(id ->
+                    !(cluster.brokers().contains(id) ? safety.upBrokers() : safety.upVoters())
+                        .contains(id))
                 .distinct()
                 .sorted()
                 .toList();

@@ -141,12 +141,11 @@ final class ClusterDescribeCommand implements Callable<Integer> {
                 facts.brokers().stream().filter(one -> !one.isSilent()).toList(),
                 new DescribeLogDirsRequest.Builder(
                     new DescribeLogDirsRequestData().setTopics(null))))
-        .forEach(
-            (id, response) ->
-                ((DescribeLogDirsResponseData) response.data())
-                    .results().stream()
-                        .sorted(Comparator.comparing(DescribeLogDirsResult::logDir))
-                        .forEach(directory -> rows.add(directoryRow(id, directory))));
+        .forEach((id, response) ->
+            ((DescribeLogDirsResponseData) response.data())
+                .results().stream()
+                    .sorted(Comparator.comparing(DescribeLogDirsResult::logDir))
+                    .forEach(directory -> rows.add(directoryRow(id, directory))));
     return rows;
   }
 
@@ -171,11 +170,10 @@ final class ClusterDescribeCommand implements Callable<Integer> {
     return ((ApiVersionsResponseData) survey.ask(new ApiVersionsRequest.Builder()).data())
         .finalizedFeatures().stream()
             .sorted(Comparator.comparing(FinalizedFeatureKey::name))
-            .map(
-                feature ->
-                    Row.under("feature")
-                        .with("feature", feature.name())
-                        .with("level", (int) feature.maxVersionLevel()))
+            .map(feature ->
+                Row.under("feature")
+                    .with("feature", feature.name())
+                    .with("level", (int) feature.maxVersionLevel()))
             .toList();
   }
 }

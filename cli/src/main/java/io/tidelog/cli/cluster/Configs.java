@@ -38,13 +38,12 @@ final class Configs {
         .admin()
         .describeConfigs(resources)
         .values()
-        .forEach(
-            (resource, response) ->
-                admin
-                    .awaitUnless(tolerated, name + " could not be read", response)
-                    .map(configs -> configs.get(name))
-                    .map(ConfigEntry::value)
-                    .ifPresent(value -> values.put(resource.name(), value.strip())));
+        .forEach((resource, response) ->
+            admin
+                .awaitUnless(tolerated, name + " could not be read", response)
+                .map(configs -> configs.get(name))
+                .map(ConfigEntry::value)
+                .ifPresent(value -> values.put(resource.name(), value.strip())));
     return values;
   }
 }

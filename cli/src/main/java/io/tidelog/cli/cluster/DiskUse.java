@@ -34,11 +34,10 @@ record DiskUse(Map<TopicPartition, Long> sizes, Map<Integer, Long> freeBytes) {
         .admin()
         .describeLogDirs(running, new DescribeLogDirsOptions().timeoutMs(TIMEOUT_MS))
         .descriptions()
-        .forEach(
-            (broker, response) ->
-                admin
-                    .awaitUnless(ApiException.class, "the sizes could not be read", response)
-                    .ifPresent(directories -> found.put(broker, directories)));
+        .forEach((broker, response) ->
+            admin
+                .awaitUnless(ApiException.class, "the sizes could not be read", response)
+                .ifPresent(directories -> found.put(broker, directories)));
     return found;
   }
 
@@ -62,18 +61,16 @@ record DiskUse(Map<TopicPartition, Long> sizes, Map<Integer, Long> freeBytes) {
   /** Rejects moves that would leave a broker with more than fits on its disks. */
   void requireSpace(Map<TopicPartition, Move> moves) {
     Map<Integer, Long> growth = new TreeMap<>();
-    moves.forEach(
-        (partition, move) -> {
-          move.to().forEach(id -> growth.merge(id, sizeOf(partition), Long::sum));
-          move.from().forEach(id -> growth.merge(id, -sizeOf(partition), Long::sum));
-        });
-    growth.forEach(
-        (broker, bytes) -> {
-          if (bytes > freeBytes.getOrDefault(broker, Long.MAX_VALUE)) {
-            throw CommandException.failed(
-                "Broker %d would get %,d more bytes, but has %,d free. Add space or a broker first."
-                    .formatted(broker, bytes, freeBytes.get(broker)));
-          }
-        });
+    moves.forEach((partition, move) -> {
+      move.to().forEach(id -> growth.merge(id, sizeOf(partition), Long::sum));
+      move.from().forEach(id -> growth.merge(id, -sizeOf(partition), Long::sum));
+    });
+    growth.forEach((broker, bytes) -> {
+      if (bytes > freeBytes.getOrDefault(broker, Long.MAX_VALUE)) {
+        throw CommandException.failed(
+            "Broker %d would get %,d more bytes, but has %,d free. Add space or a broker first."
+                .formatted(broker, bytes, freeBytes.get(broker)));
+      }
+    });
   }
 }

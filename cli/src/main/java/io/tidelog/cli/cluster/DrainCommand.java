@@ -118,23 +118,22 @@ final class DrainCommand implements Callable<Integer>, Reassignment.Planner {
       Predicate<List<Integer>> isAffected) {
     List<Node> remaining =
         brokers.stream().filter(broker -> !drained.contains(broker.id())).toList();
-    replicas.forEach(
-        (partition, ids) -> {
-          if (Collections.disjoint(ids, drained) || !isAffected.test(ids)) {
-            return;
-          }
-          if (brokers.stream().noneMatch(broker -> ids.contains(broker.id()))) {
-            throw CommandException.failed(
-                "No replica of partition %s is running, so it cannot be copied. Start one of the brokers %s."
-                    .formatted(partition, ids));
-          }
-          long free = remaining.stream().filter(broker -> !ids.contains(broker.id())).count();
-          if (free < ids.stream().filter(drained::contains).count()) {
-            throw CommandException.failed(
-                "Partition %s has %d replica(s), but only %d running broker(s) would remain. Add a broker first."
-                    .formatted(partition, ids.size(), remaining.size()));
-          }
-        });
+    replicas.forEach((partition, ids) -> {
+      if (Collections.disjoint(ids, drained) || !isAffected.test(ids)) {
+        return;
+      }
+      if (brokers.stream().noneMatch(broker -> ids.contains(broker.id()))) {
+        throw CommandException.failed(
+            "No replica of partition %s is running, so it cannot be copied. Start one of the brokers %s."
+                .formatted(partition, ids));
+      }
+      long free = remaining.stream().filter(broker -> !ids.contains(broker.id())).count();
+      if (free < ids.stream().filter(drained::contains).count()) {
+        throw CommandException.failed(
+            "Partition %s has %d replica(s), but only %d running broker(s) would remain. Add a broker first."
+                .formatted(partition, ids.size(), remaining.size()));
+      }
+    });
     ReplicaPlan plan = new ReplicaPlan(remaining, replicas, sizes);
     plan.drain(drained, isAffected);
     return plan;

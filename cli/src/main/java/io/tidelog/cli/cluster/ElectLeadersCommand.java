@@ -154,14 +154,13 @@ final class ElectLeadersCommand implements Callable<Integer> {
     List<Election> all = new ArrayList<>(Election.needed(type(), topics, running));
     if (isUnclean) {
       waiting(admin)
-          .forEach(
-              (partition, replica) ->
-                  all.add(
-                      new Election(
-                          partition,
-                          replica.broker(),
-                          replica.broker(),
-                          replica.offsets().silentBrokers())));
+          .forEach((partition, replica) ->
+              all.add(
+                  new Election(
+                      partition,
+                      replica.broker(),
+                      replica.broker(),
+                      replica.offsets().silentBrokers())));
     }
     return all.stream().filter(election -> isWanted.test(election.partition())).toList();
   }
@@ -208,16 +207,15 @@ final class ElectLeadersCommand implements Callable<Integer> {
     var unused = served.all().whenComplete((offsets, failure) -> done.countDown());
     while (!done.await(POLL_MS, TimeUnit.MILLISECONDS)) {
       waiting(admin)
-          .forEach(
-              (partition, replica) -> {
-                if (partitions.contains(partition)) {
-                  // The request is invalid if the wait has just ended.
-                  admin.awaitUnless(
-                      InvalidRequestException.class,
-                      partition + " still waits for stopped brokers",
-                      replica.giveUp(admin));
-                }
-              });
+          .forEach((partition, replica) -> {
+            if (partitions.contains(partition)) {
+              // The request is invalid if the wait has just ended.
+              admin.awaitUnless(
+                  InvalidRequestException.class,
+                  partition + " still waits for stopped brokers",
+                  replica.giveUp(admin));
+            }
+          });
     }
     return served;
   }

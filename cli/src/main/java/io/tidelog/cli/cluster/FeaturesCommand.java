@@ -93,15 +93,14 @@ final class FeaturesCommand implements Callable<Integer> {
             "the features could not be read", admin.admin().describeFeatures().featureMetadata());
     List<Row> rows = new ArrayList<>();
     new TreeMap<>(features.supportedFeatures())
-        .forEach(
-            (name, supported) -> {
-              FinalizedVersionRange level = features.finalizedFeatures().get(name);
-              rows.add(
-                  Row.of("feature")
-                      .with("name", name)
-                      .with("level", level == null ? 0 : (int) level.maxVersionLevel())
-                      .with("maxLevel", (int) supported.maxVersion()));
-            });
+        .forEach((name, supported) -> {
+          FinalizedVersionRange level = features.finalizedFeatures().get(name);
+          rows.add(
+              Row.of("feature")
+                  .with("name", name)
+                  .with("level", level == null ? 0 : (int) level.maxVersionLevel())
+                  .with("maxLevel", (int) supported.maxVersion()));
+        });
     output.table(rows);
   }
 
@@ -135,9 +134,8 @@ final class FeaturesCommand implements Callable<Integer> {
     return failed
         .toCompletionStage()
         .toCompletableFuture()
-        .handle(
-            (done, cause) ->
-                Errors.maybeUnwrapException(cause) instanceof InvalidUpdateVersionException)
+        .handle((done, cause) ->
+            Errors.maybeUnwrapException(cause) instanceof InvalidUpdateVersionException)
         .getNow(false);
   }
 }

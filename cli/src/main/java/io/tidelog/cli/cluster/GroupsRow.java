@@ -61,9 +61,8 @@ final class GroupsRow {
     var request = GroupProblems.CALL.request(broker.id(), new GroupProblems.Query());
     return survey
         .send(broker, new DescribeConfigsRequest.Builder(request))
-        .thenApply(
-            one ->
-                BrokerCalls.resultOf(GroupProblems.CALL, (DescribeConfigsResponseData) one.data()));
+        .thenApply(one ->
+            BrokerCalls.resultOf(GroupProblems.CALL, (DescribeConfigsResponseData) one.data()));
   }
 
   private static boolean hasResponse(CompletableFuture<?> sent) {

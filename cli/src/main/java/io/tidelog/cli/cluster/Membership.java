@@ -178,18 +178,15 @@ record Membership(
           quorum(admin).stream()
               .flatMap(info -> Stream.concat(info.voters().stream(), info.observers().stream()))
               .filter(each -> nodes.contains(each.replicaId()))
-              .forEach(
-                  each ->
-                      nowMs.merge(
-                          each.replicaId(), each.lastFetchTimestamp().orElse(-1), Math::max));
-          nowMs.forEach(
-              (id, timeMs) -> {
-                Set<Long> seen = seenMs.computeIfAbsent(id, first -> new HashSet<>());
-                seen.add(timeMs);
-                if (seen.size() >= FETCH_TIMES) {
-                  fetching.add(id);
-                }
-              });
+              .forEach(each ->
+                  nowMs.merge(each.replicaId(), each.lastFetchTimestamp().orElse(-1), Math::max));
+          nowMs.forEach((id, timeMs) -> {
+            Set<Long> seen = seenMs.computeIfAbsent(id, first -> new HashSet<>());
+            seen.add(timeMs);
+            if (seen.size() >= FETCH_TIMES) {
+              fetching.add(id);
+            }
+          });
           return fetching.containsAll(nodes);
         });
     return fetching;
@@ -223,13 +220,12 @@ record Membership(
     quorum(admin)
         .map(QuorumInfo::nodes)
         .orElse(Map.of())
-        .forEach(
-            (id, node) ->
-                addresses.put(
-                    id,
-                    node.endpoints().stream()
-                        .map(each -> Utils.formatAddress(each.host(), each.port()))
-                        .toList()));
+        .forEach((id, node) ->
+            addresses.put(
+                id,
+                node.endpoints().stream()
+                    .map(each -> Utils.formatAddress(each.host(), each.port()))
+                    .toList()));
     addresses.values().removeIf(List::isEmpty);
     return addresses;
   }

@@ -277,10 +277,9 @@ final class Reassignment {
         copied.stream().map(TopicPartition::topic).distinct().map(Configs::topic).toList();
     Map<String, String> minIsr =
         Configs.read(admin, topics, "min.insync.replicas", ApiException.class);
-    copied.removeIf(
-        each ->
-            changes.get(each).from().size()
-                >= Integer.parseInt(minIsr.getOrDefault(each.topic(), "1")));
+    copied.removeIf(each ->
+        changes.get(each).from().size()
+            >= Integer.parseInt(minIsr.getOrDefault(each.topic(), "1")));
     if (!copied.isEmpty()
         && ClusterSurvey.read(broker).brokers().stream()
             .anyMatch(node -> node.report().coverage() == NodeReport.Coverage.DIRECTORIES)) {

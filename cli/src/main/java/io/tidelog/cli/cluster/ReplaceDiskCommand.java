@@ -215,13 +215,12 @@ final class ReplaceDiskCommand implements Callable<Integer>, Reassignment.Planne
   private void requireOnlineDirectories(BrokerAdmin admin) {
     DiskUse.directories(admin, List.of(node))
         .getOrDefault(node, Map.of())
-        .forEach(
-            (path, directory) -> {
-              if (directory.error() != null) {
-                throw CommandException.failed(
-                    "%s of node %d is offline. Replace that disk, and restart the node."
-                        .formatted(path, node));
-              }
-            });
+        .forEach((path, directory) -> {
+          if (directory.error() != null) {
+            throw CommandException.failed(
+                "%s of node %d is offline. Replace that disk, and restart the node."
+                    .formatted(path, node));
+          }
+        });
   }
 }

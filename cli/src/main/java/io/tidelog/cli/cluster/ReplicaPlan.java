@@ -89,13 +89,12 @@ final class ReplicaPlan {
       Map<TopicPartition, Long> sizes) {
     brokers.forEach(broker -> this.brokers.put(broker.id(), new Load(broker)));
     before = current;
-    current.forEach(
-        (id, replicas) -> {
-          Placed partition = new Placed(id, sizes.getOrDefault(id, 0L), new ArrayList<>(replicas));
-          all.add(partition);
-          byTopic.computeIfAbsent(id.topic(), first -> new ArrayList<>()).add(partition);
-          holders(partition).forEach(broker -> broker.count(partition, 1));
-        });
+    current.forEach((id, replicas) -> {
+      Placed partition = new Placed(id, sizes.getOrDefault(id, 0L), new ArrayList<>(replicas));
+      all.add(partition);
+      byTopic.computeIfAbsent(id.topic(), first -> new ArrayList<>()).add(partition);
+      holders(partition).forEach(broker -> broker.count(partition, 1));
+    });
   }
 
   private Stream<Load> holders(Placed partition) {

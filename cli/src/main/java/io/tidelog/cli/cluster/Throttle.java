@@ -68,23 +68,21 @@ final class Throttle {
     Map<String, Set<String>> senders = new HashMap<>();
     Map<String, Set<String>> receivers = new HashMap<>();
     Set<Integer> brokers = new HashSet<>();
-    moves.forEach(
-        (partition, move) -> {
-          if (!move.added().isEmpty()) {
-            addEntries(senders, partition, move.from());
-            addEntries(receivers, partition, move.added());
-            brokers.addAll(move.from());
-            brokers.addAll(move.added());
-          }
-        });
+    moves.forEach((partition, move) -> {
+      if (!move.added().isEmpty()) {
+        addEntries(senders, partition, move.from());
+        addEntries(receivers, partition, move.added());
+        brokers.addAll(move.from());
+        brokers.addAll(move.added());
+      }
+    });
     Map<ConfigResource, Collection<AlterConfigOp>> changes = new HashMap<>();
-    senders.forEach(
-        (name, entries) ->
-            changes.put(
-                Configs.topic(name),
-                List.of(
-                    set(LEADER_REPLICAS, String.join(",", entries)),
-                    set(FOLLOWER_REPLICAS, String.join(",", receivers.get(name))))));
+    senders.forEach((name, entries) ->
+        changes.put(
+            Configs.topic(name),
+            List.of(
+                set(LEADER_REPLICAS, String.join(",", entries)),
+                set(FOLLOWER_REPLICAS, String.join(",", receivers.get(name))))));
     // A broker's config is changed through that broker.
     for (ConfigResource broker : runningBrokers(admin)) {
       if (brokers.contains(Integer.valueOf(broker.name())) && !throttled.contains(broker)) {
@@ -117,20 +115,17 @@ final class Throttle {
         .admin()
         .describeConfigs(topics)
         .values()
-        .forEach(
-            (topic, response) -> {
-              boolean hasList =
-                  admin
-                      .awaitUnless(UnknownTopicOrPartitionException.class, what, response)
-                      .filter(
-                          all ->
-                              isList(all.get(LEADER_REPLICAS))
-                                  || isList(all.get(FOLLOWER_REPLICAS)))
-                      .isPresent();
-              if (hasList || throttled.contains(topic)) {
-                changes.put(topic, List.of(delete(LEADER_REPLICAS), delete(FOLLOWER_REPLICAS)));
-              }
-            });
+        .forEach((topic, response) -> {
+          boolean hasList =
+              admin
+                  .awaitUnless(UnknownTopicOrPartitionException.class, what, response)
+                  .filter(
+                      all -> isList(all.get(LEADER_REPLICAS)) || isList(all.get(FOLLOWER_REPLICAS)))
+                  .isPresent();
+          if (hasList || throttled.contains(topic)) {
+            changes.put(topic, List.of(delete(LEADER_REPLICAS), delete(FOLLOWER_REPLICAS)));
+          }
+        });
     brokers.forEach(
         broker -> changes.put(broker, List.of(delete(LEADER_RATE), delete(FOLLOWER_RATE))));
     alter(what, changes);
@@ -145,15 +140,13 @@ final class Throttle {
   /** Whether a broker has a rate of its own, as far as the user may see that. */
   static boolean isSet(BrokerAdmin admin) {
     return admin.admin().describeConfigs(runningBrokers(admin)).values().values().stream()
-        .flatMap(
-            response ->
-                admin
-                    .awaitIfAuthorized("the brokers' configs could not be described", response)
-                    .stream())
+        .flatMap(response ->
+            admin
+                .awaitIfAuthorized("the brokers' configs could not be described", response)
+                .stream())
         .map(config -> config.get(FOLLOWER_RATE))
-        .anyMatch(
-            entry ->
-                entry != null && entry.source() == ConfigEntry.ConfigSource.DYNAMIC_BROKER_CONFIG);
+        .anyMatch(entry ->
+            entry != null && entry.source() == ConfigEntry.ConfigSource.DYNAMIC_BROKER_CONFIG);
   }
 
   private void alter(String what, Map<ConfigResource, Collection<AlterConfigOp>> changes) {

@@ -78,18 +78,14 @@ final class ConfigsDescribeCommand implements Callable<Integer> {
     }
     List<Row> rows =
         config.entries().stream()
-            .filter(
-                entry ->
-                    names.isEmpty()
-                        ? all || isSetOn(resource, entry)
-                        : names.contains(entry.name()))
+            .filter(entry ->
+                names.isEmpty() ? all || isSetOn(resource, entry) : names.contains(entry.name()))
             .sorted(Comparator.comparing(ConfigEntry::name))
-            .map(
-                entry ->
-                    ConfigChange.row(resource, entry.name())
-                        .with("source", source(entry))
-                        .with("sensitive", entry.isSensitive())
-                        .with("value", entry.isSensitive() ? null : entry.value()))
+            .map(entry ->
+                ConfigChange.row(resource, entry.name())
+                    .with("source", source(entry))
+                    .with("sensitive", entry.isSensitive())
+                    .with("value", entry.isSensitive() ? null : entry.value()))
             .toList();
     Output output = format.open(streams);
     output.table(rows, "resourceType", "resourceName");

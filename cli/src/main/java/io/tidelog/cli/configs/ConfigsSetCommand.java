@@ -49,11 +49,10 @@ final class ConfigsSetCommand implements Callable<Integer> {
       String deadLetters = configs.getOrDefault("errors.deadletterqueue.topic.name", "").trim();
       if (!deadLetters.isEmpty()) {
         DeadLetterCheck.whyUnusable(admin, deadLetters)
-            .ifPresent(
-                why ->
-                    output.note(
-                        "warning: no dead letter can be written yet, so rejected records stay unfinished: "
-                            + why));
+            .ifPresent(why ->
+                output.note(
+                    "warning: no dead letter can be written yet, so rejected records stay unfinished: "
+                        + why));
       }
     }
     return ExitCode.OK;

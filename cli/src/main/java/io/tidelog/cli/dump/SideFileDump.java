@@ -65,13 +65,12 @@ final class SideFileDump {
   private static void offsets(OffsetCheckpoint checkpoint, Rows rows) throws IOException {
     checkpoint
         .read()
-        .forEach(
-            (partition, offset) ->
-                rows.row(
-                    Row.of("offset")
-                        .with("topic", partition.topic())
-                        .with("partition", partition.partition())
-                        .with("offset", offset)));
+        .forEach((partition, offset) ->
+            rows.row(
+                Row.of("offset")
+                    .with("topic", partition.topic())
+                    .with("partition", partition.partition())
+                    .with("offset", offset)));
   }
 
   private static void epochs(Disk disk, Path directory, Rows rows) throws IOException {
@@ -99,9 +98,8 @@ final class SideFileDump {
     StoredOptions.read(disk, directory)
         .orElse(StoredOptions.NONE)
         .values()
-        .forEach(
-            (option, value) ->
-                rows.row(Row.of("option").with("name", option.key()).with("value", value)));
+        .forEach((option, value) ->
+            rows.row(Row.of("option").with("name", option.key()).with("value", value)));
   }
 
   private static void cursors(Disk disk, Path directory, Rows rows) throws IOException {
@@ -120,14 +118,12 @@ final class SideFileDump {
       return;
     }
     Optional<MetaProperties> owner = MetaProperties.read(disk, directory);
-    owner.ifPresent(
-        found -> {
-          Row row =
-              Row.of("owner").with("clusterId", found.clusterId()).with("nodeId", found.nodeId());
-          found.directoryId().ifPresent(id -> row.with("directoryId", id.toString()));
-          found.others().forEach(row::with);
-          rows.row(row);
-        });
+    owner.ifPresent(found -> {
+      Row row = Row.of("owner").with("clusterId", found.clusterId()).with("nodeId", found.nodeId());
+      found.directoryId().ifPresent(id -> row.with("directoryId", id.toString()));
+      found.others().forEach(row::with);
+      rows.row(row);
+    });
   }
 
   private static void cleanStop(Disk disk, Path directory, Rows rows) throws IOException {

@@ -180,19 +180,18 @@ public final class ExplainCompactionCommand implements Callable<Integer> {
             .with("state", lower(answer.state()));
     answer
         .contents()
-        .ifPresent(
-            contents -> {
-              row.with("records", contents.records())
-                  .with("goes", contents.goes())
-                  .with("tombstones", contents.tombstones())
-                  .with("markers", contents.markers());
-              contents
-                  .firstHorizonMs()
-                  .ifPresent(ms -> row.with("firstHorizon", Instant.ofEpochMilli(ms)));
-              contents
-                  .lastHorizonMs()
-                  .ifPresent(ms -> row.with("lastHorizon", Instant.ofEpochMilli(ms)));
-            });
+        .ifPresent(contents -> {
+          row.with("records", contents.records())
+              .with("goes", contents.goes())
+              .with("tombstones", contents.tombstones())
+              .with("markers", contents.markers());
+          contents
+              .firstHorizonMs()
+              .ifPresent(ms -> row.with("firstHorizon", Instant.ofEpochMilli(ms)));
+          contents
+              .lastHorizonMs()
+              .ifPresent(ms -> row.with("lastHorizon", Instant.ofEpochMilli(ms)));
+        });
     return row.with("why", answer.why());
   }
 

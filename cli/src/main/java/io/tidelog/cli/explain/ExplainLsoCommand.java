@@ -54,17 +54,16 @@ public final class ExplainLsoCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    return Reading.exitCodeOf(
-        () -> {
-          Rows rows =
-              presentation.isForReading(streams) ? this::print : presentation.quotedRows(streams);
-          if (where.isDirectory()) {
-            explainDirectory(rows);
-          } else {
-            explainRunning(rows);
-          }
-          return ExitCode.OK;
-        });
+    return Reading.exitCodeOf(() -> {
+      Rows rows =
+          presentation.isForReading(streams) ? this::print : presentation.quotedRows(streams);
+      if (where.isDirectory()) {
+        explainDirectory(rows);
+      } else {
+        explainRunning(rows);
+      }
+      return ExitCode.OK;
+    });
   }
 
   private void print(Row row) {

@@ -260,10 +260,9 @@ public final class ExplainOffsetCommand implements Callable<Integer> {
     }
     return found
         .aborted()
-        .map(
-            transaction ->
-                "read_committed consumers skip this record: the marker at offset %d aborted its transaction."
-                    .formatted(transaction.lastOffset()))
+        .map(transaction ->
+            "read_committed consumers skip this record: the marker at offset %d aborted its transaction."
+                .formatted(transaction.lastOffset()))
         .orElse(
             "read_committed consumers do not receive this record yet: it is not below the last stable offset.");
   }

@@ -59,11 +59,10 @@ final class RunningBroker {
         .filter(entry -> entry.getValue().replicaInfos().containsKey(kafkas(partition)))
         .map(entry -> Path.of(entry.getKey()))
         .findFirst()
-        .orElseThrow(
-            () ->
-                CommandException.unreachable(
-                    "the broker at %s has no data directory that contains %s"
-                        .formatted(options.bootstrap(), partition)));
+        .orElseThrow(() ->
+            CommandException.unreachable(
+                "the broker at %s has no data directory that contains %s"
+                    .formatted(options.bootstrap(), partition)));
   }
 
   /** None if the topic does not exist. */

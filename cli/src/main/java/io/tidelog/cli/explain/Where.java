@@ -54,11 +54,10 @@ final class Where {
   TopicPartition partition() {
     String example = partitionName.matches("[\\w.-]{1,249}") ? partitionName : "orders";
     return parsed()
-        .orElseThrow(
-            () ->
-                CommandException.usage(
-                    "\"%s\" is not a partition name, expected TOPIC-N such as %s-0"
-                        .formatted(partitionName, example)));
+        .orElseThrow(() ->
+            CommandException.usage(
+                "\"%s\" is not a partition name, expected TOPIC-N such as %s-0"
+                    .formatted(partitionName, example)));
   }
 
   /**

@@ -22,12 +22,11 @@ final class Backlog {
     this.output = output;
     this.commitAgoMs = ages == null ? null : ages.commitAgoMs();
     lag.committed()
-        .forEach(
-            (partition, offset) -> {
-              if (offset < starts.getOrDefault(partition, offset)) {
-                deleted.put(partition, starts.get(partition) - offset);
-              }
-            });
+        .forEach((partition, offset) -> {
+          if (offset < starts.getOrDefault(partition, offset)) {
+            deleted.put(partition, starts.get(partition) - offset);
+          }
+        });
     if (ages != null) {
       ages.partitions()
           .forEach(

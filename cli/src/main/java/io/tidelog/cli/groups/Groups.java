@@ -143,12 +143,11 @@ final class Groups {
               "the offsets of group " + group + " could not be listed",
               result.partitionsToOffsetAndMetadata(group))
           .orElse(Map.of())
-          .forEach(
-              (partition, offset) -> {
-                if (offset != null) {
-                  committed.get(group).put(partition, offset.offset());
-                }
-              });
+          .forEach((partition, offset) -> {
+            if (offset != null) {
+              committed.get(group).put(partition, offset.offset());
+            }
+          });
     }
     if (!shares.isEmpty()) {
       ListShareGroupOffsetsResult listed = admin.admin().listShareGroupOffsets(shares);
@@ -165,13 +164,12 @@ final class Groups {
             "the offsets of group " + group + " could not be listed",
             listed.partitionsToOffsetInfo(group))
         .orElse(Map.of())
-        .forEach(
-            (partition, info) -> {
-              if (info != null && info.startOffset() >= 0) {
-                target.put(partition, info.startOffset());
-                info.lag().ifPresent(lag -> lags.put(partition, lag));
-              }
-            });
+        .forEach((partition, info) -> {
+          if (info != null && info.startOffset() >= 0) {
+            target.put(partition, info.startOffset());
+            info.lag().ifPresent(lag -> lags.put(partition, lag));
+          }
+        });
     shareLags.put(group, lags);
   }
 
@@ -232,27 +230,25 @@ final class Groups {
 
   private static List<GroupMember> consumers(Collection<MemberDescription> members) {
     return members.stream()
-        .map(
-            member ->
-                new GroupMember(
-                    member.consumerId(),
-                    member.groupInstanceId().orElse(null),
-                    member.clientId(),
-                    member.host(),
-                    List.copyOf(member.assignment().topicPartitions())))
+        .map(member ->
+            new GroupMember(
+                member.consumerId(),
+                member.groupInstanceId().orElse(null),
+                member.clientId(),
+                member.host(),
+                List.copyOf(member.assignment().topicPartitions())))
         .toList();
   }
 
   private static List<GroupMember> shareMembers(ShareGroupDescription group) {
     return group.members().stream()
-        .map(
-            member ->
-                new GroupMember(
-                    member.consumerId(),
-                    null,
-                    member.clientId(),
-                    member.host(),
-                    List.copyOf(member.assignment().topicPartitions())))
+        .map(member ->
+            new GroupMember(
+                member.consumerId(),
+                null,
+                member.clientId(),
+                member.host(),
+                List.copyOf(member.assignment().topicPartitions())))
         .toList();
   }
 

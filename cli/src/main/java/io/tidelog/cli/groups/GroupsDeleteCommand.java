@@ -49,19 +49,15 @@ final class GroupsDeleteCommand implements Callable<Integer> {
       Map<String, Row> plan = new TreeMap<>();
       groups
           .committed(names)
-          .forEach(
-              (group, offsets) ->
-                  plan.put(
-                      group,
-                      groups
-                          .row(group)
-                          .with(
-                              "topics",
-                              offsets.keySet().stream()
-                                  .map(TopicPartition::topic)
-                                  .distinct()
-                                  .toList())
-                          .with("committedOffsets", offsets.size())));
+          .forEach((group, offsets) ->
+              plan.put(
+                  group,
+                  groups
+                      .row(group)
+                      .with(
+                          "topics",
+                          offsets.keySet().stream().map(TopicPartition::topic).distinct().toList())
+                      .with("committedOffsets", offsets.size())));
       execute.report(
           format.open(streams),
           plan,

@@ -118,20 +118,17 @@ final class GroupsReplayCommand implements Callable<Integer> {
     List<Row> rows = new ArrayList<>();
     replay
         .counts()
-        .forEach(
-            (source, count) ->
-                rows.add(
-                    Row.of("replay")
-                        .with("group", group)
-                        .with("topic", source.topic())
-                        .with(
-                            "partition",
-                            source.partition() == DeadLetter.ANY_PARTITION
-                                ? null
-                                : source.partition())
-                        .with("records", count.records)
-                        .with("skipped", count.skipped)
-                        .with("status", execute.status())));
+        .forEach((source, count) ->
+            rows.add(
+                Row.of("replay")
+                    .with("group", group)
+                    .with("topic", source.topic())
+                    .with(
+                        "partition",
+                        source.partition() == DeadLetter.ANY_PARTITION ? null : source.partition())
+                    .with("records", count.records)
+                    .with("skipped", count.skipped)
+                    .with("status", execute.status())));
     output.table(rows, "group");
     replay.notes().forEach(output::note);
   }

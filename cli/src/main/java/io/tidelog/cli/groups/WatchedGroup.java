@@ -126,12 +126,11 @@ final class WatchedGroup implements AutoCloseable {
     long nowNanos = System.nanoTime();
     committed.keySet().retainAll(names);
     owners.keySet().retainAll(names);
-    committed.forEach(
-        (name, offset) -> {
-          if (owners.containsKey(name) && progress.committed(name).orElse(offset) != offset) {
-            commitNanos.put(owners.get(name), nowNanos);
-          }
-        });
+    committed.forEach((name, offset) -> {
+      if (owners.containsKey(name) && progress.committed(name).orElse(offset) != offset) {
+        commitNanos.put(owners.get(name), nowNanos);
+      }
+    });
     Map<TopicPartition, Long> ends = new HashMap<>();
     logs.forEach((name, log) -> ends.put(name, log.end()));
     List<Progress.Sample> history =
@@ -221,34 +220,32 @@ final class WatchedGroup implements AutoCloseable {
     long readNanos = System.nanoTime();
     var ends = lookup.availableEndOffsets(stables.keySet());
     Map<TopicPartition, Long> unread = new HashMap<>();
-    ends.forEach(
-        (name, end) -> {
-          if (committed.containsKey(name)) {
-            unread.put(name, Math.min(end, Math.max(committed.get(name), starts.get(name))));
-          }
-        });
+    ends.forEach((name, end) -> {
+      if (committed.containsKey(name)) {
+        unread.put(name, Math.min(end, Math.max(committed.get(name), starts.get(name))));
+      }
+    });
     Map<TopicPartition, First> firsts = firstRecords(unread, ends);
     stables.keySet().retainAll(ends.keySet());
     Map<TopicPartition, First> open = firstRecords(stables, ends);
     Map<TopicPartition, LogFacts> logs = new HashMap<>();
-    ends.forEach(
-        (name, end) -> {
-          endNanos.computeIfAbsent(name, fresh -> new TreeMap<>()).put(end, readNanos);
-          First first = firsts.get(name);
-          First held = open.get(name);
-          logs.put(
-              name,
-              new LogFacts(
-                  starts.get(name),
-                  stables.get(name),
-                  end,
-                  first == null ? unread.getOrDefault(name, starts.get(name)) : first.offset,
-                  first == null ? null : Long.valueOf(ageMs(name, first)),
-                  held == null || held.timestampMs == null ? null : Long.valueOf(ageMs(name, held)),
-                  null,
-                  null,
-                  null));
-        });
+    ends.forEach((name, end) -> {
+      endNanos.computeIfAbsent(name, fresh -> new TreeMap<>()).put(end, readNanos);
+      First first = firsts.get(name);
+      First held = open.get(name);
+      logs.put(
+          name,
+          new LogFacts(
+              starts.get(name),
+              stables.get(name),
+              end,
+              first == null ? unread.getOrDefault(name, starts.get(name)) : first.offset,
+              first == null ? null : Long.valueOf(ageMs(name, first)),
+              held == null || held.timestampMs == null ? null : Long.valueOf(ageMs(name, held)),
+              null,
+              null,
+              null));
+    });
     return logs;
   }
 

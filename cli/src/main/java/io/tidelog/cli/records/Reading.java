@@ -156,12 +156,11 @@ final class Reading {
     partitions.forEach(p -> times.put(p, timeMs));
     consumer
         .offsetsForTimes(times)
-        .forEach(
-            (partition, first) -> {
-              if (first != null) {
-                offsets.put(partition, first.offset());
-              }
-            });
+        .forEach((partition, first) -> {
+          if (first != null) {
+            offsets.put(partition, first.offset());
+          }
+        });
     return offsets;
   }
 

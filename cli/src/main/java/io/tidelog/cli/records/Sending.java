@@ -145,9 +145,8 @@ final class Sending implements AutoCloseable {
     } catch (KafkaException e) {
       fail(place, e);
     }
-    hintIfMissing.ifPresent(
-        hint ->
-            warnings.print("created the topic %s, which did not exist%s".formatted(topic, hint)));
+    hintIfMissing.ifPresent(hint ->
+        warnings.print("created the topic %s, which did not exist%s".formatted(topic, hint)));
   }
 
   private void fail(String place, Exception cause) {

@@ -73,9 +73,8 @@ final class Tail {
     Map<TopicPartition, Window> searching = new HashMap<>();
     consumer
         .beginningOffsets(ends.keySet())
-        .forEach(
-            (partition, start) ->
-                searching.put(partition, new Window(start, ends.get(partition), count)));
+        .forEach((partition, start) ->
+            searching.put(partition, new Window(start, ends.get(partition), count)));
     Map<TopicPartition, Long> starts = new HashMap<>();
     while (!searching.isEmpty()) {
       read(searching);

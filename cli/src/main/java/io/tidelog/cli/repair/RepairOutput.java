@@ -40,11 +40,10 @@ interface RepairOutput {
   /** Inclusive ranges, such as {@code 3, 7 to 9}. */
   static String text(List<OffsetRange> ranges) {
     return ranges.stream()
-        .map(
-            range ->
-                range.end() - range.start() == 1
-                    ? Long.toString(range.start())
-                    : range.start() + " to " + (range.end() - 1))
+        .map(range ->
+            range.end() - range.start() == 1
+                ? Long.toString(range.start())
+                : range.start() + " to " + (range.end() - 1))
         .collect(Collectors.joining(", "));
   }
 

@@ -88,12 +88,11 @@ final class RepairTables implements RepairOutput {
   private void printLosses(Path directory, Repair.Plan plan, String verb) {
     Table table = new Table("PARTITION", "RECORDS", "LOST OFFSETS");
     plan.lostOffsets()
-        .forEach(
-            (partition, ranges) ->
-                table.row(
-                    directory.relativize(partition),
-                    RepairOutput.records(ranges),
-                    RepairOutput.text(ranges)));
+        .forEach((partition, ranges) ->
+            table.row(
+                directory.relativize(partition),
+                RepairOutput.records(ranges),
+                RepairOutput.text(ranges)));
     table.print(out);
     long total = RepairOutput.lostRecords(plan);
     String count = Plural.grouped(total, "record");

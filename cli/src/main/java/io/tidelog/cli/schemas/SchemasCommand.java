@@ -173,15 +173,14 @@ public final class SchemasCommand {
           send("GET", subject == null ? "/subjects" : pathOf(subject) + "/versions", null)
               .valueStream()
               .map(JsonNode::asText)
-              .map(
-                  item ->
-                      rowOf(
-                          send(
-                              "GET",
-                              subject == null
-                                  ? pathOf(item) + "/versions/latest"
-                                  : pathOf(subject) + "/versions/" + Registry.segment(item),
-                              null)))
+              .map(item ->
+                  rowOf(
+                      send(
+                          "GET",
+                          subject == null
+                              ? pathOf(item) + "/versions/latest"
+                              : pathOf(subject) + "/versions/" + Registry.segment(item),
+                          null)))
               .toList();
       output.table(rows);
       output.noteIfEmpty(rows, "No schemas.");
@@ -237,24 +236,20 @@ public final class SchemasCommand {
                         found
                             .path("references")
                             .valueStream()
-                            .map(
-                                one ->
-                                    one.path("name").asText()
-                                        + "="
-                                        + one.path("subject").asText()
-                                        + ":"
-                                        + one.path("version").asInt())
+                            .map(one ->
+                                one.path("name").asText()
+                                    + "="
+                                    + one.path("subject").asText()
+                                    + ":"
+                                    + one.path("version").asInt())
                             .toList())));
       } else {
         text.lines()
-            .forEach(
-                line ->
-                    streams
-                        .out()
-                        .println(
-                            output.isForReading()
-                                ? line.replaceAll("[\\p{Cc}&&[^\\t]]", "?")
-                                : line));
+            .forEach(line ->
+                streams
+                    .out()
+                    .println(
+                        output.isForReading() ? line.replaceAll("[\\p{Cc}&&[^\\t]]", "?") : line));
       }
     }
   }
@@ -298,16 +293,15 @@ public final class SchemasCommand {
                     "schemaType",
                     (type == null ? Schema.Type.ofFile(file.toString(), text) : type).name())
                 .put("schema", text);
-        references.forEach(
-            (name, target) -> {
-              int colon = target.matches(".+:[0-9]{1,9}") ? target.lastIndexOf(':') : -1;
-              request
-                  .withArrayProperty("references")
-                  .addObject()
-                  .put("name", name)
-                  .put("subject", colon < 0 ? target : target.substring(0, colon))
-                  .put("version", colon < 0 ? -1 : Integer.parseInt(target.substring(colon + 1)));
-            });
+        references.forEach((name, target) -> {
+          int colon = target.matches(".+:[0-9]{1,9}") ? target.lastIndexOf(':') : -1;
+          request
+              .withArrayProperty("references")
+              .addObject()
+              .put("name", name)
+              .put("subject", colon < 0 ? target : target.substring(0, colon))
+              .put("version", colon < 0 ? -1 : Integer.parseInt(target.substring(colon + 1)));
+        });
         return request;
       } catch (SchemaException e) {
         throw CommandException.unreachable("The schema cannot be used: " + e.getMessage());
@@ -372,11 +366,8 @@ public final class SchemasCommand {
             result
                 .path("messages")
                 .valueStream()
-                .map(
-                    problem ->
-                        Row.of("problem")
-                            .with("subject", subject)
-                            .with("problem", problem.asText()))
+                .map(problem ->
+                    Row.of("problem").with("subject", subject).with("problem", problem.asText()))
                 .toList(),
             "subject");
         throw CommandException.failed(
@@ -427,12 +418,11 @@ public final class SchemasCommand {
                   null);
       output.table(
           (version == null ? versions.valueStream().map(JsonNode::asInt) : Stream.of(version))
-              .map(
-                  number ->
-                      Row.of("schema")
-                          .with("subject", subject)
-                          .with("version", number)
-                          .with("status", execute.status()))
+              .map(number ->
+                  Row.of("schema")
+                      .with("subject", subject)
+                      .with("version", number)
+                      .with("status", execute.status()))
               .toList());
       execute.noteDryRun(output, "delete them");
     }

@@ -56,18 +56,16 @@ final class SchemasInspectCommand implements Callable<Integer> {
     Subjects all = read();
     Stream<Unsupported> skipped =
         all.unreadableOffsets().stream()
-            .map(
-                offset ->
-                    new Unsupported("(global)", "the record at offset " + offset, "it is skipped"));
+            .map(offset ->
+                new Unsupported("(global)", "the record at offset " + offset, "it is skipped"));
     List<Row> rows =
         Stream.of(Unsupported.in(all).stream(), Unsupported.unparsableIn(all), skipped)
             .flatMap(findings -> findings)
-            .map(
-                found ->
-                    Row.of("unsupported")
-                        .with("subject", found.subject())
-                        .with("feature", found.feature())
-                        .with("effect", found.effect()))
+            .map(found ->
+                Row.of("unsupported")
+                    .with("subject", found.subject())
+                    .with("feature", found.feature())
+                    .with("effect", found.effect()))
             .toList();
     Output output = format.open(streams);
     output.table(rows);

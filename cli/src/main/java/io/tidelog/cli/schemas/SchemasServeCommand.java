@@ -97,16 +97,15 @@ final class SchemasServeCommand implements Callable<Integer> {
   /** Sets the options, and returns the configs of the Kafka clients. */
   private Map<String, Object> read(Map<String, String> environment) {
     Map<String, Object> client = new HashMap<>();
-    environment.forEach(
-        (name, value) -> {
-          if (name.matches(UNSUPPORTED) && !value.matches("(?i)|none")) {
-            throw CommandException.usage(
-                name
-                    + " is not supported. For a registry with a login, set KAFKA_TIDELOG_REGISTRY_ADDRESS on the brokers.");
-          } else if (name.matches(OF_CLIENTS)) {
-            client.put(configOf(name), value);
-          }
-        });
+    environment.forEach((name, value) -> {
+      if (name.matches(UNSUPPORTED) && !value.matches("(?i)|none")) {
+        throw CommandException.usage(
+            name
+                + " is not supported. For a registry with a login, set KAFKA_TIDELOG_REGISTRY_ADDRESS on the brokers.");
+      } else if (name.matches(OF_CLIENTS)) {
+        client.put(configOf(name), value);
+      }
+    });
     List<String> unread = unreadIn(environment);
     if (!unread.isEmpty()) {
       streams
@@ -146,10 +145,8 @@ final class SchemasServeCommand implements Callable<Integer> {
     return environment.keySet().stream()
         .filter(name -> name.startsWith(PREFIX) && !name.matches(OWN))
         .filter(name -> !ImageEnvironment.isServiceLink(name, environment.get(name)))
-        .filter(
-            name ->
-                !name.matches(OF_CLIENTS)
-                    || !AdminClientConfig.configNames().contains(configOf(name)))
+        .filter(name ->
+            !name.matches(OF_CLIENTS) || !AdminClientConfig.configNames().contains(configOf(name)))
         .sorted()
         .toList();
   }

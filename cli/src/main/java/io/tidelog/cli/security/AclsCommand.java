@@ -147,15 +147,14 @@ public final class AclsCommand {
           .filter(principal -> principal.matches("User:(?!\\*$|ANONYMOUS$)[^=]*"))
           .map(principal -> principal.substring("User:".length()))
           .filter(name -> !users.contains(name))
-          .forEach(
-              name ->
-                  out.note(
-                      "The user %s does not exist, unless it logs in without SCRAM%s"
-                          .formatted(
-                              name,
-                              Suggestion.closest(name, users)
-                                  .map(meant -> ". Did you mean " + meant + "?")
-                                  .orElse(". `tidelog users add` creates it."))));
+          .forEach(name ->
+              out.note(
+                  "The user %s does not exist, unless it logs in without SCRAM%s"
+                      .formatted(
+                          name,
+                          Suggestion.closest(name, users)
+                              .map(meant -> ". Did you mean " + meant + "?")
+                              .orElse(". `tidelog users add` creates it."))));
     }
   }
 

@@ -143,13 +143,13 @@ record ClusterLayout(
 
   String text() {
     return """
-        # For tidelog init --add-node and --renew. No node reads this file.
-        cluster.id=%s
-        # A node's position is its node.id.
-        nodes=%s
-        controllers=%s
-        port=%d
-        """
+    # For tidelog init --add-node and --renew. No node reads this file.
+    cluster.id=%s
+    # A node's position is its node.id.
+    nodes=%s
+    controllers=%s
+    port=%d
+    """
             .formatted(clusterId, String.join(",", hosts), String.join(",", controllers), port)
         + (admin == null ? "" : "admin=" + admin + "\n")
         + (installDirectory == null ? "" : "install.dir=" + escaped(installDirectory) + "\n");
@@ -215,23 +215,24 @@ record ClusterLayout(
             + (isController ? ",CONTROLLER://" + InitFiles.address(host, port + 1) : "")
             + (isSecure() ? ",INTERNAL://" + InitFiles.address(host, port + 2) : "");
     return """
-        # Tidelog uses the names of Kafka's server.properties.
-        cluster.id=%s
-        node.id=%d
-        process.roles=%s
-        %slog.dirs=%s
+    # Tidelog uses the names of Kafka's server.properties.
+    cluster.id=%s
+    node.id=%d
+    process.roles=%s
+    %slog.dirs=%s
 
-        # To listen on all interfaces, remove the host from listeners only.
-        listeners=%s
-        advertised.listeners=%s
+    # To listen on all interfaces, remove the host from listeners only.
+    listeners=%s
+    advertised.listeners=%s
 
-        controller.listener.names=CONTROLLER
-        controller.quorum.bootstrap.servers=%s
-        %s
-        # A new topic takes acks=all with one node down, and never with a single copy.
-        default.replication.factor=%d
-        min.insync.replicas=%d
-        %s%s"""
+    controller.listener.names=CONTROLLER
+    controller.quorum.bootstrap.servers=%s
+    %s
+    # A new topic takes acks=all with one node down, and never with a single copy.
+    default.replication.factor=%d
+    min.insync.replicas=%d
+    %s%s\
+    """
         .formatted(
             clusterId,
             hosts.indexOf(host) + 1,
@@ -254,19 +255,20 @@ record ClusterLayout(
   private String security(Path home, boolean isController) {
     return """
 
-        # TLS. Renew the certificate with: tidelog init --renew
-        ssl.keystore.type=PEM
-        ssl.keystore.location=%s
-        ssl.truststore.type=PEM
-        ssl.truststore.location=%s
+    # TLS. Renew the certificate with: tidelog init --renew
+    ssl.keystore.type=PEM
+    ssl.keystore.location=%s
+    ssl.truststore.type=PEM
+    ssl.truststore.location=%s
 
-        # INTERNAL and CONTROLLER admit only nodes, by their certificates.
-        listener.security.protocol.map=SASL_SSL:SASL_SSL,INTERNAL:SSL,CONTROLLER:SSL
-        inter.broker.listener.name=INTERNAL
-        listener.name.internal.ssl.client.auth=required
-        %s# The nodes' user name is not ASCII, so that no SCRAM user can log in with it.
-        ssl.principal.mapping.rules=RULE:^%s$/%s/,DEFAULT
-        %s"""
+    # INTERNAL and CONTROLLER admit only nodes, by their certificates.
+    listener.security.protocol.map=SASL_SSL:SASL_SSL,INTERNAL:SSL,CONTROLLER:SSL
+    inter.broker.listener.name=INTERNAL
+    listener.name.internal.ssl.client.auth=required
+    %s# The nodes' user name is not ASCII, so that no SCRAM user can log in with it.
+    ssl.principal.mapping.rules=RULE:^%s$/%s/,DEFAULT
+    %s\
+    """
         .formatted(
             escaped(home.resolve(NODE_KEY)),
             escaped(home.resolve(AUTHORITY)),

@@ -70,29 +70,29 @@ final class InitFiles {
   static String logins(String superUsers) {
     return """
 
-        # Logins. Add users with: tidelog users add NAME
-        sasl.enabled.mechanisms=SCRAM-SHA-512,SCRAM-SHA-256
-        listener.name.sasl_ssl.scram-sha-512.sasl.jaas.config=%s;
-        listener.name.sasl_ssl.scram-sha-256.sasl.jaas.config=%s;
+    # Logins. Add users with: tidelog users add NAME
+    sasl.enabled.mechanisms=SCRAM-SHA-512,SCRAM-SHA-256
+    listener.name.sasl_ssl.scram-sha-512.sasl.jaas.config=%s;
+    listener.name.sasl_ssl.scram-sha-256.sasl.jaas.config=%s;
 
-        # Any other user may do only what an ACL allows. Add ACLs with: tidelog acls add
-        authorizer.class.name=%s
-        super.users=%s
-        """
+    # Any other user may do only what an ACL allows. Add ACLs with: tidelog acls add
+    authorizer.class.name=%s
+    super.users=%s
+    """
         .formatted(SCRAM_MODULE, SCRAM_MODULE, AUTHORIZER, superUsers);
   }
 
   /** It holds the certificate itself, so that it works when it is copied to another machine. */
   static String client(String brokers, String admin, String password, String certificate) {
     return """
-        # Logs in as a super user. Keep this file secret.
-        bootstrap.servers=%s
-        security.protocol=SASL_SSL
-        sasl.mechanism=SCRAM-SHA-512
-        sasl.jaas.config=%s username="%s" password="%s";
-        ssl.truststore.type=PEM
-        ssl.truststore.certificates=%s
-        """
+    # Logs in as a super user. Keep this file secret.
+    bootstrap.servers=%s
+    security.protocol=SASL_SSL
+    sasl.mechanism=SCRAM-SHA-512
+    sasl.jaas.config=%s username="%s" password="%s";
+    ssl.truststore.type=PEM
+    ssl.truststore.certificates=%s
+    """
         .formatted(
             brokers, SCRAM_MODULE, admin, password, certificate.strip().replace("\n", "\\n\\\n  "));
   }

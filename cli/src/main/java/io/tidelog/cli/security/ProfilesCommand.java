@@ -210,11 +210,10 @@ public final class ProfilesCommand {
         configs.put(PROTOCOL, usesSasl(configs) ? "SASL_SSL" : "SSL");
       }
       // The profile is used from any working directory.
-      configs.replaceAll(
-          (config, value) ->
-              config.endsWith("store.location")
-                  ? Path.of(value.strip()).toAbsolutePath().toString()
-                  : value);
+      configs.replaceAll((config, value) ->
+          config.endsWith("store.location")
+              ? Path.of(value.strip()).toAbsolutePath().toString()
+              : value);
     }
 
     private void copy(ClientConfigs given, Map<String, String> configs) {
@@ -296,10 +295,8 @@ public final class ProfilesCommand {
     public Integer call() {
       List<Row> rows = new ArrayList<>();
       new TreeMap<>(profiles().read(name))
-          .forEach(
-              (config, value) ->
-                  rows.add(
-                      Row.of("config").with("name", config).with("value", shown(config, value))));
+          .forEach((config, value) ->
+              rows.add(Row.of("config").with("name", config).with("value", shown(config, value))));
       format.open(streams).table(rows);
       return ExitCode.OK;
     }

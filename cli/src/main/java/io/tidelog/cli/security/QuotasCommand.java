@@ -79,14 +79,13 @@ public final class QuotasCommand {
   private static List<Row> rows(ClientQuotaEntity entity, Map<String, Double> quotas) {
     List<Row> rows = new ArrayList<>();
     new TreeMap<>(quotas)
-        .forEach(
-            (name, value) -> {
-              Row row = Row.of("quota");
-              addName(row, "user", entity, ClientQuotaEntity.USER);
-              addName(row, "clientId", entity, ClientQuotaEntity.CLIENT_ID);
-              addName(row, "ip", entity, ClientQuotaEntity.IP);
-              rows.add(row.with("name", name).with("value", number(value)));
-            });
+        .forEach((name, value) -> {
+          Row row = Row.of("quota");
+          addName(row, "user", entity, ClientQuotaEntity.USER);
+          addName(row, "clientId", entity, ClientQuotaEntity.CLIENT_ID);
+          addName(row, "ip", entity, ClientQuotaEntity.IP);
+          rows.add(row.with("name", name).with("value", number(value)));
+        });
     return rows;
   }
 

@@ -73,12 +73,13 @@ record SingleNodeInit(Path directory, List<String> hosts, int port, String admin
 
   private String server(String protocol) {
     return """
-        # Tidelog uses the names of Kafka's server.properties.
-        log.dirs=%s
-        listeners=%s://%s
-        advertised.listeners=%s://%s
+    # Tidelog uses the names of Kafka's server.properties.
+    log.dirs=%s
+    listeners=%s://%s
+    advertised.listeners=%s://%s
 
-        %s"""
+    %s\
+    """
         .formatted(
             path(DATA),
             protocol,
@@ -91,11 +92,11 @@ record SingleNodeInit(Path directory, List<String> hosts, int port, String admin
   private String tls(String keystorePassword) {
     return """
 
-        # TLS, with a self-signed certificate. Clients must trust certificate.pem.
-        ssl.keystore.type=PKCS12
-        ssl.keystore.location=%s
-        ssl.keystore.password=%s
-        """
+    # TLS, with a self-signed certificate. Clients must trust certificate.pem.
+    ssl.keystore.type=PKCS12
+    ssl.keystore.location=%s
+    ssl.keystore.password=%s
+    """
         .formatted(path(KEYSTORE), keystorePassword);
   }
 

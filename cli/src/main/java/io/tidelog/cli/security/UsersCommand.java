@@ -52,13 +52,12 @@ public final class UsersCommand {
     Map<String, List<ScramCredentialInfo>> users = new TreeMap<>();
     admin
         .await("users could not be listed", admin.admin().describeUserScramCredentials().all())
-        .forEach(
-            (name, user) ->
-                users.put(
-                    name,
-                    user.credentialInfos().stream()
-                        .sorted(Comparator.comparing(ScramCredentialInfo::mechanism))
-                        .toList()));
+        .forEach((name, user) ->
+            users.put(
+                name,
+                user.credentialInfos().stream()
+                    .sorted(Comparator.comparing(ScramCredentialInfo::mechanism))
+                    .toList()));
     return users;
   }
 

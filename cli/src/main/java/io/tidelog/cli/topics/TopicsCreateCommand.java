@@ -144,12 +144,11 @@ final class TopicsCreateCommand implements Callable<Integer> {
               admin.admin().describeTopics(List.of(name), BRIEFLY).topicNameValues().get(name));
       if (topic.isPresent()) {
         return topic.get().partitions().stream()
-            .map(
-                info ->
-                    Row.under("partition")
-                        .with("partition", info.partition())
-                        .with("replicas", TopicsDescribeCommand.ids(info.replicas()))
-                        .with("isr", TopicsDescribeCommand.ids(info.isr())))
+            .map(info ->
+                Row.under("partition")
+                    .with("partition", info.partition())
+                    .with("replicas", TopicsDescribeCommand.ids(info.replicas()))
+                    .with("isr", TopicsDescribeCommand.ids(info.isr())))
             .toList();
       }
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));

@@ -98,12 +98,11 @@ final class TopicsDescribeCommand implements Callable<Integer> {
     output.table(partitions, "topic");
     output.unquotedTable(
         settings(admin, name).stream()
-            .map(
-                entry ->
-                    Row.under("setting")
-                        .with("topic", name)
-                        .with("name", entry.name())
-                        .with("value", entry.value()))
+            .map(entry ->
+                Row.under("setting")
+                    .with("topic", name)
+                    .with("name", entry.name())
+                    .with("value", entry.value()))
             .toList(),
         "topic");
   }

@@ -152,12 +152,11 @@ final class Transactions {
     return openIn(one).stream()
         .filter(found -> found.startOffset() == startOffset)
         .findFirst()
-        .orElseThrow(
-            () ->
-                unauthorizedPartitions > 0
-                    ? CommandException.failed(
-                        "not authorized to describe the producers of " + one.get(0))
-                    : notOpen(one.get(0), startOffset));
+        .orElseThrow(() ->
+            unauthorizedPartitions > 0
+                ? CommandException.failed(
+                    "not authorized to describe the producers of " + one.get(0))
+                : notOpen(one.get(0), startOffset));
   }
 
   static CommandException notOpen(TopicPartition partition, long startOffset) {
@@ -174,11 +173,10 @@ final class Transactions {
   /** The transactional id whose coordinator will end this transaction. */
   static Optional<String> trackedBy(Open open, Map<String, TransactionDescription> known) {
     return known.entrySet().stream()
-        .filter(
-            entry ->
-                entry.getValue().producerId() == open.producer().producerId()
-                    && isOpen(entry.getValue())
-                    && entry.getValue().topicPartitions().contains(open.partition()))
+        .filter(entry ->
+            entry.getValue().producerId() == open.producer().producerId()
+                && isOpen(entry.getValue())
+                && entry.getValue().topicPartitions().contains(open.partition()))
         .map(Map.Entry::getKey)
         .findFirst();
   }
@@ -197,10 +195,9 @@ final class Transactions {
             : null;
     List<Open> suspects =
         open.stream()
-            .filter(
-                one ->
-                    trackedBy(one, known).isEmpty()
-                        || (reported != null && reported.contains(one.undecided())))
+            .filter(one ->
+                trackedBy(one, known).isEmpty()
+                    || (reported != null && reported.contains(one.undecided())))
             .toList();
     List<Open> still = openIn(suspects.stream().map(Open::partition).distinct().toList());
     return suspects.stream().filter(one -> still.stream().anyMatch(one::isSameAs)).toList();

@@ -92,11 +92,10 @@ final class TransactionsAbortCommand implements Callable<Integer> {
                 .admin()
                 .describeTransactions(List.of(transactionalId))
                 .description(transactionalId))
-        .orElseThrow(
-            () ->
-                CommandException.failed(
-                    "transactional id %s does not exist; `tidelog transactions list` prints the ids"
-                        .formatted(transactionalId)));
+        .orElseThrow(() ->
+            CommandException.failed(
+                "transactional id %s does not exist; `tidelog transactions list` prints the ids"
+                    .formatted(transactionalId)));
   }
 
   private void abortAtOffset(BrokerAdmin admin) {

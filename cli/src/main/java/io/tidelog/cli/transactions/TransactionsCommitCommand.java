@@ -78,11 +78,10 @@ final class TransactionsCommitCommand implements Callable<Integer> {
           transactions.known(Set.of(open.producer().producerId()));
       if (transactions.hanging(List.of(open), known).isEmpty()) {
         throw Transactions.trackedBy(open, known)
-            .map(
-                id ->
-                    CommandException.failed(
-                        "this transaction of %s is not hanging; only its producer can commit it"
-                            .formatted(id)))
+            .map(id ->
+                CommandException.failed(
+                    "this transaction of %s is not hanging; only its producer can commit it"
+                        .formatted(id)))
             .orElse(Transactions.notOpen(open.partition(), startOffset));
       }
       execute.report(

@@ -59,12 +59,11 @@ record Together(Path place, List<Finding> findings) {
     Set<FindingKind> kinds = EnumSet.noneOf(FindingKind.class);
     all.stream()
         .collect(groupingBy(Finding::kind, mapping(what, toSet())))
-        .forEach(
-            (kind, different) -> {
-              if (different.size() > MANY) {
-                kinds.add(kind);
-              }
-            });
+        .forEach((kind, different) -> {
+          if (different.size() > MANY) {
+            kinds.add(kind);
+          }
+        });
     return kinds;
   }
 

@@ -278,12 +278,10 @@ class BackupCommandsTest {
     assertThatThrownBy(() -> point(original)).hasMessageContaining("belongs to another node");
     await()
         .atMost(Duration.ofMinutes(1))
-        .until(
-            () -> {
-              ok("more\n", "produce orders @");
-              return !Files.exists(
-                  root.resolve("store/_tidelog/backup/points/%020d".formatted(first)));
-            });
+        .until(() -> {
+          ok("more\n", "produce orders @");
+          return !Files.exists(root.resolve("store/_tidelog/backup/points/%020d".formatted(first)));
+        });
     broker.close();
     assertThat(filesIn("store")).containsAllEntriesOf(before);
     ok("backup verify ~/store --all");
@@ -389,19 +387,18 @@ class BackupCommandsTest {
       point(broker);
       producer.abortTransaction();
       await()
-          .until(
-              () ->
-                  broker
-                          .internals()
-                          .node()
-                          .cache()
-                          .find("orders")
-                          .orElseThrow()
-                          .partitions()
-                          .get(0)
-                          .offsets()
-                          .stable()
-                      == 2);
+          .until(() ->
+              broker
+                      .internals()
+                      .node()
+                      .cache()
+                      .find("orders")
+                      .orElseThrow()
+                      .partitions()
+                      .get(0)
+                      .offsets()
+                      .stable()
+                  == 2);
       point(broker);
       Path withMarker = Collections.max(filesIn("store/_tidelog/backup/packs").keySet());
       producer.beginTransaction();
@@ -508,18 +505,10 @@ class BackupCommandsTest {
     MetadataCache cache = broker.internals().node().cache();
     await()
         .atMost(Duration.ofMinutes(1))
-        .until(
-            () -> {
-              broker
-                  .internals()
-                  .node()
-                  .features()
-                  .find(RemoteProbe.class)
-                  .orElseThrow()
-                  .runNow()
-                  .get();
-              return cache.find("orders").orElseThrow().partitions().get(0).isRemote(0);
-            });
+        .until(() -> {
+          broker.internals().node().features().find(RemoteProbe.class).orElseThrow().runNow().get();
+          return cache.find("orders").orElseThrow().partitions().get(0).isRemote(0);
+        });
     assertThat(ok("cluster relist-remote --execute @"))
         .contains("topic=orders", "unlistedSegments=0");
     broker.close();

@@ -215,17 +215,16 @@ class ClientBackupTest extends CopyFixture {
         DescribeConfigsResponseData.class,
         response ->
             Map.of("vendor.placement", "east", "flush.ms", "soon")
-                .forEach(
-                    (name, value) ->
-                        response
-                            .results()
-                            .get(response.results().size() - 1)
-                            .configs()
-                            .add(
-                                new DescribeConfigsResourceResult()
-                                    .setName(name)
-                                    .setValue(value)
-                                    .setConfigSource((byte) 1))));
+                .forEach((name, value) ->
+                    response
+                        .results()
+                        .get(response.results().size() - 1)
+                        .configs()
+                        .add(
+                            new DescribeConfigsResourceResult()
+                                .setName(name)
+                                .setValue(value)
+                                .setConfigSource((byte) 1))));
     Point point = newProcess().writePoint();
     assertThat(configsOf(point))
         .containsEntry("retention.ms", "3600000000")
@@ -256,11 +255,10 @@ class ClientBackupTest extends CopyFixture {
     tombstone.get();
     await()
         .atMost(Duration.ofMinutes(2))
-        .until(
-            () -> {
-              write("filler");
-              return !read(source).contains("2=null");
-            });
+        .until(() -> {
+          write("filler");
+          return !read(source).contains("2=null");
+        });
     ok("configs set --topic % delete.retention.ms=86400000 @");
     Point point = newProcess().writePoint();
     assertThat(read(restore()))
@@ -313,13 +311,11 @@ class ClientBackupTest extends CopyFixture {
         response ->
             response
                 .topics()
-                .forEach(
-                    found ->
-                        found
-                            .partitions()
-                            .forEach(
-                                partition ->
-                                    partition.setOffset(Math.min(1, partition.offset())))));
+                .forEach(found ->
+                    found
+                        .partitions()
+                        .forEach(
+                            partition -> partition.setOffset(Math.min(1, partition.offset())))));
     assertThat(newProcess().writePoint().earlier())
         .singleElement()
         .matches(Point.Entry::precedesLoss);

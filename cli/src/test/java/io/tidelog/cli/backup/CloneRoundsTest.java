@@ -142,16 +142,15 @@ class CloneRoundsTest extends CopyFixture {
             "neither retention nor compaction: " + topic,
             "describe --group billing",
             "the user lacks Describe: billing");
-    denials.forEach(
-        (denied, reason) -> {
-          String acl = " --user ANONYMOUS --deny --operation " + denied + secured;
-          ok("acls add" + acl);
-          for (String command : List.of("clone ~/copy", "backup create ~/store")) {
-            assertThat(fails(command + " --final --without-acls --strict" + secured))
-                .contains("The copy is incomplete", reason);
-          }
-          ok("acls remove --execute" + acl);
-        });
+    denials.forEach((denied, reason) -> {
+      String acl = " --user ANONYMOUS --deny --operation " + denied + secured;
+      ok("acls add" + acl);
+      for (String command : List.of("clone ~/copy", "backup create ~/store")) {
+        assertThat(fails(command + " --final --without-acls --strict" + secured))
+            .contains("The copy is incomplete", reason);
+      }
+      ok("acls remove --execute" + acl);
+    });
     assertThat(root.resolve("copy")).doesNotExist();
     ok("acls add --user ANONYMOUS --deny --operation all --topic other" + secured);
     assertThat(ok("clone ~/copy --final --strict --exclude other" + secured))
@@ -175,11 +174,10 @@ class CloneRoundsTest extends CopyFixture {
         .doesNotContain("again from its start");
     write("y1");
     await()
-        .until(
-            () -> {
-              write("y2");
-              return !read(source).contains("13=y1");
-            });
+        .until(() -> {
+          write("y2");
+          return !read(source).contains("13=y1");
+        });
 
     assertThat(ok("clone ~/copy --topic % --final @"))
         .contains("Copying " + first + " again from its start", "add about 3 MiB");
@@ -260,10 +258,9 @@ class CloneRoundsTest extends CopyFixture {
         response ->
             response
                 .topics()
-                .forEach(
-                    one ->
-                        one.setTopicAuthorizedOperations(
-                            MetadataResponse.AUTHORIZED_OPERATIONS_OMITTED)));
+                .forEach(one ->
+                    one.setTopicAuthorizedOperations(
+                        MetadataResponse.AUTHORIZED_OPERATIONS_OMITTED)));
     ClientBackup backup = newProcess();
     assertThat(String.join("\n", backup.survey(Optional.empty()).omissions()))
         .contains("responds with UNKNOWN_SERVER_ERROR: ACLs", "The groups of these brokers");

@@ -174,12 +174,11 @@ abstract class CopyFixture {
 
   /** The action sees each such request before it is sent, or response before it is used. */
   <T> void on(Class<T> type, ThrowingConsumer<T> action) {
-    hooks.add(
-        message -> {
-          if (type.isInstance(message)) {
-            action.accept(type.cast(message));
-          }
-        });
+    hooks.add(message -> {
+      if (type.isInstance(message)) {
+        action.accept(type.cast(message));
+      }
+    });
   }
 
   <T> void once(Class<T> type, ThrowingConsumer<T> action) {

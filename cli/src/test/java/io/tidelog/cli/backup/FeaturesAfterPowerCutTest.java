@@ -75,13 +75,12 @@ class FeaturesAfterPowerCutTest {
     run("produce orders");
     await()
         .atMost(Duration.ofMinutes(1))
-        .untilAsserted(
-            () -> {
-              feature(RemoteProbe.class).runNow().join();
-              assertThat(feature(RemoteProbe.class).storeError()).isNull();
-              assertThat(partition("orders").offsets().localStart())
-                  .isEqualTo(partition("orders").offsets().end());
-            });
+        .untilAsserted(() -> {
+          feature(RemoteProbe.class).runNow().join();
+          assertThat(feature(RemoteProbe.class).storeError()).isNull();
+          assertThat(partition("orders").offsets().localStart())
+              .isEqualTo(partition("orders").offsets().end());
+        });
     feature(BackupAgent.class).runNow().join();
   }
 
@@ -97,15 +96,14 @@ class FeaturesAfterPowerCutTest {
     Partition schemas = partition("_schemas");
     long before = schemas.offsets().end();
     List<Long> readableAtSync = new CopyOnWriteArrayList<>();
-    disk.failWhen(
-        call -> {
-          if (isSync(call)
-              && call.path().startsWith(schemas.directory())
-              && schemas.offsets().end() > before) {
-            readableAtSync.add(schemas.offsets().highWatermark());
-          }
-          return false;
-        });
+    disk.failWhen(call -> {
+      if (isSync(call)
+          && call.path().startsWith(schemas.directory())
+          && schemas.offsets().end() > before) {
+        readableAtSync.add(schemas.offsets().highWatermark());
+      }
+      return false;
+    });
 
     register("second");
 
@@ -122,14 +120,13 @@ class FeaturesAfterPowerCutTest {
     AtomicInteger lastId = new AtomicInteger(register("first"));
     produceUploadAndBackUp();
     List<Cut> cuts = new CopyOnWriteArrayList<>();
-    disk.failWhen(
-        call -> {
-          int images = call.path().toString().matches("/data/_.*log") ? 4 : 1;
-          for (int i = 0; i < images && isSync(call); i++) {
-            cuts.add(new Cut(call, disk.crashImage(cuts.size()), lastId.get()));
-          }
-          return false;
-        });
+    disk.failWhen(call -> {
+      int images = call.path().toString().matches("/data/_.*log") ? 4 : 1;
+      for (int i = 0; i < images && isSync(call); i++) {
+        cuts.add(new Cut(call, disk.crashImage(cuts.size()), lastId.get()));
+      }
+      return false;
+    });
     lastId.set(register("long".repeat(50)));
     produceUploadAndBackUp();
     disk.heal();

@@ -81,11 +81,10 @@ class TakeOverCommandTest {
     }
     ok("produce orders @");
     await()
-        .until(
-            () ->
-                storeError() == null
-                    && (use.equals(BACKUP)
-                        || orders().offsets().localStart() == orders().offsets().end()));
+        .until(() ->
+            storeError() == null
+                && (use.equals(BACKUP)
+                    || orders().offsets().localStart() == orders().offsets().end()));
   }
 
   private String storeError() {

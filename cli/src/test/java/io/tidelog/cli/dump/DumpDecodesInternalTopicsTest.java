@@ -81,9 +81,8 @@ class DumpDecodesInternalTopicsTest {
             .buffer();
     LogFile log =
         new LogFile()
-            .batch(
-                writer ->
-                    writer.control().appendControl(0, ControlType.SNAPSHOT_HEADER, header).finish())
+            .batch(writer ->
+                writer.control().appendControl(0, ControlType.SNAPSHOT_HEADER, header).finish())
             .batch(writer -> writer.baseOffset(1).append(0, null, framed).finish());
 
     CommandRun run = CommandRun.of("dump", write(name, log));

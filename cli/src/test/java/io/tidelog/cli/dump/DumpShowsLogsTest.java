@@ -29,31 +29,29 @@ class DumpShowsLogsTest {
 
   private LogFile sample() {
     return new LogFile()
-        .batch(
-            writer ->
-                writer
-                    .baseOffset(5)
-                    .leaderEpoch(3)
-                    .producer(4711, (short) 2, 10)
-                    .append(TIME_MS, utf8("käse"), utf8("a \"quoted\"\tline"))
-                    .append(
-                        TIME_MS - 1,
-                        null,
-                        ByteBuffer.wrap(new byte[] {(byte) 0xff, 0}),
-                        List.of(
-                            new RecordHeader(utf8("trace"), utf8("x1")),
-                            new RecordHeader(utf8("empty"), null)))
-                    .finish())
-        .batch(
-            writer ->
-                writer
-                    .baseOffset(7)
-                    .leaderEpoch(3)
-                    .producer(4711, (short) 2, -1)
-                    .transactional()
-                    .control()
-                    .appendControl(TIME_MS, ControlType.COMMIT, new EndTransaction(9).value())
-                    .finish());
+        .batch(writer ->
+            writer
+                .baseOffset(5)
+                .leaderEpoch(3)
+                .producer(4711, (short) 2, 10)
+                .append(TIME_MS, utf8("käse"), utf8("a \"quoted\"\tline"))
+                .append(
+                    TIME_MS - 1,
+                    null,
+                    ByteBuffer.wrap(new byte[] {(byte) 0xff, 0}),
+                    List.of(
+                        new RecordHeader(utf8("trace"), utf8("x1")),
+                        new RecordHeader(utf8("empty"), null)))
+                .finish())
+        .batch(writer ->
+            writer
+                .baseOffset(7)
+                .leaderEpoch(3)
+                .producer(4711, (short) 2, -1)
+                .transactional()
+                .control()
+                .appendControl(TIME_MS, ControlType.COMMIT, new EndTransaction(9).value())
+                .finish());
   }
 
   @Test
@@ -119,13 +117,12 @@ class DumpShowsLogsTest {
   void records_of_every_codec_are_shown(Compression compression) throws IOException {
     Path file =
         new LogFile()
-            .batch(
-                writer ->
-                    writer
-                        .packing(Packing.of(compression))
-                        .append(TIME_MS, null, utf8("one"))
-                        .append(TIME_MS, null, utf8("two"))
-                        .finish())
+            .batch(writer ->
+                writer
+                    .packing(Packing.of(compression))
+                    .append(TIME_MS, null, utf8("one"))
+                    .append(TIME_MS, null, utf8("two"))
+                    .finish())
             .writeTo(directory.resolve("00000000000000000000.log"));
 
     CommandRun run = CommandRun.of("dump", file.toString());
@@ -159,10 +156,9 @@ class DumpShowsLogsTest {
 
       assertThat(run.exitCode()).isEqualTo(ExitCode.FAILED);
       assertThat(run.lines())
-          .anyMatch(
-              line ->
-                  line.contains("damage")
-                      && line.contains(file + " at byte 0: batch CRC is 0x89b5b2ce, expected 0x"))
+          .anyMatch(line ->
+              line.contains("damage")
+                  && line.contains(file + " at byte 0: batch CRC is 0x89b5b2ce, expected 0x"))
           .anyMatch(line -> line.contains("0x8574033e"));
     }
   }

@@ -71,12 +71,11 @@ class ExplainDirectoryTest {
                   .append(4_000_000_000_000L, null, utf8("future")));
       FirstBatch first = new FirstBatch(77, (short) 1, 0, TransactionProtocol.V1);
       opened.append(
-          batch(
-              writer ->
-                  writer
-                      .producer(77, (short) 1, 0)
-                      .transactional()
-                      .append(TIME_MS + 5, null, utf8("open"))),
+          batch(writer ->
+              writer
+                  .producer(77, (short) 1, 0)
+                  .transactional()
+                  .append(TIME_MS + 5, null, utf8("open"))),
           0,
           AppendSource.CLIENT,
           opened.guardTransaction(first).orElseThrow());

@@ -137,12 +137,11 @@ final class Applications implements AutoCloseable {
   }
 
   void every(long ms, Runnable step) {
-    threads.execute(
-        () -> {
-          while (!work(ms)) {
-            step.run();
-          }
-        });
+    threads.execute(() -> {
+      while (!work(ms)) {
+        step.run();
+      }
+    });
   }
 
   void consume(
@@ -179,23 +178,22 @@ final class Applications implements AutoCloseable {
         };
     String key = name + " " + running.size();
     running.put(key, true);
-    threads.execute(
-        () -> {
-          var consumer = new KafkaConsumer<>(all, new StringDeserializer(), values);
-          start.accept(consumer);
-          while (running.get(key) && !work(0)) {
-            try {
-              handler.accept(consumer, consumer.poll(Duration.ofMillis(200)));
-            } catch (FencedInstanceIdException e) {
-              // A classic consumer that polls again starts a second heartbeat thread. Its close()
-              // wakes only one of the two, and may then wait for the other for ever.
-              break;
-            } catch (KafkaException e) {
-              work(200);
-            }
-          }
-          consumer.close(CloseOptions.timeout(Duration.ofSeconds(work(0) ? 0 : 30)));
-        });
+    threads.execute(() -> {
+      var consumer = new KafkaConsumer<>(all, new StringDeserializer(), values);
+      start.accept(consumer);
+      while (running.get(key) && !work(0)) {
+        try {
+          handler.accept(consumer, consumer.poll(Duration.ofMillis(200)));
+        } catch (FencedInstanceIdException e) {
+          // A classic consumer that polls again starts a second heartbeat thread. Its close()
+          // wakes only one of the two, and may then wait for the other for ever.
+          break;
+        } catch (KafkaException e) {
+          work(200);
+        }
+      }
+      consumer.close(CloseOptions.timeout(Duration.ofSeconds(work(0) ? 0 : 30)));
+    });
   }
 
   void stop(String name) {

@@ -54,10 +54,9 @@ class ExplainGroupTest {
             ExplainGroupCommand.reported(
                 "g", new BrokerCalls.Responses<>(Map.of(), List.of(1, 2), List.of())))
         .isEmpty();
-    assertThatThrownBy(
-            () ->
-                ExplainGroupCommand.reported(
-                    "g", new BrokerCalls.Responses<>(Map.of(), List.of(1, 2), List.of(2))))
+    assertThatThrownBy(() ->
+            ExplainGroupCommand.reported(
+                "g", new BrokerCalls.Responses<>(Map.of(), List.of(1, 2), List.of(2))))
         .hasMessageContaining("broker 2 did not respond in time, and may coordinate group g");
   }
 
@@ -109,10 +108,9 @@ class ExplainGroupTest {
           Map.of("session.timeout.ms", 1_000),
           consumer -> consumer.subscribe(List.of("old")),
           (consumer, records) -> {});
-      eventually(
-          () ->
-              assertThat(apps.run("explain", "group", "hasty").out())
-                  .contains("cause=rejected", "INVALID_SESSION_TIMEOUT"));
+      eventually(() ->
+          assertThat(apps.run("explain", "group", "hasty").out())
+              .contains("cause=rejected", "INVALID_SESSION_TIMEOUT"));
       apps.stop("hasty");
     }
 
@@ -310,12 +308,11 @@ class ExplainGroupTest {
           "markers",
           Map.of("enable.auto.commit", false, "isolation.level", "read_committed"),
           (consumer, records) ->
-              records.forEach(
-                  one ->
-                      consumer.commitSync(
-                          Map.of(
-                              new TopicPartition("markers", 0),
-                              new OffsetAndMetadata(one.offset() + 1)))));
+              records.forEach(one ->
+                  consumer.commitSync(
+                      Map.of(
+                          new TopicPartition("markers", 0),
+                          new OffsetAndMetadata(one.offset() + 1)))));
     }
 
     @AfterAll
@@ -349,16 +346,15 @@ class ExplainGroupTest {
     /** Waits until this is the main cause, and its row has these texts. */
     JsonNode explained(String group, String cause, String... texts) {
       List<JsonNode> found = new ArrayList<>();
-      eventually(
-          () -> {
-            String out = ok("explain", "group", group, "--patience", "2s", "--json");
-            JsonNode main = JSON.readTree(out.lines().findFirst().orElseThrow());
-            assertThat(main.get("cause").asText()).as(out).isEqualTo(cause);
-            for (String text : texts) {
-              assertThat(main.toString()).contains(text);
-            }
-            found.add(main);
-          });
+      eventually(() -> {
+        String out = ok("explain", "group", group, "--patience", "2s", "--json");
+        JsonNode main = JSON.readTree(out.lines().findFirst().orElseThrow());
+        assertThat(main.get("cause").asText()).as(out).isEqualTo(cause);
+        for (String text : texts) {
+          assertThat(main.toString()).contains(text);
+        }
+        found.add(main);
+      });
       return found.get(0);
     }
 
@@ -460,13 +456,12 @@ class ExplainGroupTest {
     @Test
     @Order(Integer.MAX_VALUE - 1)
     void health_warns_while_a_group_with_members_loses_records() {
-      eventually(
-          () ->
-              assertThat(apps.run("health").lines())
-                  .filteredOn(line -> line.contains("group-losing-records"))
-                  .singleElement()
-                  .asString()
-                  .contains("topic losing has deleted 30 offsets that group losing had not read"));
+      eventually(() ->
+          assertThat(apps.run("health").lines())
+              .filteredOn(line -> line.contains("group-losing-records"))
+              .singleElement()
+              .asString()
+              .contains("topic losing has deleted 30 offsets that group losing had not read"));
     }
 
     @Test
@@ -512,37 +507,32 @@ class ExplainGroupTest {
                 Cause.Kind.RECORDS_DELETED,
                 "old",
                 Cause.Kind.KEEPING_UP)
-            .forEach(
-                (group, kind) ->
-                    eventually(
-                        () -> {
-                          try (var watched =
-                              new WatchedGroup(
-                                  admin, options, InstantSource.system(), group, 2_000)) {
-                            assertThat(watched.explain().get(0).kind()).as(group).isEqualTo(kind);
-                          }
-                        }));
+            .forEach((group, kind) ->
+                eventually(() -> {
+                  try (var watched =
+                      new WatchedGroup(admin, options, InstantSource.system(), group, 2_000)) {
+                    assertThat(watched.explain().get(0).kind()).as(group).isEqualTo(kind);
+                  }
+                }));
       }
     }
 
     @Test
     void the_list_of_groups_marks_those_that_need_attention() {
-      eventually(
-          () ->
-              assertThat(ok("groups", "list"))
-                  .containsPattern("name=abandoned .* cause=records-deleted problem\n")
-                  .containsPattern("name=old .* cause=keeping-up\n")
-                  .containsPattern("name=nightly .* lag=20\n"));
+      eventually(() ->
+          assertThat(ok("groups", "list"))
+              .containsPattern("name=abandoned .* cause=records-deleted problem\n")
+              .containsPattern("name=old .* cause=keeping-up\n")
+              .containsPattern("name=nightly .* lag=20\n"));
     }
 
     @Test
     void health_points_to_the_groups_with_a_problem_and_does_not_fail() {
-      eventually(
-          () ->
-              assertThat(ok("health"))
-                  .containsPattern(
-                      "check=groups status=warning detail=.\\d+ groups with a problem: abandoned .records-deleted.,")
-                  .doesNotContain("backlog"));
+      eventually(() ->
+          assertThat(ok("health"))
+              .containsPattern(
+                  "check=groups status=warning detail=.\\d+ groups with a problem: abandoned .records-deleted.,")
+              .doesNotContain("backlog"));
     }
 
     @Test

@@ -30,7 +30,8 @@ import org.junit.jupiter.api.io.TempDir;
 class SchemaRecordsTest {
   private static final String ORDER =
       """
-      {"type":"record","name":"Order","fields":[{"name":"id","type":"long"},{"name":"status","type":"string"}]}""";
+      {"type":"record","name":"Order","fields":[{"name":"id","type":"long"},{"name":"status","type":"string"}]}\
+      """;
   private static final String ORDER_JSON = "{\"id\":1,\"status\":\"OK\"}";
 
   /** The prefix with id 7, then 1 and "OK" as Avro's specification encodes them. */
@@ -262,10 +263,9 @@ class SchemaRecordsTest {
             "{'type':'record','name':'R','fields':[{'name':'value','type':'double'},{'name':'at','type':'long'},{'name':'meter','type':'string'}]}");
     String values =
         IntStream.range(0, 100)
-            .mapToObj(
-                i ->
-                    "{\"value\":%d.0,\"at\":%d,\"meter\":\"hall\"}\n"
-                        .formatted(20_001 + 37 * i, 1_717_156_800_000L + i))
+            .mapToObj(i ->
+                "{\"value\":%d.0,\"at\":%d,\"meter\":\"hall\"}\n"
+                    .formatted(20_001 + 37 * i, 1_717_156_800_000L + i))
             .collect(Collectors.joining());
     cli.ok(values, "produce --schema " + file + " " + topic);
 

@@ -207,11 +207,8 @@ class TestApiGuardsTest {
               "/records/await", "{'topic':'orders','count':1}",
               "/groups/await-caught-up", "{'group':'billing'}",
               "/groups/await-assignment", "{'group':'billing'}")
-          .forEach(
-              (path, body) ->
-                  assertThat(node.post(path, body, "guest:g").join().status())
-                      .as(path)
-                      .isEqualTo(403));
+          .forEach((path, body) ->
+              assertThat(node.post(path, body, "guest:g").join().status()).as(path).isEqualTo(403));
       assertThat(node.post("/topics", "{'name':'new'}", "guest:g").join().error())
           .containsIgnoringCase("authorization failed");
 

@@ -241,9 +241,8 @@ class TestApiTest {
             "zero to one day",
             "{'api':'Fetch','drop':true,'delayMs':1}",
             "exactly one of")
-        .forEach(
-            (body, advice) ->
-                assertThat(post("/faults", body)).startsWith("HTTP/1.1 400").contains(advice));
+        .forEach((body, advice) ->
+            assertThat(post("/faults", body)).startsWith("HTTP/1.1 400").contains(advice));
     assertThat(post("/clock/advance", "{'ms':-1}")).contains("zero to 100 years");
     assertThat(post("/clock/advance", "{}")).contains("ms is required");
     assertThat(post("/clock", "")).startsWith("HTTP/1.1 404").contains("POST /clock/advance");

@@ -76,14 +76,13 @@ class TieredToolsTest {
       abortRemoteRecords(admin, producer);
       await()
           .atMost(Duration.ofSeconds(60))
-          .until(
-              () ->
-                  admin
-                          .listOffsets(Map.of(orders, OffsetSpec.earliestLocal()))
-                          .partitionResult(orders)
-                          .get()
-                          .offset()
-                      >= 11);
+          .until(() ->
+              admin
+                      .listOffsets(Map.of(orders, OffsetSpec.earliestLocal()))
+                      .partitionResult(orders)
+                      .get()
+                      .offset()
+                  >= 11);
     }
   }
 

@@ -44,15 +44,14 @@ class TogetherTest {
     return List.copyOf(
         Together.of(
             IntStream.range(0, folders * inEach)
-                .mapToObj(
-                    i ->
-                        new Finding(
-                            kind,
-                            DATA.resolve("t-" + i / inEach).resolve(i + ".index"),
-                            0,
-                            range,
-                            "this",
-                            "that"))
+                .mapToObj(i ->
+                    new Finding(
+                        kind,
+                        DATA.resolve("t-" + i / inEach).resolve(i + ".index"),
+                        0,
+                        range,
+                        "this",
+                        "that"))
                 .toList()));
   }
 }

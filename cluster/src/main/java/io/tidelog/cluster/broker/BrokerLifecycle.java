@@ -113,15 +113,14 @@ final class BrokerLifecycle {
     context
         .host()
         .supportedFeatures()
-        .forEach(
-            (name, range) ->
-                request
-                    .features()
-                    .add(
-                        new BrokerRegistrationRequestData.Feature()
-                            .setName(name)
-                            .setMinSupportedVersion(range.lowest())
-                            .setMaxSupportedVersion(range.highest())));
+        .forEach((name, range) ->
+            request
+                .features()
+                .add(
+                    new BrokerRegistrationRequestData.Feature()
+                        .setName(name)
+                        .setMinSupportedVersion(range.lowest())
+                        .setMaxSupportedVersion(range.highest())));
     request
         .features()
         .add(
@@ -268,14 +267,13 @@ final class BrokerLifecycle {
         disks.map(handOver -> handOver.reportIn(request, !missesHeartbeats()));
     channel
         .send(new BrokerHeartbeatRequest.Builder(request), Math.max(ATTEMPT_MS, sessionMs / 2))
-        .whenComplete(
-            (response, failure) -> {
-              if (failure == null) {
-                responded(((BrokerHeartbeatResponse) response).data(), report);
-              } else {
-                failed(failure.getMessage());
-              }
-            });
+        .whenComplete((response, failure) -> {
+          if (failure == null) {
+            responded(((BrokerHeartbeatResponse) response).data(), report);
+          } else {
+            failed(failure.getMessage());
+          }
+        });
   }
 
   private List<Uuid> cordonedIn(MetadataImage image) {

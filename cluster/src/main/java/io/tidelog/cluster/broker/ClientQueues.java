@@ -40,11 +40,10 @@ final class ClientQueues {
       }
       queues
           .computeIfAbsent(client, key -> new ArrayDeque<>())
-          .add(
-              () -> {
-                turn.complete(null);
-                return result;
-              });
+          .add(() -> {
+            turn.complete(null);
+            return result;
+          });
       waiting++;
     }
     if (isFirst) {

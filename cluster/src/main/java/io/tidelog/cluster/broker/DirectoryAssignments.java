@@ -275,19 +275,18 @@ public final class DirectoryAssignments {
     }
     int count = Math.min(due.size(), AssignReplicasToDirsRequest.MAX_ASSIGNMENTS_PER_REQUEST);
     host.send(request(due.subList(0, count)))
-        .whenComplete(
-            (response, failure) -> {
-              boolean isAccepted =
-                  failure == null
-                      && ((AssignReplicasToDirsResponse) response).data().errorCode()
-                          == Errors.NONE.code();
-              if (isAccepted) {
-                host.after(0, () -> accepted(due, count));
-              } else {
-                LOG.debug("AssignReplicasToDirs failed and is repeated", failure);
-                host.after(0, () -> isSending = false);
-              }
-            });
+        .whenComplete((response, failure) -> {
+          boolean isAccepted =
+              failure == null
+                  && ((AssignReplicasToDirsResponse) response).data().errorCode()
+                      == Errors.NONE.code();
+          if (isAccepted) {
+            host.after(0, () -> accepted(due, count));
+          } else {
+            LOG.debug("AssignReplicasToDirs failed and is repeated", failure);
+            host.after(0, () -> isSending = false);
+          }
+        });
   }
 
   private void accepted(List<Assignment> due, int count) {
@@ -317,14 +316,13 @@ public final class DirectoryAssignments {
         new AssignReplicasToDirsRequestData()
             .setBrokerId(nodeId)
             .setBrokerEpoch(host.brokerEpoch());
-    byDirectory.forEach(
-        (directory, topics) ->
-            request
-                .directories()
-                .add(
-                    new AssignReplicasToDirsRequestData.DirectoryData()
-                        .setId(directory)
-                        .setTopics(new ArrayList<>(topics.values()))));
+    byDirectory.forEach((directory, topics) ->
+        request
+            .directories()
+            .add(
+                new AssignReplicasToDirsRequestData.DirectoryData()
+                    .setId(directory)
+                    .setTopics(new ArrayList<>(topics.values()))));
     return new AssignReplicasToDirsRequest.Builder(request);
   }
 }

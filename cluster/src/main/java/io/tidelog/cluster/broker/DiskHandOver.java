@@ -168,11 +168,10 @@ final class DiskHandOver {
       stage = Stage.RETURNING;
       returnOffset = OptionalLong.empty();
       handedOver = Set.of();
-      log(
-          () ->
-              LOG.info(
-                  "The disks of broker {} respond again, and it rejoins its partitions",
-                  context.nodeId()));
+      log(() ->
+          LOG.info(
+              "The disks of broker {} respond again, and it rejoins its partitions",
+              context.nodeId()));
     } else if (stage == Stage.RETURNING
         && returnOffset.isPresent()
         && feed.current().offset() >= returnOffset.getAsLong()) {
@@ -189,13 +188,12 @@ final class DiskHandOver {
     stage = Stage.LEAVING;
     holdMs = nowMs - lastHungMs < FORGET_AFTER * timeoutMs ? nextHoldMs : 0;
     nextHoldMs = Math.min(Math.max(4 * timeoutMs, 2 * holdMs), MAX_HOLD * timeoutMs);
-    log(
-        () ->
-            LOG.warn(
-                "The disk of {} has completed no write for {} ms. Broker {} asks to hand over the partitions that other in-sync replicas can serve",
-                directory,
-                timeoutMs,
-                context.nodeId()));
+    log(() ->
+        LOG.warn(
+            "The disk of {} has completed no write for {} ms. Broker {} asks to hand over the partitions that other in-sync replicas can serve",
+            directory,
+            timeoutMs,
+            context.nodeId()));
   }
 
   /** The broker's own log may be on the hung disk, and the heartbeats share this thread. */
@@ -214,12 +212,11 @@ final class DiskHandOver {
     Map<TopicIdPartition, Partition> replicas = reported.staysOut() ? replicas() : Map.of();
     long knownOffset = cache.image().offset(); // Read second: no role is newer than this.
     Set<TopicIdPartition> uncommitted = new HashSet<>();
-    replicas.forEach(
-        (id, replica) -> {
-          if (replica instanceof LeaderReplica led && led.leader().hasUncommittedAcks()) {
-            uncommitted.add(id);
-          }
-        });
+    replicas.forEach((id, replica) -> {
+      if (replica instanceof LeaderReplica led && led.leader().hasUncommittedAcks()) {
+        uncommitted.add(id);
+      }
+    });
     new Report(++sequence, reported, isStalled, uncommitted).addTo(request);
     return response -> responded(reported, replicas, knownOffset, response);
   }

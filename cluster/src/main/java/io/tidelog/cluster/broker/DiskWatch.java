@@ -57,14 +57,13 @@ final class DiskWatch {
   private void probe() {
     isProbing = true;
     try {
-      threads.execute(
-          () -> {
-            try {
-              DirectoryProbe.awaitResponse(disk, directory);
-            } finally {
-              isProbing = false;
-            }
-          });
+      threads.execute(() -> {
+        try {
+          DirectoryProbe.awaitResponse(disk, directory);
+        } finally {
+          isProbing = false;
+        }
+      });
     } catch (OutOfMemoryError noThread) { // The process has reached its limit of threads.
       isProbing = false;
     }

@@ -146,21 +146,20 @@ final class Forwarder implements Closeable {
   CompletableFuture<AbstractResponse> afterCatchUp(AbstractResponse response) {
     return channel
         .send(highWatermarkRequest(), CATCH_UP_MS)
-        .thenCompose(
-            fetched -> {
-              long highWatermark =
-                  ((FetchResponse) fetched)
-                      .data()
-                      .responses()
-                      .get(0)
-                      .partitions()
-                      .get(0)
-                      .highWatermark();
-              CompletableFuture<MetadataImage> applied =
-                  feed.when(image -> image.offset() >= highWatermark - 1);
-              Future<?> timeout = context.after(CATCH_UP_MS, () -> applied.complete(null));
-              return applied.whenComplete((image, failure) -> timeout.cancel(false));
-            })
+        .thenCompose(fetched -> {
+          long highWatermark =
+              ((FetchResponse) fetched)
+                  .data()
+                  .responses()
+                  .get(0)
+                  .partitions()
+                  .get(0)
+                  .highWatermark();
+          CompletableFuture<MetadataImage> applied =
+              feed.when(image -> image.offset() >= highWatermark - 1);
+          Future<?> timeout = context.after(CATCH_UP_MS, () -> applied.complete(null));
+          return applied.whenComplete((image, failure) -> timeout.cancel(false));
+        })
         .handle((image, failure) -> response);
   }
 

@@ -101,13 +101,12 @@ final class IsrProposals {
             .setTopics(new ArrayList<>(topics.values()));
     channel
         .send(new AlterPartitionRequest.Builder(request), ATTEMPT_MS)
-        .whenComplete(
-            (response, failure) -> {
-              if (failure == null) {
-                decided(batch, ((AlterPartitionResponse) response).data());
-              }
-              context.after(batch.isEmpty() ? 0 : RETRY_MS, this::send);
-            });
+        .whenComplete((response, failure) -> {
+          if (failure == null) {
+            decided(batch, ((AlterPartitionResponse) response).data());
+          }
+          context.after(batch.isEmpty() ? 0 : RETRY_MS, this::send);
+        });
   }
 
   /** Removes the decided proposals from the batch. */

@@ -263,13 +263,12 @@ public final class KraftControl implements ClusterControl {
             new ResourcePatternFilter(ResourceType.CLUSTER, "none", PatternType.LITERAL),
             AccessControlEntryFilter.ANY);
     sendToController(new DescribeAclsRequest.Builder(none))
-        .thenAccept(
-            response -> {
-              if (response.errorCounts().containsKey(Errors.SECURITY_DISABLED)) {
-                LOG.warn(
-                    "This broker has an authorizer, but the active controller has none, so any client can create and delete topics. Set authorizer.class.name on the controllers too.");
-              }
-            });
+        .thenAccept(response -> {
+          if (response.errorCounts().containsKey(Errors.SECURITY_DISABLED)) {
+            LOG.warn(
+                "This broker has an authorizer, but the active controller has none, so any client can create and delete topics. Set authorizer.class.name on the controllers too.");
+          }
+        });
   }
 
   @Override
@@ -421,15 +420,13 @@ public final class KraftControl implements ClusterControl {
         .send(
             new AlterPartitionRequest.Builder(new RaiseEpochsTag(by).addTo(request)),
             BROKER_REQUEST_MS)
-        .thenAccept(
-            response -> {
-              Errors.forCode(((AlterPartitionResponseData) response.data()).errorCode())
-                  .maybeThrow();
-              if (RaiseEpochsTag.of(response.data()).isEmpty()) {
-                LOG.warn(
-                    "The active controller runs Kafka or Tidelog before 0.5, so it has not raised the leader epochs. Schema ids may repeat.");
-              }
-            });
+        .thenAccept(response -> {
+          Errors.forCode(((AlterPartitionResponseData) response.data()).errorCode()).maybeThrow();
+          if (RaiseEpochsTag.of(response.data()).isEmpty()) {
+            LOG.warn(
+                "The active controller runs Kafka or Tidelog before 0.5, so it has not raised the leader epochs. Schema ids may repeat.");
+          }
+        });
   }
 
   /** Producers repeat InitProducerId after COORDINATOR_LOAD_IN_PROGRESS. */
@@ -440,16 +437,15 @@ public final class KraftControl implements ClusterControl {
             .setBrokerEpoch(brokerEpoch());
     return changes
         .send(new AllocateProducerIdsRequest.Builder(request), PRODUCER_IDS_MS)
-        .handle(
-            (response, failure) -> {
-              AllocateProducerIdsResponseData block =
-                  failure == null ? ((AllocateProducerIdsResponse) response).data() : null;
-              if (block == null || block.errorCode() != Errors.NONE.code()) {
-                throw Errors.COORDINATOR_LOAD_IN_PROGRESS.exception(
-                    "The controller has not granted producer ids yet.");
-              }
-              return new ProducerIds.Block(block.producerIdStart(), block.producerIdLen());
-            });
+        .handle((response, failure) -> {
+          AllocateProducerIdsResponseData block =
+              failure == null ? ((AllocateProducerIdsResponse) response).data() : null;
+          if (block == null || block.errorCode() != Errors.NONE.code()) {
+            throw Errors.COORDINATOR_LOAD_IN_PROGRESS.exception(
+                "The controller has not granted producer ids yet.");
+          }
+          return new ProducerIds.Block(block.producerIdStart(), block.producerIdLen());
+        });
   }
 
   /** Completes at once: the next scan of {@link DirectoryAssignments} reports the directory. */

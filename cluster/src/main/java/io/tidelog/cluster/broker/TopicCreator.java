@@ -52,17 +52,16 @@ final class TopicCreator {
         .thenCompose(
             built -> forwarder.inTurn(isInternal ? "internal topics" : "topics", built, TIMEOUT_MS))
         .thenCompose(forwarder::afterCatchUp)
-        .handle(
-            (response, failure) -> {
-              if (failure != null) {
-                throw new LeaderNotAvailableException(
-                    Errors.maybeUnwrapException(failure).getMessage());
-              }
-              CreateTopicsResponseData results = ((CreateTopicsResponse) response).data();
-              return topics.stream()
-                  .map(topic -> outcome(topic, results.topics().find(topic.name())))
-                  .toList();
-            });
+        .handle((response, failure) -> {
+          if (failure != null) {
+            throw new LeaderNotAvailableException(
+                Errors.maybeUnwrapException(failure).getMessage());
+          }
+          CreateTopicsResponseData results = ((CreateTopicsResponse) response).data();
+          return topics.stream()
+              .map(topic -> outcome(topic, results.topics().find(topic.name())))
+              .toList();
+        });
   }
 
   private static CreatableTopic creatable(NewTopic topic) {
@@ -81,14 +80,13 @@ final class TopicCreator {
     }
     topic
         .configs()
-        .forEach(
-            (name, value) ->
-                creatable
-                    .configs()
-                    .add(
-                        new CreateTopicsRequestData.CreatableTopicConfig()
-                            .setName(name)
-                            .setValue(value)));
+        .forEach((name, value) ->
+            creatable
+                .configs()
+                .add(
+                    new CreateTopicsRequestData.CreatableTopicConfig()
+                        .setName(name)
+                        .setValue(value)));
     return creatable;
   }
 

@@ -126,11 +126,10 @@ final class AdminHandlers {
           image
               .caughtUp()
               .thenRun(() -> handler.handle(request, responder))
-              .exceptionally(
-                  failure -> {
-                    responder.fail(Errors.maybeUnwrapException(failure));
-                    return null;
-                  });
+              .exceptionally(failure -> {
+                responder.fail(Errors.maybeUnwrapException(failure));
+                return null;
+              });
     };
   }
 

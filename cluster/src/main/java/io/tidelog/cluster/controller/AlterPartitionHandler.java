@@ -24,11 +24,10 @@ record AlterPartitionHandler(QuorumController controller, ControllerImage image)
     responder.completeWhenDone(
         controller
             .alterPartition(Contexts.of(request), body)
-            .thenCompose(
-                response ->
-                    RaiseEpochsTag.of(body)
-                        .map(tag -> raise(tag.by()).thenApply(done -> tag.addTo(response)))
-                        .orElseGet(() -> CompletableFuture.completedFuture(response))));
+            .thenCompose(response ->
+                RaiseEpochsTag.of(body)
+                    .map(tag -> raise(tag.by()).thenApply(done -> tag.addTo(response)))
+                    .orElseGet(() -> CompletableFuture.completedFuture(response))));
   }
 
   private CompletableFuture<?> raise(int by) {
@@ -43,9 +42,8 @@ record AlterPartitionHandler(QuorumController controller, ControllerImage image)
       throw Errors.NOT_CONTROLLER.exception("This controller is still loading the metadata.");
     }
     return current.topics().topicsById().keySet().stream()
-        .flatMap(
-            topic ->
-                MetadataRecords.raisedEpochs(current, topic, internals::partition, by).stream())
+        .flatMap(topic ->
+            MetadataRecords.raisedEpochs(current, topic, internals::partition, by).stream())
         .toList();
   }
 }

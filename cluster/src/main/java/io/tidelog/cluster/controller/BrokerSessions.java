@@ -145,16 +145,15 @@ final class BrokerSessions implements Closeable {
       ControllerRequestContext origin, BrokerHeartbeatRequestData request) {
     return controller
         .processBrokerHeartbeat(origin, request)
-        .thenApply(
-            reply -> {
-              if (reply.shouldShutDown()) {
-                endSession(request.brokerId(), request.brokerEpoch());
-              }
-              return new BrokerHeartbeatResponseData()
-                  .setIsCaughtUp(reply.isCaughtUp())
-                  .setIsFenced(reply.isFenced())
-                  .setShouldShutDown(reply.shouldShutDown());
-            });
+        .thenApply(reply -> {
+          if (reply.shouldShutDown()) {
+            endSession(request.brokerId(), request.brokerEpoch());
+          }
+          return new BrokerHeartbeatResponseData()
+              .setIsCaughtUp(reply.isCaughtUp())
+              .setIsFenced(reply.isFenced())
+              .setShouldShutDown(reply.shouldShutDown());
+        });
   }
 
   private void fence(BrokerRegistration broker) {

@@ -135,11 +135,10 @@ final class ControllerImage implements MetadataPublisher, BrokerFacts, Closeable
             () ->
                 waiter.completeExceptionally(
                     new TimeoutException("The controller is still loading its metadata.")));
-    waiter.whenComplete(
-        (done, failure) -> {
-          waiters.remove(waiter);
-          timeout.cancel(false);
-        });
+    waiter.whenComplete((done, failure) -> {
+      waiters.remove(waiter);
+      timeout.cancel(false);
+    });
     check(waiter, offset);
     return waiter;
   }

@@ -89,11 +89,10 @@ public final class ControllerNode {
                         raft.client(), context.host().limits().metadataBytes(), built::join)
                     .proxy())
             .setFatalFaultHandler(context.fatal())
-            .setNonFatalFaultHandler(
-                (message, cause) -> {
-                  metrics.failed();
-                  return context.logged().handleFault(message, cause);
-                })
+            .setNonFatalFaultHandler((message, cause) -> {
+              metrics.failed();
+              return context.logged().handleFault(message, cause);
+            })
             .setMetrics(new MeasuredEvents(metrics, time))
             .setBootstrapMetadata(Bootstrap.metadata(context, raft.logDirectory().getParent()))
             .setQuorumFeatures(

@@ -80,15 +80,14 @@ final class ControllerRegistrar implements TopicsListener, Closeable {
     context
         .host()
         .supportedFeatures()
-        .forEach(
-            (name, range) ->
-                request
-                    .features()
-                    .add(
-                        new ControllerRegistrationRequestData.Feature()
-                            .setName(name)
-                            .setMinSupportedVersion(range.lowest())
-                            .setMaxSupportedVersion(range.highest())));
+        .forEach((name, range) ->
+            request
+                .features()
+                .add(
+                    new ControllerRegistrationRequestData.Feature()
+                        .setName(name)
+                        .setMinSupportedVersion(range.lowest())
+                        .setMaxSupportedVersion(range.highest())));
     return request;
   }
 

@@ -58,14 +58,13 @@ record DescribeControllers(
     DescribeClusterHandler.requireControllerRegistration(current);
     for (ControllerRegistration each : current.cluster().controllers().values()) {
       each.node(request.listenerName())
-          .ifPresent(
-              node ->
-                  body.brokers()
-                      .add(
-                          new DescribeClusterBroker()
-                              .setBrokerId(node.id())
-                              .setHost(node.host())
-                              .setPort(node.port())));
+          .ifPresent(node ->
+              body.brokers()
+                  .add(
+                      new DescribeClusterBroker()
+                          .setBrokerId(node.id())
+                          .setHost(node.host())
+                          .setPort(node.port())));
     }
     int leader = raft.client().leaderAndEpoch().leaderId().orElse(-1);
     if (requested.includeClusterAuthorizedOperations()) {

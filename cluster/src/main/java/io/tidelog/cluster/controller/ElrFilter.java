@@ -52,9 +52,8 @@ final class ElrFilter {
     PartitionRegistration after = before.merge(change);
     List<Integer> eligible =
         Replicas.toList(after.elr).stream()
-            .filter(
-                id ->
-                    Replicas.contains(before.replicas, id) && Replicas.contains(after.replicas, id))
+            .filter(id ->
+                Replicas.contains(before.replicas, id) && Replicas.contains(after.replicas, id))
             .toList();
     if (eligible.size() < after.elr.length) {
       change.setEligibleLeaderReplicas(eligible);

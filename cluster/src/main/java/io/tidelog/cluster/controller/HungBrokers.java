@@ -72,11 +72,10 @@ public class HungBrokers {
     if (report.stage() == Stage.SERVING) {
       return controller
           .apply(request)
-          .thenApply(
-              response -> {
-                note(request.brokerId(), heard); // Only now is the broker known to exist.
-                return response;
-              });
+          .thenApply(response -> {
+            note(request.brokerId(), heard); // Only now is the broker known to exist.
+            return response;
+          });
     }
     Round round = new Round(request.brokerId(), report, heard);
     return writer

@@ -98,10 +98,9 @@ final class MetadataBudget implements TopicsListener {
       }
     } else if (request instanceof AlterUserScramCredentialsRequest credentials) {
       return credentials.data().upsertions().stream()
-          .anyMatch(
-              user ->
-                  image.scram().mechanisms().values().stream()
-                      .noneMatch(users -> users.containsKey(user.name())));
+          .anyMatch(user ->
+              image.scram().mechanisms().values().stream()
+                  .noneMatch(users -> users.containsKey(user.name())));
     }
     return request.apiKey() == ApiKeys.CREATE_ACLS;
   }

@@ -59,19 +59,17 @@ record QuorumConfigs(
       Request request, Map<ConfigResource, ConfigChange> changes, boolean validateOnly) {
     Map<ConfigResource, Map<String, String>> values = new HashMap<>();
     Map<ConfigResource, Map<String, Map.Entry<OpType, String>>> steps = new HashMap<>();
-    changes.forEach(
-        (resource, change) -> {
-          values.put(resource, new HashMap<>());
-          steps.put(resource, new HashMap<>());
-          for (ConfigSteps.Step step : change.steps().steps()) {
-            values.get(resource).put(step.config(), step.value());
-            steps
-                .get(resource)
-                .put(
-                    step.config(),
-                    new SimpleEntry<>(OpType.valueOf(step.verb().name()), step.value()));
-          }
-        });
+    changes.forEach((resource, change) -> {
+      values.put(resource, new HashMap<>());
+      steps.put(resource, new HashMap<>());
+      for (ConfigSteps.Step step : change.steps().steps()) {
+        values.get(resource).put(step.config(), step.value());
+        steps
+            .get(resource)
+            .put(
+                step.config(), new SimpleEntry<>(OpType.valueOf(step.verb().name()), step.value()));
+      }
+    });
     return shares.changing(
         request,
         changes.keySet(),

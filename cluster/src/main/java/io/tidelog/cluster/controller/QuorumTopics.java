@@ -69,11 +69,10 @@ record QuorumTopics(
       }
     }
     return createNamed(request, accepted, describable)
-        .thenApply(
-            response -> {
-              response.topics().addAll(rejected);
-              return response;
-            });
+        .thenApply(response -> {
+          response.topics().addAll(rejected);
+          return response;
+        });
   }
 
   private CompletableFuture<CreateTopicsResponseData> createNamed(
@@ -138,10 +137,7 @@ record QuorumTopics(
     return image
         .whenVisible(
             controller.deleteTopics(Contexts.of(request, time, timeoutMs, quotaOf(request)), ids))
-        .thenApply(
-            errors ->
-                ids.stream()
-                    .map(id -> new Outcome<Void>(null, errors.get(id).exception()))
-                    .toList());
+        .thenApply(errors ->
+            ids.stream().map(id -> new Outcome<Void>(null, errors.get(id).exception())).toList());
   }
 }

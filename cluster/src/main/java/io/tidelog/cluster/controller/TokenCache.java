@@ -32,11 +32,9 @@ record TokenCache(NodeContext context, DelegationTokenCache contents) implements
     delta
         .delegationTokenDelta()
         .changes()
-        .forEach(
-            (id, token) ->
-                token.ifPresentOrElse(
-                    data ->
-                        contents.updateCache(signer.withHmac(data.tokenInformation()), Map.of()),
-                    () -> contents.removeCache(id)));
+        .forEach((id, token) ->
+            token.ifPresentOrElse(
+                data -> contents.updateCache(signer.withHmac(data.tokenInformation()), Map.of()),
+                () -> contents.removeCache(id)));
   }
 }

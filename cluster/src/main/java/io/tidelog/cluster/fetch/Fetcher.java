@@ -129,11 +129,10 @@ public final class Fetcher {
   // ---- For other threads
 
   void add(FollowedPartition partition) {
-    changes.add(
-        () -> {
-          assigned.add(partition);
-          resume(partition);
-        });
+    changes.add(() -> {
+      assigned.add(partition);
+      resume(partition);
+    });
     hasAdditions = true;
   }
 
@@ -145,11 +144,10 @@ public final class Fetcher {
    * Removes a partition, and runs {@code then} on any thread when its follower is no longer in use.
    */
   void handOver(FollowedPartition partition, Runnable then) {
-    changes.add(
-        () -> {
-          drop(partition);
-          diskSteps.afterStepOf(partition, then);
-        });
+    changes.add(() -> {
+      drop(partition);
+      diskSteps.afterStepOf(partition, then);
+    });
   }
 
   /** Whether partitions were added, so that the driver should be woken. */

@@ -88,23 +88,21 @@ public final class ControllerChannel implements Closeable {
     Node node = nodes.get(Math.floorMod(failures.get(), nodes.size()));
     CompletableFuture<AbstractResponse> sent = sender.send(node, request, remainingMs);
     watch(node, sent);
-    sent.whenComplete(
-        (response, failure) -> {
-          if (failure instanceof UnsupportedVersionException
-              || failure instanceof InvalidRequestException) {
-            result.completeExceptionally(failure);
-          } else if (failure == null
-              && !response.errorCounts().containsKey(Errors.NOT_CONTROLLER)) {
-            result.complete(response);
-          } else {
-            failures.incrementAndGet();
-            String problem =
-                failure == null
-                    ? RequestSender.addressOf(node) + " is not the active controller."
-                    : failure.getMessage();
-            context.after(RETRY_MS, () -> attempt(request, deadlineMs, result, problem));
-          }
-        });
+    sent.whenComplete((response, failure) -> {
+      if (failure instanceof UnsupportedVersionException
+          || failure instanceof InvalidRequestException) {
+        result.completeExceptionally(failure);
+      } else if (failure == null && !response.errorCounts().containsKey(Errors.NOT_CONTROLLER)) {
+        result.complete(response);
+      } else {
+        failures.incrementAndGet();
+        String problem =
+            failure == null
+                ? RequestSender.addressOf(node) + " is not the active controller."
+                : failure.getMessage();
+        context.after(RETRY_MS, () -> attempt(request, deadlineMs, result, problem));
+      }
+    });
   }
 
   /** A controller that is cut off never responds, so a new leader ends the wait for it. */

@@ -157,11 +157,10 @@ public final class SharedSelector extends Selector {
   /** A poll renews such a login before a write. The channel reads the clock only if it has one. */
   private static boolean hasExpiringLogin(KafkaChannel channel) throws IOException {
     boolean[] hasAsked = {false};
-    channel.maybeBeginClientReauthentication(
-        () -> {
-          hasAsked[0] = true;
-          return Long.MIN_VALUE;
-        });
+    channel.maybeBeginClientReauthentication(() -> {
+      hasAsked[0] = true;
+      return Long.MIN_VALUE;
+    });
     return hasAsked[0];
   }
 }

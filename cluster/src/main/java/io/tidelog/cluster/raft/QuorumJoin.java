@@ -199,17 +199,16 @@ public final class QuorumJoin implements Closeable {
   private void send(AbstractRequest.Builder<?> request, Consumer<AbstractResponse> onSuccess) {
     channel
         .send(request, 2L * REQUEST_MS)
-        .whenComplete(
-            (response, failure) ->
-                later(
-                    0,
-                    () -> {
-                      if (failure == null) {
-                        responded(response, onSuccess);
-                      } else {
-                        retry(failure.getMessage());
-                      }
-                    }));
+        .whenComplete((response, failure) ->
+            later(
+                0,
+                () -> {
+                  if (failure == null) {
+                    responded(response, onSuccess);
+                  } else {
+                    retry(failure.getMessage());
+                  }
+                }));
   }
 
   private void responded(AbstractResponse response, Consumer<AbstractResponse> onSuccess) {

@@ -130,12 +130,11 @@ final class RaftChannel implements NetworkChannel {
               ? fetch(node, own)
               : send(node, request.data());
     }
-    return sent.handle(
-        (response, failure) ->
-            new RaftResponse.Inbound(
-                request.correlationId(),
-                data(request, response, Errors.maybeUnwrapException(failure)),
-                node));
+    return sent.handle((response, failure) ->
+        new RaftResponse.Inbound(
+            request.correlationId(),
+            data(request, response, Errors.maybeUnwrapException(failure)),
+            node));
   }
 
   private CompletableFuture<AbstractResponse> send(Node node, ApiMessage data) {
@@ -151,38 +150,36 @@ final class RaftChannel implements NetworkChannel {
     return (check == null
             ? sender.send(node, builder(request), requestTimeoutMs, !continues)
             : checkAndFetch(node, request, check))
-        .thenApply(
-            response -> {
-              if (errorOf(response) == Errors.NONE) {
-                fetchedMs = context.time().hiResClockMs();
-                followed = leader;
-                long highWatermark = partitionOf(response).highWatermark();
-                if (highWatermark >= 0) { // A new leader has none yet.
-                  lastFetch = Optional.of(new Staleness.Fetch(sentMs, highWatermark));
-                }
-              }
-              return response;
-            });
+        .thenApply(response -> {
+          if (errorOf(response) == Errors.NONE) {
+            fetchedMs = context.time().hiResClockMs();
+            followed = leader;
+            long highWatermark = partitionOf(response).highWatermark();
+            if (highWatermark >= 0) { // A new leader has none yet.
+              lastFetch = Optional.of(new Staleness.Fetch(sentMs, highWatermark));
+            }
+          }
+          return response;
+        });
   }
 
   /** The fetch would get the same error as the check, so the Raft client handles it. */
   private CompletableFuture<AbstractResponse> checkAndFetch(
       Node node, FetchRequestData request, OriginCheck check) {
     return send(node, check.request(request))
-        .thenCompose(
-            response -> {
-              if (errorOf(response) != Errors.NONE) {
-                return CompletableFuture.completedFuture(response);
-              }
-              if (!check.isRefutedBy(partitionOf(response))) {
-                return sender.send(node, builder(request), requestTimeoutMs, false);
-              }
-              String rejection =
-                  "The controller at %s has a metadata log of another origin than this node's, which keeps its data. Controllers that lost their disks have started a second quorum. %s"
-                      .formatted(RequestSender.addressOf(node), OriginCheck.STEPS);
-              context.host().fail(rejection, null);
-              throw Errors.REQUEST_TIMED_OUT.exception(rejection);
-            });
+        .thenCompose(response -> {
+          if (errorOf(response) != Errors.NONE) {
+            return CompletableFuture.completedFuture(response);
+          }
+          if (!check.isRefutedBy(partitionOf(response))) {
+            return sender.send(node, builder(request), requestTimeoutMs, false);
+          }
+          String rejection =
+              "The controller at %s has a metadata log of another origin than this node's, which keeps its data. Controllers that lost their disks have started a second quorum. %s"
+                  .formatted(RequestSender.addressOf(node), OriginCheck.STEPS);
+          context.host().fail(rejection, null);
+          throw Errors.REQUEST_TIMED_OUT.exception(rejection);
+        });
   }
 
   /** The Raft client silently ignores such a leader. During an election that is normal. */

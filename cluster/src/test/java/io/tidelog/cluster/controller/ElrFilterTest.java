@@ -252,15 +252,14 @@ class ElrFilterTest {
         .cluster()
         .broker(1)
         .supportedFeatures()
-        .forEach(
-            (name, range) ->
-                request
-                    .features()
-                    .add(
-                        new BrokerRegistrationRequestData.Feature()
-                            .setName(name)
-                            .setMinSupportedVersion(range.min())
-                            .setMaxSupportedVersion(range.max())));
+        .forEach((name, range) ->
+            request
+                .features()
+                .add(
+                    new BrokerRegistrationRequestData.Feature()
+                        .setName(name)
+                        .setMinSupportedVersion(range.min())
+                        .setMaxSupportedVersion(range.max())));
     epochs.put(id, ((BrokerRegistrationResponse) send(request)).data().brokerEpoch());
   }
 

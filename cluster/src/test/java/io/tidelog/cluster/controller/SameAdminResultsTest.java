@@ -112,15 +112,12 @@ class SameAdminResultsTest {
             cluster("controller", true));
     return Stream.concat(
         AdminTable.rows().stream()
-            .map(
-                row ->
-                    dynamicTest(
-                        "%s v%d: %s"
-                            .formatted(
-                                ApiKeys.forId(row.request().apiKey()).name,
-                                row.version(),
-                                row.claim()),
-                        () -> check(row, targets))),
+            .map(row ->
+                dynamicTest(
+                    "%s v%d: %s"
+                        .formatted(
+                            ApiKeys.forId(row.request().apiKey()).name, row.version(), row.claim()),
+                    () -> check(row, targets))),
         Stream.of(
             dynamicTest("the metadata is the same", () -> compareMetadata(targets)),
             dynamicTest("the policies get the same calls", () -> comparePolicyCalls(targets))));
@@ -135,15 +132,13 @@ class SameAdminResultsTest {
           .get(row.user())
           .call(row.request(), row.version())
           .errorCounts()
-          .forEach(
-              (error, count) ->
-                  errors.addAll(Collections.nCopies(error == Errors.NONE ? 0 : count, error)));
+          .forEach((error, count) ->
+              errors.addAll(Collections.nCopies(error == Errors.NONE ? 0 : count, error)));
       results.put(target.name(), errors);
     }
     assertThat(results)
-        .allSatisfy(
-            (target, errors) ->
-                assertThat(errors).as(target).containsExactlyInAnyOrderElementsOf(row.errors()));
+        .allSatisfy((target, errors) ->
+            assertThat(errors).as(target).containsExactlyInAnyOrderElementsOf(row.errors()));
   }
 
   private void comparePolicyCalls(List<Target> targets) throws IOException {
@@ -196,11 +191,10 @@ class SameAdminResultsTest {
     image
         .configs()
         .resourceData()
-        .forEach(
-            (resource, configs) ->
-                configs
-                    .data()
-                    .forEach((name, value) -> facts.add(resource + " " + name + "=" + value)));
+        .forEach((resource, configs) ->
+            configs
+                .data()
+                .forEach((name, value) -> facts.add(resource + " " + name + "=" + value)));
     facts.remove(
         ConfigLookup.ALL_BROKERS + " min.insync.replicas=1"); // Every new cluster stores it.
     image
@@ -210,9 +204,8 @@ class SameAdminResultsTest {
     image
         .scram()
         .mechanisms()
-        .forEach(
-            (mechanism, users) ->
-                users.keySet().forEach(user -> facts.add(mechanism + " " + user)));
+        .forEach((mechanism, users) ->
+            users.keySet().forEach(user -> facts.add(mechanism + " " + user)));
     image.acls().acls().values().forEach(acl -> facts.add(acl.toString()));
     facts.add(
         "tokens "

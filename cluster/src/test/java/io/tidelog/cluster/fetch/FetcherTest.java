@@ -215,13 +215,12 @@ class FetcherTest {
       partitions[i] = records(i, 0, EPOCH, 1).setLogStartOffset(1);
     }
     AtomicInteger writes = new AtomicInteger();
-    disk.failWhen(
-        call -> {
-          if (call.kind() == DiskCall.Kind.WRITE && call.path().toString().contains("log-start")) {
-            writes.incrementAndGet();
-          }
-          return false;
-        });
+    disk.failWhen(call -> {
+      if (call.kind() == DiskCall.Kind.WRITE && call.path().toString().contains("log-start")) {
+        writes.incrementAndGet();
+      }
+      return false;
+    });
     round(partitions);
     round();
     return writes;
@@ -283,15 +282,13 @@ class FetcherTest {
     follow(0);
     follow(1);
     round();
-    replies.add(
-        isObsolete -> {
-          throw new IOException("Connection reset");
-        });
+    replies.add(isObsolete -> {
+      throw new IOException("Connection reset");
+    });
     assertThat(step()).isEqualTo(10);
 
-    replies.add(
-        isObsolete ->
-            new FetchResponseData().setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code()));
+    replies.add(isObsolete ->
+        new FetchResponseData().setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code()));
     assertThat(step()).isEqualTo(20);
     assertThat(sent()).hasSize(2);
     assertThat(request.sessionId()).isEqualTo(SESSION);
@@ -340,13 +337,12 @@ class FetcherTest {
   void a_response_from_before_a_leader_change_is_not_appended() throws IOException {
     FollowedPartition old = follow(0);
     PartitionLog log = old.follower.log();
-    replies.add(
-        isObsolete -> {
-          old.follower.close();
-          fetcher.remove(old);
-          follow(log, EPOCH + 1);
-          return response(SESSION, records(0, 0, EPOCH, 1));
-        });
+    replies.add(isObsolete -> {
+      old.follower.close();
+      fetcher.remove(old);
+      follow(log, EPOCH + 1);
+      return response(SESSION, records(0, 0, EPOCH, 1));
+    });
     step();
 
     round();
@@ -362,13 +358,12 @@ class FetcherTest {
     follow(0);
     List<Boolean> obsolete = new ArrayList<>();
     for (int index : List.of(1, 2)) {
-      replies.add(
-          isObsolete -> {
-            obsolete.add(isObsolete.getAsBoolean());
-            follow(index);
-            obsolete.add(isObsolete.getAsBoolean());
-            return isObsolete.getAsBoolean() ? null : response(SESSION);
-          });
+      replies.add(isObsolete -> {
+        obsolete.add(isObsolete.getAsBoolean());
+        follow(index);
+        obsolete.add(isObsolete.getAsBoolean());
+        return isObsolete.getAsBoolean() ? null : response(SESSION);
+      });
       step();
     }
 
@@ -396,9 +391,8 @@ class FetcherTest {
   @Test
   void a_follower_behind_the_leaders_start_begins_again_there() throws IOException {
     follow(0);
-    replies.add(
-        isObsolete ->
-            response(SESSION, FetchResponse.partitionResponse(0, Errors.OFFSET_OUT_OF_RANGE)));
+    replies.add(isObsolete ->
+        response(SESSION, FetchResponse.partitionResponse(0, Errors.OFFSET_OUT_OF_RANGE)));
     replies.add(isObsolete -> offset(40));
     replies.add(isObsolete -> offset(90));
     step();
@@ -416,9 +410,8 @@ class FetcherTest {
     round(records(0, 0, EPOCH, 0));
     disk.limitSpace(1L << 40);
     host.nowMs += 10;
-    replies.add(
-        isObsolete ->
-            response(SESSION, FetchResponse.partitionResponse(0, Errors.OFFSET_OUT_OF_RANGE)));
+    replies.add(isObsolete ->
+        response(SESSION, FetchResponse.partitionResponse(0, Errors.OFFSET_OUT_OF_RANGE)));
     replies.add(isObsolete -> offset(40));
     replies.add(isObsolete -> offset(90));
     step();

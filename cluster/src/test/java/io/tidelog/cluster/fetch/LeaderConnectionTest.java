@@ -175,10 +175,9 @@ class LeaderConnectionTest {
 
   private Future<ApiMessage> call(
       LeaderConnection connection, ServerSocket server, AtomicBoolean isObsolete) {
-    return thread.submit(
-        () ->
-            connection.call(
-                at(server.getLocalPort()), new MetadataRequestData(), VERSION, isObsolete::get));
+    return thread.submit(() ->
+        connection.call(
+            at(server.getLocalPort()), new MetadataRequestData(), VERSION, isObsolete::get));
   }
 
   @Test

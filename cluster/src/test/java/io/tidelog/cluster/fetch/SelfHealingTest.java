@@ -153,13 +153,12 @@ class SelfHealingTest {
   }
 
   private static void awaitAllInSyncAndOnline(String topic) {
-    eventually(
-        () -> {
-          PartitionRegistration state = state(topic);
-          assertThat(state.isr).containsExactlyInAnyOrder(state.replicas);
-          assertThat(Arrays.stream(state.replicas))
-              .noneMatch(id -> state.directory(id).equals(DirectoryId.LOST));
-        });
+    eventually(() -> {
+      PartitionRegistration state = state(topic);
+      assertThat(state.isr).containsExactlyInAnyOrder(state.replicas);
+      assertThat(Arrays.stream(state.replicas))
+          .noneMatch(id -> state.directory(id).equals(DirectoryId.LOST));
+    });
   }
 
   private static void electFirstReplica(String topic) throws Exception {
@@ -300,9 +299,8 @@ class SelfHealingTest {
 
     assertThat(consume("late", 31)).hasSize(31).endsWith("meanwhile");
     for (int id : List.of(2, 3)) {
-      eventually(
-          () ->
-              assertThat(Arrays.mismatch(bytes("late", id), original)).isEqualTo(original.length));
+      eventually(() ->
+          assertThat(Arrays.mismatch(bytes("late", id), original)).isEqualTo(original.length));
     }
   }
 

@@ -68,13 +68,12 @@ class RequestSenderTest {
       await()
           .atMost(1, TimeUnit.MINUTES)
           .pollInterval(20, TimeUnit.MILLISECONDS)
-          .until(
-              () -> {
-                wakeUps.set(0);
-                double requests = metric("request-total");
-                sender.send(node, about(1), LONG_MS).get();
-                return wakeUps.get() == 0 && metric("request-total") == requests + 1;
-              });
+          .until(() -> {
+            wakeUps.set(0);
+            double requests = metric("request-total");
+            sender.send(node, about(1), LONG_MS).get();
+            return wakeUps.get() == 0 && metric("request-total") == requests + 1;
+          });
 
       MetadataRequest.Builder tooNew = new MetadataRequest.Builder(List.of(), true, (short) 999);
       assertThatThrownBy(() -> sender.send(node, tooNew, LONG_MS).get(20, TimeUnit.SECONDS))
@@ -112,12 +111,11 @@ class RequestSenderTest {
       await()
           .atMost(1, TimeUnit.MINUTES)
           .pollInterval(20, TimeUnit.MILLISECONDS)
-          .until(
-              () -> {
-                // After its session has ended, the broker closes the connection instead.
-                sender.send(at(broker.port()), about(1), LONG_MS).handle((ok, late) -> ok).get();
-                return metric("successful-reauthentication-total") > 0;
-              });
+          .until(() -> {
+            // After its session has ended, the broker closes the connection instead.
+            sender.send(at(broker.port()), about(1), LONG_MS).handle((ok, late) -> ok).get();
+            return metric("successful-reauthentication-total") > 0;
+          });
     }
   }
 

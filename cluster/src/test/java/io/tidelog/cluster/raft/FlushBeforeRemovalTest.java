@@ -97,12 +97,11 @@ class FlushBeforeRemovalTest {
         };
     try (MetadataLoader loader =
         new MetadataLoader.Builder()
-            .setFaultHandler(
-                (message, cause) -> {
-                  RuntimeException fault = new IllegalStateException(message, cause);
-                  loaded.completeExceptionally(fault);
-                  return fault;
-                })
+            .setFaultHandler((message, cause) -> {
+              RuntimeException fault = new IllegalStateException(message, cause);
+              loaded.completeExceptionally(fault);
+              return fault;
+            })
             .setHighWaterMarkAccessor(() -> OptionalLong.of(RECORDS.size()))
             .build()) {
       loader.installPublishers(List.of(publisher)).get(30, SECONDS);

@@ -68,17 +68,16 @@ record ActivityQueries(Nodes nodes) {
     Nodes.Round round = nodes.round(Nodes.READ_MS);
     nodes
         .byLeader(groups, id -> nodes.statePartition(InternalRecords.OFFSETS, id))
-        .forEach(
-            (coordinator, own) ->
-                round.send(
-                    coordinator,
-                    GroupFacts.LIST_CALL.request(coordinator, new GroupAges.Query(own)),
-                    VERSION,
-                    DescribeConfigsResponseData.class,
-                    (id, response) ->
-                        GroupFacts.LIST_CALL
-                            .result(response)
-                            .ifPresent(one -> facts.addAll(one.groups()))));
+        .forEach((coordinator, own) ->
+            round.send(
+                coordinator,
+                GroupFacts.LIST_CALL.request(coordinator, new GroupAges.Query(own)),
+                VERSION,
+                DescribeConfigsResponseData.class,
+                (id, response) ->
+                    GroupFacts.LIST_CALL
+                        .result(response)
+                        .ifPresent(one -> facts.addAll(one.groups()))));
     round.await();
     return facts;
   }
@@ -89,14 +88,13 @@ record ActivityQueries(Nodes nodes) {
         nodes.leader(nodes.statePartition(InternalRecords.OFFSETS, group));
     Optional<GroupFacts> facts =
         coordinator
-            .flatMap(
-                id ->
-                    nodes.ask(
-                        id,
-                        GroupFacts.CALL.request(id, new GroupFacts.Query(group)),
-                        VERSION,
-                        DescribeConfigsResponseData.class,
-                        Nodes.READ_MS))
+            .flatMap(id ->
+                nodes.ask(
+                    id,
+                    GroupFacts.CALL.request(id, new GroupFacts.Query(group)),
+                    VERSION,
+                    DescribeConfigsResponseData.class,
+                    Nodes.READ_MS))
             .flatMap(GroupFacts.CALL::result);
     if (facts.isEmpty()) {
       coordinator.ifPresent(id -> nodes.fail(id, "does not explain its groups"));

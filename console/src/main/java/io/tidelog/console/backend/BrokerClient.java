@@ -51,14 +51,13 @@ final class BrokerClient implements AutoCloseable {
     Request request = request(user, ApiKeys.forId(body.apiKey()), body, (short) version);
     FutureResponder response = new FutureResponder(new CompletableFuture<>());
     try {
-      loop.execute(
-          () -> {
-            try {
-              quotas.meter(request, response, dispatcher);
-            } catch (RuntimeException e) {
-              response.fail(e);
-            }
-          });
+      loop.execute(() -> {
+        try {
+          quotas.meter(request, response, dispatcher);
+        } catch (RuntimeException e) {
+          response.fail(e);
+        }
+      });
     } catch (RejectedExecutionException e) {
       throw HttpException.unavailable("The broker is shutting down.");
     }

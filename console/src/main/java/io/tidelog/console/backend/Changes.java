@@ -78,14 +78,10 @@ public final class Changes {
             .setName(name)
             .setNumPartitions(partitions)
             .setReplicationFactor((short) -1);
-    configs.forEach(
-        (key, value) ->
-            topic
-                .configs()
-                .add(
-                    new CreateTopicsRequestData.CreatableTopicConfig()
-                        .setName(key)
-                        .setValue(value)));
+    configs.forEach((key, value) ->
+        topic
+            .configs()
+            .add(new CreateTopicsRequestData.CreatableTopicConfig().setName(key).setValue(value)));
     var request = new CreateTopicsRequestData().setTimeoutMs(BrokerClient.TIMEOUT_MS);
     request.topics().add(topic);
     for (var result : client.send(user, request, 7, CreateTopicsResponseData.class).topics()) {
@@ -128,15 +124,14 @@ public final class Changes {
         new IncrementalAlterConfigsRequestData.AlterConfigsResource()
             .setResourceType(ConfigResource.Type.TOPIC.id())
             .setResourceName(topic);
-    configs.forEach(
-        (name, value) ->
-            resource
-                .configs()
-                .add(
-                    new IncrementalAlterConfigsRequestData.AlterableConfig()
-                        .setName(name)
-                        .setValue(value)
-                        .setConfigOperation((value == null ? OpType.DELETE : OpType.SET).id())));
+    configs.forEach((name, value) ->
+        resource
+            .configs()
+            .add(
+                new IncrementalAlterConfigsRequestData.AlterableConfig()
+                    .setName(name)
+                    .setValue(value)
+                    .setConfigOperation((value == null ? OpType.DELETE : OpType.SET).id())));
     var request = new IncrementalAlterConfigsRequestData();
     request.resources().add(resource);
     for (var result :
@@ -183,16 +178,15 @@ public final class Changes {
   /** Commits as an admin client does, which the coordinator allows only for an empty group. */
   public void commitOffsets(String groupId, Map<TopicPartition, Long> offsets) {
     Map<String, OffsetCommitRequestTopic> topics = new TreeMap<>();
-    offsets.forEach(
-        (partition, offset) ->
-            topics
-                .computeIfAbsent(
-                    partition.topic(), name -> new OffsetCommitRequestTopic().setName(name))
-                .partitions()
-                .add(
-                    new OffsetCommitRequestPartition()
-                        .setPartitionIndex(partition.partition())
-                        .setCommittedOffset(offset)));
+    offsets.forEach((partition, offset) ->
+        topics
+            .computeIfAbsent(
+                partition.topic(), name -> new OffsetCommitRequestTopic().setName(name))
+            .partitions()
+            .add(
+                new OffsetCommitRequestPartition()
+                    .setPartitionIndex(partition.partition())
+                    .setCommittedOffset(offset)));
     var request =
         new OffsetCommitRequestData().setGroupId(groupId).setTopics(List.copyOf(topics.values()));
     for (var topic :
@@ -210,17 +204,16 @@ public final class Changes {
   /** Sets the start offsets of an empty share group, which forgets its records in flight. */
   public void setStartOffsets(String groupId, Map<TopicPartition, Long> offsets) {
     Map<String, AlterShareGroupOffsetsRequestTopic> topics = new TreeMap<>();
-    offsets.forEach(
-        (partition, offset) ->
-            topics
-                .computeIfAbsent(
-                    partition.topic(),
-                    name -> new AlterShareGroupOffsetsRequestTopic().setTopicName(name))
-                .partitions()
-                .add(
-                    new AlterShareGroupOffsetsRequestPartition()
-                        .setPartitionIndex(partition.partition())
-                        .setStartOffset(offset)));
+    offsets.forEach((partition, offset) ->
+        topics
+            .computeIfAbsent(
+                partition.topic(),
+                name -> new AlterShareGroupOffsetsRequestTopic().setTopicName(name))
+            .partitions()
+            .add(
+                new AlterShareGroupOffsetsRequestPartition()
+                    .setPartitionIndex(partition.partition())
+                    .setStartOffset(offset)));
     var request = new AlterShareGroupOffsetsRequestData().setGroupId(groupId);
     request.topics().addAll(topics.values());
     var response =

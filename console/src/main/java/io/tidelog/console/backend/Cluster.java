@@ -203,13 +203,12 @@ public final class Cluster {
     if (!sources.remote.isEmpty()) {
       new PartitionQueries(nodes())
           .search(sources.remote, timestampMs, true)
-          .forEach(
-              (name, result) ->
-                  offsets.put(
-                      name,
-                      result.offset() < 0
-                          ? ends.get(name, Measure.END)
-                          : Long.valueOf(result.offset())));
+          .forEach((name, result) ->
+              offsets.put(
+                  name,
+                  result.offset() < 0
+                      ? ends.get(name, Measure.END)
+                      : Long.valueOf(result.offset())));
     }
     return offsets;
   }
@@ -307,19 +306,13 @@ public final class Cluster {
   /** By group id. A group is absent if the broker does not show its members to the user. */
   public Map<String, List<GroupMember>> members(List<GroupSummary> groups) throws IOException {
     Map<String, List<GroupMember>> members = new HashMap<>(backend.members(groups));
-    members.replaceAll(
-        (group, all) ->
-            all.stream()
-                .map(
-                    m ->
-                        new GroupMember(
-                            m.id(),
-                            m.instanceId(),
-                            m.clientId(),
-                            m.host(),
-                            visible(m.partitions())))
-                .sorted(Comparator.comparing(GroupMember::id))
-                .toList());
+    members.replaceAll((group, all) ->
+        all.stream()
+            .map(m ->
+                new GroupMember(
+                    m.id(), m.instanceId(), m.clientId(), m.host(), visible(m.partitions())))
+            .sorted(Comparator.comparing(GroupMember::id))
+            .toList());
     return members;
   }
 
@@ -436,16 +429,15 @@ public final class Cluster {
   /** Describes ids from {@link #transactionStates}, in any order. */
   public List<TransactionSummary> transactions(List<String> ids) throws IOException {
     return backend.transactions(ids).stream()
-        .map(
-            t ->
-                new TransactionSummary(
-                    t.id(),
-                    t.producerId(),
-                    t.producerEpoch(),
-                    t.state(),
-                    t.startMs(),
-                    t.timeoutMs(),
-                    visible(t.partitions())))
+        .map(t ->
+            new TransactionSummary(
+                t.id(),
+                t.producerId(),
+                t.producerEpoch(),
+                t.state(),
+                t.startMs(),
+                t.timeoutMs(),
+                visible(t.partitions())))
         .toList();
   }
 

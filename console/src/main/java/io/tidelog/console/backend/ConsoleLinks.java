@@ -76,9 +76,8 @@ final class ConsoleLinks {
   /** A console has the TLS of a SASL_SSL listener, and prefers one unless it names another. */
   static boolean hasTls(Collection<Endpoint> endpoints, String namedListener) {
     return endpoints.stream()
-        .filter(
-            endpoint ->
-                namedListener.isEmpty() || namedListener.equalsIgnoreCase(endpoint.listener()))
+        .filter(endpoint ->
+            namedListener.isEmpty() || namedListener.equalsIgnoreCase(endpoint.listener()))
         .anyMatch(endpoint -> endpoint.securityProtocol() == SecurityProtocol.SASL_SSL);
   }
 

@@ -93,10 +93,9 @@ final class DirectoryBackend implements Backend {
   private ConfigurationsImage configs() throws IOException {
     return listing()
         .image()
-        .orElseThrow(
-            () ->
-                HttpException.notFound(
-                    "The configs are unknown, because the directory has no readable metadata log."))
+        .orElseThrow(() ->
+            HttpException.notFound(
+                "The configs are unknown, because the directory has no readable metadata log."))
         .configs();
   }
 

@@ -48,30 +48,28 @@ record DirectoryListing(
       new SnapshotMarker(disk, directory).requireAbsent();
       SavedOffsets saved = SavedOffsets.read(disk, directory, (kind, why) -> {});
       PartitionFolder.live(disk, directory)
-          .forEach(
-              (id, path) -> {
-                LogSettings ofTopic =
-                    settings.computeIfAbsent(id.topic(), topic -> settings(configs, known, topic));
-                partitions
-                    .computeIfAbsent(id.topic(), unused -> new TreeMap<>())
-                    .put(id.partition(), new FilePartition(disk, id, path, saved.of(id), ofTopic));
-              });
+          .forEach((id, path) -> {
+            LogSettings ofTopic =
+                settings.computeIfAbsent(id.topic(), topic -> settings(configs, known, topic));
+            partitions
+                .computeIfAbsent(id.topic(), unused -> new TreeMap<>())
+                .put(id.partition(), new FilePartition(disk, id, path, saved.of(id), ofTopic));
+          });
     }
     // Its records hold passwords and SCRAM credentials.
     partitions.remove(TopicPartition.METADATA.topic());
 
     Map<String, TopicData> topics = new TreeMap<>();
-    partitions.forEach(
-        (name, byIndex) -> {
-          TopicImage topic = known.topics().getTopic(name);
-          topics.put(
+    partitions.forEach((name, byIndex) -> {
+      TopicImage topic = known.topics().getTopic(name);
+      topics.put(
+          name,
+          new TopicData(
               name,
-              new TopicData(
-                  name,
-                  topic == null ? null : topic.id().toString(),
-                  Topic.isInternal(name),
-                  List.copyOf(byIndex.values())));
-        });
+              topic == null ? null : topic.id().toString(),
+              Topic.isInternal(name),
+              List.copyOf(byIndex.values())));
+    });
     Identity identity =
         new Identity(
             meta.map(MetaProperties::clusterId).orElse(null),

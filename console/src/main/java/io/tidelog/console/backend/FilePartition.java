@@ -292,13 +292,12 @@ final class FilePartition implements PartitionData {
   @Override
   public List<OpenTransaction> openTransactions() throws IOException {
     return ask(ReadOnlyPartition::openTransactions, List.<ProducerState>of()).stream()
-        .map(
-            state ->
-                new OpenTransaction(
-                    state.producerId(),
-                    state.epoch(),
-                    state.transactionStart().getAsLong(),
-                    state.lastTimestampMs()))
+        .map(state ->
+            new OpenTransaction(
+                state.producerId(),
+                state.epoch(),
+                state.transactionStart().getAsLong(),
+                state.lastTimestampMs()))
         .toList();
   }
 }

@@ -217,11 +217,8 @@ final class LivePartition implements PartitionData {
     try {
       Outcome local =
           log.transactionOutcome(batch.producerId(), batch.lastOffset())
-              .map(
-                  ended ->
-                      ended == EndTransactionMarker.Outcome.ABORT
-                          ? Outcome.ABORTED
-                          : Outcome.COMMITTED)
+              .map(ended ->
+                  ended == EndTransactionMarker.Outcome.ABORT ? Outcome.ABORTED : Outcome.COMMITTED)
               .orElse(Outcome.OPEN);
       // Asked last, because retention may delete the local segment at any time.
       return partition.isRemote(batch.lastOffset()) ? remoteOutcome(batch) : local;
@@ -236,11 +233,10 @@ final class LivePartition implements PartitionData {
     LogSlice slice = remoteSlice(offset, 1, ReadUpTo.LAST_STABLE_OFFSET);
     try {
       return slice.aborted().stream()
-              .anyMatch(
-                  one ->
-                      one.producerId() == batch.producerId()
-                          && one.firstOffset() <= offset
-                          && offset <= one.lastOffset())
+              .anyMatch(one ->
+                  one.producerId() == batch.producerId()
+                      && one.firstOffset() <= offset
+                      && offset <= one.lastOffset())
           ? Outcome.ABORTED
           : Outcome.COMMITTED;
     } finally {
@@ -256,13 +252,12 @@ final class LivePartition implements PartitionData {
     }
     return log.activeProducers().stream()
         .filter(producer -> producer.transactionStart().isPresent())
-        .map(
-            producer ->
-                new OpenTransaction(
-                    producer.producerId(),
-                    producer.epoch(),
-                    producer.transactionStart().getAsLong(),
-                    producer.lastTimestampMs()))
+        .map(producer ->
+            new OpenTransaction(
+                producer.producerId(),
+                producer.epoch(),
+                producer.transactionStart().getAsLong(),
+                producer.lastTimestampMs()))
         .toList();
   }
 }

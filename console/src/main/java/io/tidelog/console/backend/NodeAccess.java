@@ -179,13 +179,12 @@ final class NodeAccess {
       return Stream.empty();
     }
     return group.topology().subtopologies().stream()
-        .flatMap(
-            part ->
-                Stream.of(
-                    part.sourceTopics().stream(),
-                    part.repartitionSinkTopics().stream(),
-                    part.repartitionSourceTopics().stream().map(topic -> topic.name()),
-                    part.stateChangelogTopics().stream().map(topic -> topic.name())))
+        .flatMap(part ->
+            Stream.of(
+                part.sourceTopics().stream(),
+                part.repartitionSinkTopics().stream(),
+                part.repartitionSourceTopics().stream().map(topic -> topic.name()),
+                part.stateChangelogTopics().stream().map(topic -> topic.name())))
         .flatMap(names -> names);
   }
 }

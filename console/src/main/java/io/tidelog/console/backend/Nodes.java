@@ -156,10 +156,9 @@ final class Nodes {
       if (node == self()) {
         if (client.supports(api)) {
           CompletableFuture<ApiMessage> response = client.start(user, body, version);
-          waits.add(
-              () ->
-                  onResponse.accept(
-                      node, type.cast(BrokerClient.await(response, api, BrokerClient.TIMEOUT_MS))));
+          waits.add(() ->
+              onResponse.accept(
+                  node, type.cast(BrokerClient.await(response, api, BrokerClient.TIMEOUT_MS))));
         }
         return this;
       }
@@ -167,11 +166,10 @@ final class Nodes {
       if (!silent.contains(node)) {
         long sentNanos = System.nanoTime();
         CompletableFuture<AbstractResponse> response = transmit(node, body, (short) version);
-        waits.add(
-            () ->
-                receive(node, response, sentNanos, timeoutMs)
-                    .map(data -> type.cast(NodeAccess.filter(user, data)))
-                    .ifPresent(data -> onResponse.accept(node, data)));
+        waits.add(() ->
+            receive(node, response, sentNanos, timeoutMs)
+                .map(data -> type.cast(NodeAccess.filter(user, data)))
+                .ifPresent(data -> onResponse.accept(node, data)));
       }
       return this;
     }

@@ -78,14 +78,13 @@ final class PartitionQueries {
       Nodes.Round round, int node, List<TopicPartition> names, Map<TopicPartition, Long> sizes) {
     var request = new DescribeLogDirsRequestData();
     byTopic(names)
-        .forEach(
-            (topic, indexes) ->
-                request
-                    .topics()
-                    .add(
-                        new DescribeLogDirsRequestData.DescribableLogDirTopic()
-                            .setTopic(topic)
-                            .setPartitions(indexes)));
+        .forEach((topic, indexes) ->
+            request
+                .topics()
+                .add(
+                    new DescribeLogDirsRequestData.DescribableLogDirTopic()
+                        .setTopic(topic)
+                        .setPartitions(indexes)));
     round.send(
         node,
         request,
@@ -97,11 +96,10 @@ final class PartitionQueries {
               for (var topic : directory.topics()) {
                 topic.partitions().stream()
                     .filter(one -> !one.isFutureKey())
-                    .forEach(
-                        one ->
-                            sizes.put(
-                                new TopicPartition(topic.name(), one.partitionIndex()),
-                                one.partitionSize()));
+                    .forEach(one ->
+                        sizes.put(
+                            new TopicPartition(topic.name(), one.partitionIndex()),
+                            one.partitionSize()));
               }
             }
           }
@@ -165,18 +163,17 @@ final class PartitionQueries {
       }
     }
     Nodes.Round round = nodes.round(Nodes.QUERY_MS);
-    remote.forEach(
-        (id, names) ->
-            askForOffsets(
-                round,
-                id,
-                request(names, ListOffsetsRequest.LATEST_TIMESTAMP)
-                    .setReplicaId(ListOffsetsRequest.DEBUGGING_REPLICA_ID),
-                (node, name, result) -> {
-                  if (isValid(result)) {
-                    ends.get(name.partition()).put(node, result.offset());
-                  }
-                }));
+    remote.forEach((id, names) ->
+        askForOffsets(
+            round,
+            id,
+            request(names, ListOffsetsRequest.LATEST_TIMESTAMP)
+                .setReplicaId(ListOffsetsRequest.DEBUGGING_REPLICA_ID),
+            (node, name, result) -> {
+              if (isValid(result)) {
+                ends.get(name.partition()).put(node, result.offset());
+              }
+            }));
     round.await();
     return ends;
   }
@@ -188,19 +185,15 @@ final class PartitionQueries {
   private static ListOffsetsRequestData request(List<TopicPartition> names, long timestamp) {
     var request = new ListOffsetsRequestData().setReplicaId(ListOffsetsRequest.CONSUMER_REPLICA_ID);
     byTopic(names)
-        .forEach(
-            (name, indexes) -> {
-              ListOffsetsTopic topic = new ListOffsetsTopic().setName(name);
-              for (int index : indexes) {
-                topic
-                    .partitions()
-                    .add(
-                        new ListOffsetsPartition()
-                            .setPartitionIndex(index)
-                            .setTimestamp(timestamp));
-              }
-              request.topics().add(topic);
-            });
+        .forEach((name, indexes) -> {
+          ListOffsetsTopic topic = new ListOffsetsTopic().setName(name);
+          for (int index : indexes) {
+            topic
+                .partitions()
+                .add(new ListOffsetsPartition().setPartitionIndex(index).setTimestamp(timestamp));
+          }
+          request.topics().add(topic);
+        });
     return request;
   }
 
@@ -229,14 +222,13 @@ final class PartitionQueries {
     for (var led : nodes.byLeader(partitions, Function.identity()).entrySet()) {
       var request = new DescribeProducersRequestData();
       byTopic(led.getValue())
-          .forEach(
-              (topic, indexes) ->
-                  request
-                      .topics()
-                      .add(
-                          new DescribeProducersRequestData.TopicRequest()
-                              .setName(topic)
-                              .setPartitionIndexes(indexes)));
+          .forEach((topic, indexes) ->
+              request
+                  .topics()
+                  .add(
+                      new DescribeProducersRequestData.TopicRequest()
+                          .setName(topic)
+                          .setPartitionIndexes(indexes)));
       round.send(
           led.getKey(),
           request,
@@ -260,13 +252,12 @@ final class PartitionQueries {
       DescribeProducersResponseData.PartitionResponse partition) {
     return partition.activeProducers().stream()
         .filter(producer -> producer.currentTxnStartOffset() >= 0)
-        .map(
-            producer ->
-                new OpenTransaction(
-                    producer.producerId(),
-                    producer.producerEpoch(),
-                    producer.currentTxnStartOffset(),
-                    producer.lastTimestamp()))
+        .map(producer ->
+            new OpenTransaction(
+                producer.producerId(),
+                producer.producerEpoch(),
+                producer.currentTxnStartOffset(),
+                producer.lastTimestamp()))
         .toList();
   }
 

@@ -67,11 +67,10 @@ public final class Peers {
 
   private static List<String> addresses(Map<String, Endpoint> listeners) {
     return listeners.entrySet().stream()
-        .map(
-            one ->
-                one.getKey()
-                    + "://"
-                    + Utils.formatAddress(one.getValue().host(), one.getValue().port()))
+        .map(one ->
+            one.getKey()
+                + "://"
+                + Utils.formatAddress(one.getValue().host(), one.getValue().port()))
         .sorted()
         .toList();
   }

@@ -246,10 +246,8 @@ final class RemotePartition implements PartitionRecords {
     }
     boolean isOpen =
         open.stream()
-            .anyMatch(
-                one ->
-                    one.producerId() == batch.producerId()
-                        && one.firstOffset() <= batch.baseOffset());
+            .anyMatch(one ->
+                one.producerId() == batch.producerId() && one.firstOffset() <= batch.baseOffset());
     return isOpen ? Outcome.OPEN : byMarker(batch);
   }
 

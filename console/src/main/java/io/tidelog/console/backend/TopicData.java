@@ -28,11 +28,10 @@ public record TopicData(
   /** The local replica of a partition, or status 404. */
   public PartitionData partition(int index) {
     return find(requireIndex(index))
-        .orElseThrow(
-            () ->
-                HttpException.notFound(
-                    "This broker has no replica of %s-%d. Its replicas are on the brokers %s."
-                        .formatted(name, index, replicaSets.get(index).replicas())));
+        .orElseThrow(() ->
+            HttpException.notFound(
+                "This broker has no replica of %s-%d. Its replicas are on the brokers %s."
+                    .formatted(name, index, replicaSets.get(index).replicas())));
   }
 
   /** Returns the index if the partition exists, here or on another broker; or status 404. */

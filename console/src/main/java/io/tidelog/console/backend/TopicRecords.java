@@ -142,12 +142,11 @@ public final class TopicRecords {
       if (indexes.size() > 1 && !names.isEmpty()) {
         new PartitionQueries(nodes)
             .search(names, isNewest ? ListOffsetsRequest.MAX_TIMESTAMP : 0, false)
-            .forEach(
-                (name, found) -> {
-                  if (found.offset() >= 0) {
-                    bounds.put(name.partition(), found.timestamp());
-                  }
-                });
+            .forEach((name, found) -> {
+              if (found.offset() >= 0) {
+                bounds.put(name.partition(), found.timestamp());
+              }
+            });
       }
     }
     return bounds;

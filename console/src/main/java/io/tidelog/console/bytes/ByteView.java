@@ -125,12 +125,11 @@ record ByteView(
     int[] at = {RecordBatch.HEADER_BYTES - origin};
     try {
       Object found =
-          contents.find(
-              record -> {
-                boolean isWanted = record.offset() >= offset.getAsLong();
-                at[0] += isWanted ? 0 : record.sizeBytes();
-                return isWanted;
-              });
+          contents.find(record -> {
+            boolean isWanted = record.offset() >= offset.getAsLong();
+            at[0] += isWanted ? 0 : record.sizeBytes();
+            return isWanted;
+          });
       return found == null ? null : at[0];
     } catch (InvalidBatchException reportedByChecks) {
       return null;

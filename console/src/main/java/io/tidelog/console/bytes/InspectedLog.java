@@ -51,16 +51,13 @@ record InspectedLog(
     ReadOnlyPartition files =
         partition
             .files()
-            .orElseThrow(
-                () ->
-                    HttpException.notFound(
-                        "The directory of " + partition.id() + " has no segment."));
+            .orElseThrow(() ->
+                HttpException.notFound("The directory of " + partition.id() + " has no segment."));
     List<InspectedSegment> segments =
         files.segments().stream()
-            .map(
-                one ->
-                    new InspectedSegment(
-                        folder, one.baseOffset(), one.endOffset(), one.fileBytes(), null, one))
+            .map(one ->
+                new InspectedSegment(
+                    folder, one.baseOffset(), one.endOffset(), one.fileBytes(), null, one))
             .toList();
     long end = files.endOffset();
     LogView.Offsets offsets = new LogView.Offsets(files.startOffset(), end, end, end);

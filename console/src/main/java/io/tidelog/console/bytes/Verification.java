@@ -228,10 +228,9 @@ final class Verification implements Runnable {
    */
   private boolean wasAppendedBefore(Finding finding) {
     return log.segments().stream()
-        .anyMatch(
-            segment ->
-                segment.path(SegmentFiles.LOG).equals(finding.file())
-                    && finding.position() < segment.sizeBytes());
+        .anyMatch(segment ->
+            segment.path(SegmentFiles.LOG).equals(finding.file())
+                && finding.position() < segment.sizeBytes());
   }
 
   private static Row row(Finding finding) {

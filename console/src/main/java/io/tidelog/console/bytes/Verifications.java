@@ -22,12 +22,11 @@ final class Verifications implements AutoCloseable {
 
   /** Each verification gets a thread of its own. */
   Verifications() {
-    this(
-        task -> {
-          Thread thread = new Thread(task, "tidelog-console-verify");
-          thread.setDaemon(true);
-          thread.start();
-        });
+    this(task -> {
+      Thread thread = new Thread(task, "tidelog-console-verify");
+      thread.setDaemon(true);
+      thread.start();
+    });
   }
 
   Verifications(Consumer<Runnable> starter) {

@@ -124,12 +124,11 @@ record JmxOnlyFamilies(MBeanExposition out) {
     List<Map.Entry<Library, Long>> libraries =
         connections.peers().stream()
             .filter(peer -> names.contains(peer.listenerName()))
-            .map(
-                peer ->
-                    new Library(
-                        peer.software().softwareName(),
-                        peer.software().softwareVersion(),
-                        peer.listenerName()))
+            .map(peer ->
+                new Library(
+                    peer.software().softwareName(),
+                    peer.software().softwareVersion(),
+                    peer.listenerName()))
             .collect(Collectors.groupingBy(library -> library, Collectors.counting()))
             .entrySet()
             .stream()

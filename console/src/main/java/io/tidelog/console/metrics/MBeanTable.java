@@ -48,12 +48,11 @@ final class MBeanTable {
   record Entry(String name, LongFunction<Series> series) {
     ObjectName objectName(Labels labels) {
       StringBuilder text = new StringBuilder(name);
-      labels.forEach(
-          (label, value) ->
-              text.append(',')
-                  .append(KEYS.getOrDefault(label, label))
-                  .append('=')
-                  .append(Sanitizer.jmxSanitize(value)));
+      labels.forEach((label, value) ->
+          text.append(',')
+              .append(KEYS.getOrDefault(label, label))
+              .append('=')
+              .append(Sanitizer.jmxSanitize(value)));
       try {
         return new ObjectName(text.toString());
       } catch (MalformedObjectNameException e) {

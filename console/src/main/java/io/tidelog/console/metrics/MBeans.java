@@ -34,12 +34,11 @@ public final class MBeans implements AutoCloseable {
   private final Optional<QuorumMetrics> quorum;
   private final JmxReporter raft = new JmxReporter();
   private final ScheduledExecutorService sampler =
-      Executors.newSingleThreadScheduledExecutor(
-          work -> {
-            Thread thread = new Thread(work, "tidelog-mbeans");
-            thread.setDaemon(true);
-            return thread;
-          });
+      Executors.newSingleThreadScheduledExecutor(work -> {
+        Thread thread = new Thread(work, "tidelog-mbeans");
+        thread.setDaemon(true);
+        return thread;
+      });
 
   /**
    * Registers the MBeans, and keeps them up to date.
@@ -55,12 +54,11 @@ public final class MBeans implements AutoCloseable {
     beans = new MBeanExposition(server, source, System::nanoTime, maxTopicBeans);
     beans.sample();
     appInfo = appInfo(nodeId, "tidelog-" + version);
-    appInfo.forEach(
-        (name, values) ->
-            MBeanExposition.register(
-                server,
-                name,
-                new ReadOnlyBean(ReadOnlyBean.describe("The version.", values), () -> values)));
+    appInfo.forEach((name, values) ->
+        MBeanExposition.register(
+            server,
+            name,
+            new ReadOnlyBean(ReadOnlyBean.describe("The version.", values), () -> values)));
     raft.configure(Map.of(JmxReporter.INCLUDE_CONFIG, "kafka\\.server:type=raft-metrics"));
     raft.contextChange(new KafkaMetricsContext("kafka.server"));
     quorum.ifPresent(metrics -> metrics.ofKafka().addReporter(raft));

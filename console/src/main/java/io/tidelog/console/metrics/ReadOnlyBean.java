@@ -16,10 +16,9 @@ record ReadOnlyBean(MBeanInfo info, Supplier<Map<String, Object>> values) implem
   static MBeanInfo describe(String description, Map<String, Object> examples) {
     MBeanAttributeInfo[] attributes =
         examples.entrySet().stream()
-            .map(
-                each ->
-                    new MBeanAttributeInfo(
-                        each.getKey(), typeOf(each.getValue()), each.getKey(), true, false, false))
+            .map(each ->
+                new MBeanAttributeInfo(
+                    each.getKey(), typeOf(each.getValue()), each.getKey(), true, false, false))
             .toArray(MBeanAttributeInfo[]::new);
     return new MBeanInfo(ReadOnlyBean.class.getName(), description, attributes, null, null, null);
   }

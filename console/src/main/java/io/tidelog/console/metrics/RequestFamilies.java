@@ -59,9 +59,8 @@ final class RequestFamilies {
     for (Row<ApiStats> row : rows) {
       row.value()
           .versions()
-          .forEach(
-              (version, count) ->
-                  versions.add(new Row<>(row.labels().add("version", version.toString()), count)));
+          .forEach((version, count) ->
+              versions.add(new Row<>(row.labels().add("version", version.toString()), count)));
     }
     return versions;
   }

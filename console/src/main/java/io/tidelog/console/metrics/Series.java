@@ -150,11 +150,10 @@ interface Series {
     public Map<String, Object> attributes() {
       Map<String, Object> all = new LinkedHashMap<>();
       all.put("connection-count", connections);
-      meters.forEach(
-          (name, meter) -> {
-            all.put(name + "-total", meter.count);
-            all.put(name + "-rate", meter.attributes().get("OneMinuteRate"));
-          });
+      meters.forEach((name, meter) -> {
+        all.put(name + "-total", meter.count);
+        all.put(name + "-rate", meter.attributes().get("OneMinuteRate"));
+      });
       return all;
     }
   }

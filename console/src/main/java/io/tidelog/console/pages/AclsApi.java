@@ -152,13 +152,12 @@ final class AclsApi {
         call.user().may(Permission.ALTER_CLUSTER),
         Stream.of(ResourceType.values())
             .filter(AclsApi::isConcrete)
-            .map(
-                one ->
-                    new Choice(
-                        one,
-                        AclSyntax.operationsOn(one),
-                        AclSyntax.ofProducer(one),
-                        AclSyntax.ofConsumer(one)))
+            .map(one ->
+                new Choice(
+                    one,
+                    AclSyntax.operationsOn(one),
+                    AclSyntax.ofProducer(one),
+                    AclSyntax.ofConsumer(one)))
             .toList());
   }
 

@@ -109,12 +109,11 @@ final class ActivityApi {
         found.groups().stream().map(GroupProblems.Marked::group).limit(SHOWN_PROBLEMS).toList();
     List<ProblemRow> rows = new ArrayList<>();
     new TreeMap<>(cluster.headlines(ids))
-        .forEach(
-            (id, cause) -> {
-              if (cause.kind().isProblem()) {
-                rows.add(new ProblemRow(id, cause.kind().label(), cause.summary()));
-              }
-            });
+        .forEach((id, cause) -> {
+          if (cause.kind().isProblem()) {
+            rows.add(new ProblemRow(id, cause.kind().label(), cause.summary()));
+          }
+        });
     int total = found.groups().size() - ids.size() + rows.size();
     return new Problems(rows, total, found.unexamined(), cluster.missing());
   }

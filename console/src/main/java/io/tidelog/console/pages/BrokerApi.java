@@ -78,23 +78,18 @@ final class BrokerApi {
         startedMs,
         clock.millis(),
         monitor.listeners().stream()
-            .map(
-                one ->
-                    new Listener(
-                        one.name(),
-                        protocols.get(one.name()),
-                        one.connections(),
-                        one.failedLogins()))
+            .map(one ->
+                new Listener(
+                    one.name(), protocols.get(one.name()), one.connections(), one.failedLogins()))
             .toList(),
         monitor.directories().stream()
-            .map(
-                one ->
-                    new Directory(
-                        one.path().toString(),
-                        one.totalBytes(),
-                        one.freeBytes(),
-                        one.isFull(),
-                        one.failure()))
+            .map(one ->
+                new Directory(
+                    one.path().toString(),
+                    one.totalBytes(),
+                    one.freeBytes(),
+                    one.isFull(),
+                    one.failure()))
             .toList(),
         monitor.budgets(),
         monitor.apis().stream()

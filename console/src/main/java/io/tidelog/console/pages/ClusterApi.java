@@ -92,10 +92,9 @@ final class ClusterApi {
         count(all, set -> !set.isOffline() && set.isUnderReplicated()),
         count(all, ReplicaSet::isReassigning),
         listing.pageOf(problems, Comparator.comparing(Named::set, worstFirst)).stream()
-            .map(
-                one ->
-                    new Problem(
-                        one.topic, one.set.partition(), Replication.of(one.set, peers, Map.of())))
+            .map(one ->
+                new Problem(
+                    one.topic, one.set.partition(), Replication.of(one.set, peers, Map.of())))
             .toList(),
         problems.size());
   }
@@ -116,17 +115,16 @@ final class ClusterApi {
       }
     }
     return peers.nodes().stream()
-        .map(
-            node ->
-                new NodeRow(
-                    node.id(),
-                    node.roles(),
-                    node.state(),
-                    node.rack(),
-                    node.listeners(),
-                    leaders.getOrDefault(node.id(), 0),
-                    replicas.getOrDefault(node.id(), 0),
-                    outOfSync.getOrDefault(node.id(), 0)))
+        .map(node ->
+            new NodeRow(
+                node.id(),
+                node.roles(),
+                node.state(),
+                node.rack(),
+                node.listeners(),
+                leaders.getOrDefault(node.id(), 0),
+                replicas.getOrDefault(node.id(), 0),
+                outOfSync.getOrDefault(node.id(), 0)))
         .toList();
   }
 }

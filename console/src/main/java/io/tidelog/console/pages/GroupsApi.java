@@ -205,9 +205,8 @@ final class GroupsApi {
   private static Map<String, Lag> lags(Cluster cluster, List<GroupSummary> groups, String topic)
       throws IOException {
     Map<String, Lag> lags = new HashMap<>(cluster.lags(groups));
-    lags.replaceAll(
-        (id, lag) ->
-            topic.isEmpty() ? lag : lag.byTopic().getOrDefault(topic, new Lag(Map.of(), Map.of())));
+    lags.replaceAll((id, lag) ->
+        topic.isEmpty() ? lag : lag.byTopic().getOrDefault(topic, new Lag(Map.of(), Map.of())));
     return lags;
   }
 

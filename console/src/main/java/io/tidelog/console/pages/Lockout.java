@@ -64,9 +64,8 @@ final class Lockout {
         Pattern.compile(
             "ScramLoginModule[^;]*\\busername\\s*=\\s*[\"']?" + Pattern.quote(name) + "[\"'\\s;]");
     return settings.entrySet().stream()
-        .anyMatch(
-            one ->
-                one.getKey().endsWith("sasl.jaas.config") && login.matcher(one.getValue()).find());
+        .anyMatch(one ->
+            one.getKey().endsWith("sasl.jaas.config") && login.matcher(one.getValue()).find());
   }
 
   /**
@@ -91,10 +90,9 @@ final class Lockout {
     lost.removeAll(permissionsUnder(after, user, settings));
     return lost.stream()
         .findFirst()
-        .map(
-            permission ->
-                "You are %s, and would lose the permission %s on the cluster. You could not undo that on this page."
-                    .formatted(OneLine.of(user.principal().toString()), permission.operation()));
+        .map(permission ->
+            "You are %s, and would lose the permission %s on the cluster. You could not undo that on this page."
+                .formatted(OneLine.of(user.principal().toString()), permission.operation()));
   }
 
   /** Kafka's authorizer decides, so super users, wildcards, subnets and the default all count. */

@@ -19,20 +19,19 @@ public final class Pages {
     new TransactionsApi(clusters, source.clock()).register(routes);
     source
         .live()
-        .ifPresent(
-            broker -> {
-              new BrokerApi(broker, source.clock()).register(routes);
-              if (broker.node().cluster().isPresent()) {
-                new ClusterApi(clusters).register(routes);
-              }
-              new ActivityApi(clusters).register(routes);
-              new TopicChangesApi(clusters).register(routes);
-              new ProduceApi(clusters, decoders, source.clock()).register(routes);
-              new GroupChangesApi(clusters).register(routes);
-              new UsersApi(clusters, broker.settings()).register(routes);
-              new AclsApi(clusters, broker).register(routes);
-              new QuotasApi(clusters).register(routes);
-              new SchemasApi(broker).register(routes);
-            });
+        .ifPresent(broker -> {
+          new BrokerApi(broker, source.clock()).register(routes);
+          if (broker.node().cluster().isPresent()) {
+            new ClusterApi(clusters).register(routes);
+          }
+          new ActivityApi(clusters).register(routes);
+          new TopicChangesApi(clusters).register(routes);
+          new ProduceApi(clusters, decoders, source.clock()).register(routes);
+          new GroupChangesApi(clusters).register(routes);
+          new UsersApi(clusters, broker.settings()).register(routes);
+          new AclsApi(clusters, broker).register(routes);
+          new QuotasApi(clusters).register(routes);
+          new SchemasApi(broker).register(routes);
+        });
   }
 }

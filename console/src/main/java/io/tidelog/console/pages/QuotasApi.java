@@ -52,16 +52,12 @@ final class QuotasApi {
     List<Entry> entries =
         new SecurityAdmin(clusters, call)
             .quotas().entrySet().stream()
-                .map(
-                    one ->
-                        new Entry(
-                            new TreeMap<>(one.getKey().entries()), new TreeMap<>(one.getValue())))
-                .filter(
-                    entry ->
-                        entry.entity.values().stream()
-                            .anyMatch(
-                                name ->
-                                    listing.matches(Objects.requireNonNullElse(name, "<default>"))))
+                .map(one ->
+                    new Entry(new TreeMap<>(one.getKey().entries()), new TreeMap<>(one.getValue())))
+                .filter(entry ->
+                    entry.entity.values().stream()
+                        .anyMatch(
+                            name -> listing.matches(Objects.requireNonNullElse(name, "<default>"))))
                 .toList();
     Comparator<Entry> order =
         by(ClientQuotaEntity.USER)

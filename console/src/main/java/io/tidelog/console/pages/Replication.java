@@ -44,17 +44,16 @@ record Replication(
         set.minIsr(),
         stateOf(set),
         set.replicas().stream()
-            .map(
-                id ->
-                    new Replica(
-                        id,
-                        set.isr().contains(id),
-                        !peers.isAlive(id),
-                        set.adding().contains(id)
-                            ? "adding"
-                            : set.removing().contains(id) ? "removing" : null,
-                        ends.get(id),
-                        lag(leaderEnd, ends.get(id))))
+            .map(id ->
+                new Replica(
+                    id,
+                    set.isr().contains(id),
+                    !peers.isAlive(id),
+                    set.adding().contains(id)
+                        ? "adding"
+                        : set.removing().contains(id) ? "removing" : null,
+                    ends.get(id),
+                    lag(leaderEnd, ends.get(id))))
             .toList(),
         set.stallReason(),
         set.unavailable() == null ? null : UnavailableOffsets.of(set.unavailable()));

@@ -86,60 +86,55 @@ final class SchemasApi {
 
   private Rows list(Call call) {
     Listing listing = Listing.of(call);
-    return orError(
-        () ->
-            view(call)
-                .map(
-                    view -> {
-                      List<String> names =
-                          view.names("", one -> !one.isDeleted()).filter(listing::matches).toList();
-                      return new Rows(
-                          true,
-                          listing.pageOf(names, Comparator.<String>naturalOrder()).stream()
-                              .map(name -> view.version(name, -1, false))
-                              .map(
-                                  one ->
-                                      new Row(
-                                          one.subject(),
-                                          one.content().type(),
-                                          one.number(),
-                                          one.id(),
-                                          view.level(one.subject()).name()))
-                              .toList(),
-                          names.size());
-                    })
-                .orElse(new Rows(false, List.of(), 0)));
+    return orError(() ->
+        view(call)
+            .map(view -> {
+              List<String> names =
+                  view.names("", one -> !one.isDeleted()).filter(listing::matches).toList();
+              return new Rows(
+                  true,
+                  listing.pageOf(names, Comparator.<String>naturalOrder()).stream()
+                      .map(name -> view.version(name, -1, false))
+                      .map(one ->
+                          new Row(
+                              one.subject(),
+                              one.content().type(),
+                              one.number(),
+                              one.id(),
+                              view.level(one.subject()).name()))
+                      .toList(),
+                  names.size());
+            })
+            .orElse(new Rows(false, List.of(), 0)));
   }
 
   private Subject describe(Call call) {
     String name = call.text("name");
     call.user().require(Permission.DESCRIBE_TOPIC, View.topicOf(name));
-    return orError(
-        () -> {
-          View view =
-              view(call)
-                  .orElseThrow(() -> HttpException.notFound("This node has no schema registry."));
-          List<Version> versions = view.versions(name, true);
-          Version shown =
-              view.version(
-                  name,
-                  call.integer("version", -1, 1, Integer.MAX_VALUE),
-                  call.has("version") || view.live(name).isEmpty());
-          Version before =
-              call.has("against")
-                  ? view.version(name, call.integer("against", 1, 1, Integer.MAX_VALUE), true)
-                  : versions.stream()
-                      .filter(one -> one.number() < shown.number())
-                      .reduce((older, newer) -> newer)
-                      .orElse(null);
-          return new Subject(
-              view.level(name).name(),
-              view.mode(name, true),
-              versions.stream()
-                  .map(one -> new Listed(one.number(), one.id(), one.isDeleted()))
-                  .toList(),
-              Shown.of(shown),
-              before == null ? null : Shown.of(before));
-        });
+    return orError(() -> {
+      View view =
+          view(call).orElseThrow(() -> HttpException.notFound("This node has no schema registry."));
+      List<Version> versions = view.versions(name, true);
+      Version shown =
+          view.version(
+              name,
+              call.integer("version", -1, 1, Integer.MAX_VALUE),
+              call.has("version") || view.live(name).isEmpty());
+      Version before =
+          call.has("against")
+              ? view.version(name, call.integer("against", 1, 1, Integer.MAX_VALUE), true)
+              : versions.stream()
+                  .filter(one -> one.number() < shown.number())
+                  .reduce((older, newer) -> newer)
+                  .orElse(null);
+      return new Subject(
+          view.level(name).name(),
+          view.mode(name, true),
+          versions.stream()
+              .map(one -> new Listed(one.number(), one.id(), one.isDeleted()))
+              .toList(),
+          Shown.of(shown),
+          before == null ? null : Shown.of(before));
+    });
   }
 }

@@ -89,9 +89,8 @@ final class UsersApi {
     return BrokerInternals.protocolsOf(settings).entrySet().stream()
         .filter(listener -> listener.getValue().startsWith("SASL"))
         .map(listener -> new ListenerName(listener.getKey()).configPrefix())
-        .anyMatch(
-            prefix ->
-                given.getOrDefault(prefix + "sasl.enabled.mechanisms", ofAll).contains(mechanism));
+        .anyMatch(prefix ->
+            given.getOrDefault(prefix + "sasl.enabled.mechanisms", ofAll).contains(mechanism));
   }
 
   private Reply add(Call call) {

@@ -62,10 +62,9 @@ public final class Decoders {
       }
       registry.add(
           Registry.of(settings)
-              .orElseThrow(
-                  () ->
-                      new IllegalArgumentException(
-                          "%s has no %s, and no URL is given.".formatted(config, Registry.URL))));
+              .orElseThrow(() ->
+                  new IllegalArgumentException(
+                      "%s has no %s, and no URL is given.".formatted(config, Registry.URL))));
     }
     for (String entry : schemaFiles) {
       FileEntry.add(entry, files);

@@ -95,27 +95,25 @@ public final class RecordsApi {
     long[] after = cursors.decode("after", call.text("after", ""), partitions.size());
     TopicRecords topic = cluster.records(query.topic().name(), partitions);
     try (KafkaCodecs codecs = KafkaCodecs.create()) {
-      return topic.read(
-          () -> {
-            TopicScan scan =
-                new TopicScan(
-                    topic, query, new RecordCursor(codecs), from, after, call::requireTime);
-            long before = scan.remaining();
-            List<RecordView> records;
-            try {
-              records = scan.next(call::isOverdue);
-            } finally {
-              call.countRead(scan.readBytes());
-            }
-            return new Page(
-                records,
-                cursors.encode(scan.positions()),
-                cursors.encode(scan.ends()),
-                Math.max(0, before - scan.remaining()),
-                scan.remaining(),
-                cluster.missing(),
-                query.decoder().undecoded());
-          });
+      return topic.read(() -> {
+        TopicScan scan =
+            new TopicScan(topic, query, new RecordCursor(codecs), from, after, call::requireTime);
+        long before = scan.remaining();
+        List<RecordView> records;
+        try {
+          records = scan.next(call::isOverdue);
+        } finally {
+          call.countRead(scan.readBytes());
+        }
+        return new Page(
+            records,
+            cursors.encode(scan.positions()),
+            cursors.encode(scan.ends()),
+            Math.max(0, before - scan.remaining()),
+            scan.remaining(),
+            cluster.missing(),
+            query.decoder().undecoded());
+      });
     }
   }
 
@@ -126,13 +124,8 @@ public final class RecordsApi {
     long offset = required(call, "offset", Long.MAX_VALUE);
     Part part = call.choice("part", Part.VALUE);
     TopicRecords records = cluster.records(topic.name(), List.of(index));
-    return records.read(
-        () ->
-            raw(
-                records.partition(index).orElseThrow(),
-                topic.nameOf(index).toString(),
-                offset,
-                part));
+    return records.read(() ->
+        raw(records.partition(index).orElseThrow(), topic.nameOf(index).toString(), offset, part));
   }
 
   private static Reply raw(PartitionRecords partition, String name, long offset, Part part)

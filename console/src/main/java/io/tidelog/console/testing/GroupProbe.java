@@ -177,10 +177,9 @@ record GroupProbe(RunningBrokers brokers, String group, Wait deadline) {
     List<Topic> topics = List.copyOf(brokers.newest().node().cache().all());
     List<LocalBroker> current =
         brokers.all().stream()
-            .filter(
-                broker ->
-                    topics.stream()
-                        .allMatch(topic -> broker.node().cache().find(topic.id()).isPresent()))
+            .filter(broker ->
+                topics.stream()
+                    .allMatch(topic -> broker.node().cache().find(topic.id()).isPresent()))
             .toList();
     Report report =
         queries().report(group).orElseThrow(() -> new NotYet("No running broker coordinates it."));

@@ -70,12 +70,11 @@ public final class LocalBroker {
   }
 
   <T> CompletableFuture<T> send(ApiMessage body, int version, Class<T> responseType) {
-    return run(
-        () -> {
-          FutureResponder response = new FutureResponder(new CompletableFuture<>());
-          internals.dispatcher().dispatch(request(body, (short) version), response);
-          return response.body().thenApply(responseType::cast);
-        });
+    return run(() -> {
+      FutureResponder response = new FutureResponder(new CompletableFuture<>());
+      internals.dispatcher().dispatch(request(body, (short) version), response);
+      return response.body().thenApply(responseType::cast);
+    });
   }
 
   private Request request(ApiMessage body, short version) throws BadRequestException {

@@ -50,18 +50,17 @@ public final class LocalClient {
   public List<StoredRecord> records(String topic, Duration timeout) {
     Wait wait = new Wait("the records of topic " + topic, timeout);
     TopicReader reader = new TopicReader(brokers, topic, wait);
-    return wait.until(
-        () -> {
-          if (brokers.find(topic).isEmpty()) {
-            throw new IllegalArgumentException(brokers.unknownTopic(topic));
-          }
-          reader.readOn();
-          if (reader.isHeld()) {
-            requireMarkers(wait);
-            reader.readOn();
-          }
-          return reader.records();
-        });
+    return wait.until(() -> {
+      if (brokers.find(topic).isEmpty()) {
+        throw new IllegalArgumentException(brokers.unknownTopic(topic));
+      }
+      reader.readOn();
+      if (reader.isHeld()) {
+        requireMarkers(wait);
+        reader.readOn();
+      }
+      return reader.records();
+    });
   }
 
   /** A producer's commit returns before its markers are written, and a test reads at once. */

@@ -85,12 +85,11 @@ record Sightings(BrokerQueries queries) {
                         client.connections() == 0 ? ", and has disconnected" : "")));
     client
         .errors()
-        .forEach(
-            error ->
-                text.append(
-                    line(
-                        "  - ",
-                        "%s ago, it got %s.".formatted(Span.of(error.agoMs()), error.describe()))));
+        .forEach(error ->
+            text.append(
+                line(
+                    "  - ",
+                    "%s ago, it got %s.".formatted(Span.of(error.agoMs()), error.describe()))));
     return text.toString();
   }
 
@@ -145,12 +144,11 @@ record Sightings(BrokerQueries queries) {
     return Optional.ofNullable(part.reader())
         .map(Reader::firstOffset)
         .filter(offset -> part.log() != null && offset > part.log().start())
-        .map(
-            offset ->
-                line(
-                    "  - ",
-                    "It began to fetch %s at offset %d. Unless it had committed that offset, auto.offset.reset=latest has skipped the earlier records."
-                        .formatted(part.name(), offset)));
+        .map(offset ->
+            line(
+                "  - ",
+                "It began to fetch %s at offset %d. Unless it had committed that offset, auto.offset.reset=latest has skipped the earlier records."
+                    .formatted(part.name(), offset)));
   }
 
   /** The text of {@code explain group}. A failure does not say that all is well. */

@@ -75,11 +75,10 @@ final class TopicReader {
     boolean isAborted(RecordBatch batch) {
       return batch.isTransactional()
           && aborted.stream()
-              .anyMatch(
-                  one ->
-                      one.producerId() == batch.producerId()
-                          && one.firstOffset() <= batch.lastOffset()
-                          && batch.baseOffset() <= one.lastOffset());
+              .anyMatch(one ->
+                  one.producerId() == batch.producerId()
+                      && one.firstOffset() <= batch.lastOffset()
+                      && batch.baseOffset() <= one.lastOffset());
     }
   }
 
@@ -144,13 +143,12 @@ final class TopicReader {
     CompletableFuture<Chunk> copied =
         leader
             .broker()
-            .run(
-                () ->
-                    (isRemote
-                            ? partition.readRemote(offset, READ_BYTES, bound)
-                            : CompletableFuture.completedFuture(
-                                partition.read(offset, READ_BYTES, bound)))
-                        .thenApply(Chunk::copyAndRelease));
+            .run(() ->
+                (isRemote
+                        ? partition.readRemote(offset, READ_BYTES, bound)
+                        : CompletableFuture.completedFuture(
+                            partition.read(offset, READ_BYTES, bound)))
+                    .thenApply(Chunk::copyAndRelease));
     Chunk chunk = wait.result(what, copied);
     if (!partition.isStillLeader()) {
       throw new NotYet(what + " met a change of the leader.");
@@ -265,11 +263,10 @@ final class TopicReader {
     positions.stream()
         .filter(one -> one.isHeld)
         .limit(SHOWN_LINES)
-        .forEach(
-            one ->
-                lines.add(
-                    "An open transaction hides the records of %s-%d from offset %d on."
-                        .formatted(name, one.index, one.next)));
+        .forEach(one ->
+            lines.add(
+                "An open transaction hides the records of %s-%d from offset %d on."
+                    .formatted(name, one.index, one.next)));
     return String.join("\n", lines);
   }
 }

@@ -41,9 +41,8 @@ record TopicWriter(RunningBrokers brokers, String name, Wait deadline) {
           "Invalid partition count " + partitions + " for topic " + name + ": expected 1 or more.");
     }
     var wanted = new CreatableTopic().setName(name).setNumPartitions(partitions);
-    configs.forEach(
-        (key, value) ->
-            wanted.configs().add(new CreatableTopicConfig().setName(key).setValue(value)));
+    configs.forEach((key, value) ->
+        wanted.configs().add(new CreatableTopicConfig().setName(key).setValue(value)));
     var request = new CreateTopicsRequestData().setTimeoutMs((int) deadline.leftMs());
     request.topics().add(wanted.setReplicationFactor(CreateTopicsRequest.NO_REPLICATION_FACTOR));
     var sent =

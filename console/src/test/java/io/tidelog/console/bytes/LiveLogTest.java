@@ -230,18 +230,17 @@ class LiveLogTest {
     AtomicBoolean isDone = new AtomicBoolean();
     Semaphore rounds = new Semaphore(0);
     FutureTask<Void> writer =
-        new FutureTask<>(
-            () -> {
-              for (rounds.acquire(); !isDone.get(); rounds.acquire()) {
-                Logs.appendBatches(log, 60);
-                log.rollIfNotEmpty();
-                if (policy.equals("delete")) {
-                  log.advanceStart(Math.max(0, log.view().end() - 500));
-                  log.dropSegmentsBelow(log.view().start());
-                }
-              }
-              return null;
-            });
+        new FutureTask<>(() -> {
+          for (rounds.acquire(); !isDone.get(); rounds.acquire()) {
+            Logs.appendBatches(log, 60);
+            log.rollIfNotEmpty();
+            if (policy.equals("delete")) {
+              log.advanceStart(Math.max(0, log.view().end() - 500));
+              log.dropSegmentsBelow(log.view().start());
+            }
+          }
+          return null;
+        });
     new Thread(writer).start();
     try {
       for (int run = 0; run < (Sample.isLongRun() ? 150 : 8); run++) {

@@ -71,10 +71,8 @@ class MBeansTest {
       consumer.seek(first, 0);
       assertThat(consumer.poll(Duration.ofMinutes(1))).hasSize(3);
       await()
-          .until(
-              () ->
-                  consumer.poll(Duration.ZERO).isEmpty()
-                      && read(WAITING + "Fetch", "Value").equals(1));
+          .until(() ->
+              consumer.poll(Duration.ZERO).isEmpty() && read(WAITING + "Fetch", "Value").equals(1));
 
       assertThat(read(MESSAGES, "Count")).isEqualTo(3L);
       assertThat(read(MESSAGES + ",topic=orders", "Count")).isEqualTo(3L);
@@ -116,13 +114,11 @@ class MBeansTest {
       console.admin().deleteTopics(List.of("orders")).all().get();
       ObjectName ofOrders = new ObjectName("kafka.*:topic=orders,*");
       await()
-          .until(
-              () ->
-                  platform.queryNames(ofOrders, null).stream()
-                      .noneMatch(
-                          name ->
-                              !name.getDomain().equals("kafka.consumer")
-                                  && !name.getDomain().equals("kafka.producer")));
+          .until(() ->
+              platform.queryNames(ofOrders, null).stream()
+                  .noneMatch(name ->
+                      !name.getDomain().equals("kafka.consumer")
+                          && !name.getDomain().equals("kafka.producer")));
       assertThat(read(MESSAGES, "Count")).isEqualTo(3L);
     }
     assertThat(platform.getDomains()).doesNotContain("kafka.server", "kafka.log", "kafka.network");

@@ -281,11 +281,9 @@ class MetricsRoutesTest {
             "[consumergroup, topic]", "consumergroup_current_offset_sum consumergroup_lag_sum",
             "[consumergroup, partition, topic]", "consumergroup_current_offset consumergroup_lag");
     String scrape = scrape();
-    namesByLabels.forEach(
-        (labels, names) ->
-            assertThat(names.split(" "))
-                .allSatisfy(
-                    name -> assertThat(labelsOf("kafka_" + name, scrape)).hasToString(labels)));
+    namesByLabels.forEach((labels, names) ->
+        assertThat(names.split(" "))
+            .allSatisfy(name -> assertThat(labelsOf("kafka_" + name, scrape)).hasToString(labels)));
     int id = console.broker().internals().components().monitor().nodeId();
     assertThat(scrape.lines())
         .contains(

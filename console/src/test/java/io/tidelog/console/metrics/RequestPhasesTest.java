@@ -112,11 +112,10 @@ class RequestPhasesTest {
       // On a busy machine the follower can have a record before its request begins to wait.
       await()
           .atMost(Duration.ofMinutes(1))
-          .until(
-              () -> {
-                leader.producer().send(new ProducerRecord<>("orders", "value")).get();
-                return sumMs("Produce", "RemoteTimeMs") > 0;
-              });
+          .until(() -> {
+            leader.producer().send(new ProducerRecord<>("orders", "value")).get();
+            return sumMs("Produce", "RemoteTimeMs") > 0;
+          });
       await().until(() -> sumMs("FetchFollower", "RemoteTimeMs") > 0);
       assertThat(read("FetchConsumer", "RemoteTimeMs", "Count")).isZero();
     }

@@ -94,13 +94,12 @@ class ActivityBrowserTest {
             "/groups/view?id=g%E2%80%AE", "c" + escaped + "d",
             "/groups", "g" + escaped,
             "/topics/mirrors", "v" + escaped)
-        .forEach(
-            (page, text) -> {
-              BROWSER.open(console.url(page));
-              BROWSER.awaitText("main", text);
-              assertThat((String) BROWSER.script("return document.documentElement.textContent"))
-                  .doesNotContain(override);
-            });
+        .forEach((page, text) -> {
+          BROWSER.open(console.url(page));
+          BROWSER.awaitText("main", text);
+          assertThat((String) BROWSER.script("return document.documentElement.textContent"))
+              .doesNotContain(override);
+        });
   }
 
   @Test
@@ -117,18 +116,17 @@ class ActivityBrowserTest {
       await()
           .pollInSameThread()
           .atMost(Duration.ofSeconds(90))
-          .until(
-              () -> {
-                for (int i = 0; i < 30; i++) {
-                  var unused =
-                      console.producer().send(new ProducerRecord<>("orders", i % 3, "k", "order"));
-                }
-                var records = consumer.poll(Duration.ofMillis(100)).records(stuck);
-                if (records.stream().anyMatch(one -> one.offset() >= 197)) {
-                  consumer.seek(stuck, 197);
-                }
-                return System.nanoTime() - endNanos > 0;
-              });
+          .until(() -> {
+            for (int i = 0; i < 30; i++) {
+              var unused =
+                  console.producer().send(new ProducerRecord<>("orders", i % 3, "k", "order"));
+            }
+            var records = consumer.poll(Duration.ofMillis(100)).records(stuck);
+            if (records.stream().anyMatch(one -> one.offset() >= 197)) {
+              consumer.seek(stuck, 197);
+            }
+            return System.nanoTime() - endNanos > 0;
+          });
       assertThat(clients.get("/api/group/explanation?id=billing").get("history").size())
           .isGreaterThan(4);
       BROWSER.open(console.url("/groups/view?id=billing"));

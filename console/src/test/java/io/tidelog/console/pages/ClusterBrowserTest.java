@@ -325,10 +325,9 @@ class ClusterBrowserTest {
   @Tag("long")
   void the_first_page_names_a_dead_node_and_says_what_to_do() {
     stop(3);
-    eventually(
-        () ->
-            assertThat(one.get("/api/health/cluster").text())
-                .contains("under-replicated", "voter-down"));
+    eventually(() ->
+        assertThat(one.get("/api/health/cluster").text())
+            .contains("under-replicated", "voter-down"));
     logIn("/", "admin", "admin-secret");
     BROWSER.awaitText(BADGE, "Needs attention");
     BROWSER.awaitText(FINDINGS, "Start broker 3");

@@ -72,20 +72,18 @@ class ClusterPagesTest {
           .all()
           .get();
       for (TestConsole node : List.of(one, two, three)) {
-        eventually(
-            () ->
-                assertThat(node.get("/api/cluster").json().get("partitions").asInt()).isEqualTo(6));
+        eventually(() ->
+            assertThat(node.get("/api/cluster").json().get("partitions").asInt()).isEqualTo(6));
       }
       assertThat(one.get("/api/cluster").json().get("problems")).isEmpty();
       assertThat(produce(one, "orders", 0).status()).isEqualTo(201);
     }
     for (TestConsole node : List.of(one, two)) {
-      eventually(
-          () -> {
-            JsonNode cluster = node.get("/api/cluster").json();
-            assertThat(cluster.at("/nodes/2/state").asText()).isEqualTo("fenced");
-            assertThat(cluster.get("problems")).hasSize(4);
-          });
+      eventually(() -> {
+        JsonNode cluster = node.get("/api/cluster").json();
+        assertThat(cluster.at("/nodes/2/state").asText()).isEqualTo("fenced");
+        assertThat(cluster.get("problems")).hasSize(4);
+      });
     }
     for (int partition : List.of(0, 0, 1)) {
       assertThat(produce(one, "orders", partition).status()).isEqualTo(201);
@@ -187,10 +185,9 @@ class ClusterPagesTest {
     assertThat(onLeader.get("leader").asInt()).isEqualTo(1);
     assertThat(onLeader.findValuesAsText("inSync")).containsExactly("true", "true", "false");
     assertThat(onLeader.findValuesAsText("lag")).containsExactly("0", "0", "2");
-    eventually(
-        () ->
-            assertThat(two.get(path).json().findValuesAsText("logEndOffset"))
-                .containsExactly("3", "3", "null"));
+    eventually(() ->
+        assertThat(two.get(path).json().findValuesAsText("logEndOffset"))
+            .containsExactly("3", "3", "null"));
   }
 
   @Test
@@ -214,10 +211,9 @@ class ClusterPagesTest {
     assertThat(alice.send("POST", "/api/topics/remote/records", record).status()).isEqualTo(403);
 
     one.admin().createAcls(List.of(forAlice(AclOperation.WRITE))).all().get();
-    eventually(
-        () ->
-            assertThat(alice.send("POST", "/api/topics/remote/records", record).status())
-                .isEqualTo(201));
+    eventually(() ->
+        assertThat(alice.send("POST", "/api/topics/remote/records", record).status())
+            .isEqualTo(201));
     assertThat(two.get("/api/topics/remote/records").json().findValuesAsText("text"))
         .containsExactly("from alice");
 
@@ -275,9 +271,8 @@ class ClusterPagesTest {
     assertThat(group.get("lag").isNull()).isTrue();
     assertThat(group.get("unknownPartitions").asInt()).isEqualTo(1);
     for (String path : List.of("/api/groups", "/api/topics/remote", "/api/topics/remote/records")) {
-      eventually(
-          () ->
-              assertThat(two.get(path).json().findValuesAsText("reason")).containsExactly(fenced));
+      eventually(() ->
+          assertThat(two.get(path).json().findValuesAsText("reason")).containsExactly(fenced));
     }
     assertThat(one.get("/api/topics/remote/partitions/1").json().get("endOffset").isNull())
         .isTrue();

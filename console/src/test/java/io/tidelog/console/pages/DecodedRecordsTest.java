@@ -53,7 +53,8 @@ class DecodedRecordsTest {
       """
       {"type":"record","name":"Order","doc":"%s","fields":[{"name":"id","type":"long"},
         {"name":"status","type":{"type":"enum","name":"Status","symbols":["PAID","FAILED"]}},
-        {"name":"notes","type":{"type":"map","values":"string"}}]}"""
+        {"name":"notes","type":{"type":"map","values":"string"}}]}\
+      """
           .formatted(MARKUP);
   private static final String POINT =
       "syntax = 'proto3'; /* " + MARKUP + " */ message Point { int32 x = 1; }";
@@ -164,7 +165,8 @@ class DecodedRecordsTest {
         .isEqualTo(
             """
             {"id":1,"type":"AVRO","name":"Order",\
-            "json":"{\\"id\\":1,\\"status\\":\\"PAID\\",\\"notes\\":{}}","truncated":false}""");
+            "json":"{\\"id\\":1,\\"status\\":\\"PAID\\",\\"notes\\":{}}","truncated":false}\
+            """);
     assertThat(records.at("/2/value/base64").asText()).isEqualTo("AAAAAAECCA==");
     assertThat(records.at("/2/value/decoded/error").asText()).endsWith("at byte 7, in status");
     assertThat(records.at("/3/value/decoded/error").asText())
@@ -196,9 +198,8 @@ class DecodedRecordsTest {
                 .asText())
         .isEqualTo("{\"x\":5}");
     assertThatIllegalArgumentException()
-        .isThrownBy(
-            () ->
-                TestConsole.start(directory, Map.of("tidelog.console.schema.files", "t=none.avsc")))
+        .isThrownBy(() ->
+            TestConsole.start(directory, Map.of("tidelog.console.schema.files", "t=none.avsc")))
         .withMessageContaining("none.avsc does not exist");
   }
 
@@ -300,13 +301,10 @@ class DecodedRecordsTest {
         ApiClient admin = two.as("admin", "admin-secret");
         await()
             .atMost(Duration.ofMinutes(1))
-            .untilAsserted(
-                () ->
-                    assertThat(
-                            column(
-                                values(admin, "&filter=value.status%3DPAID"),
-                                "/value/decoded/name"))
-                        .containsExactly("Order"));
+            .untilAsserted(() ->
+                assertThat(
+                        column(values(admin, "&filter=value.status%3DPAID"), "/value/decoded/name"))
+                    .containsExactly("Order"));
       }
     }
   }

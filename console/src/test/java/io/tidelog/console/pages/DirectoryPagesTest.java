@@ -60,10 +60,8 @@ class DirectoryPagesTest {
       try (var producer = clients.producer(Map.of("batch.size", 300))) {
         var sent =
             IntStream.range(0, 2000)
-                .mapToObj(
-                    n ->
-                        producer.send(
-                            new ProducerRecord<>("orders", n % 2, T0 + n, "k" + n, "v" + n)))
+                .mapToObj(n ->
+                    producer.send(new ProducerRecord<>("orders", n % 2, T0 + n, "k" + n, "v" + n)))
                 .toList();
         sent.forEach(Clients::join);
       }

@@ -201,14 +201,14 @@ class PagesAccessTest {
       delimiter = '|',
       textBlock =
           """
-      POST   | /api/topics                     | {"name": "new"}
-      DELETE | /api/topics/readable            |
-      POST   | /api/topics/readable/partitions | {"count": 2}
-      PATCH  | /api/topics/readable/configs    | {"configs": {"retention.ms": "1"}}
-      POST   | /api/topics/readable/records    | {"value": "v"}
-      PUT    | /api/group/offsets?id=billing   | {"offsets": [{"topic": "readable", "partition": 0, "offset": 1}]}
-      DELETE | /api/group?id=billing           |
-      """)
+          POST   | /api/topics                     | {"name": "new"}
+          DELETE | /api/topics/readable            |
+          POST   | /api/topics/readable/partitions | {"count": 2}
+          PATCH  | /api/topics/readable/configs    | {"configs": {"retention.ms": "1"}}
+          POST   | /api/topics/readable/records    | {"value": "v"}
+          PUT    | /api/group/offsets?id=billing   | {"offsets": [{"topic": "readable", "partition": 0, "offset": 1}]}
+          DELETE | /api/group?id=billing           |
+          """)
   void the_broker_authorizes_each_change(String method, String path, String body) {
     assertError(alice.send(method, path, body), 403, "AUTHORIZATION_FAILED");
   }

@@ -119,14 +119,11 @@ class RecordsApiTest {
             "q=Needle&matchCase", List.of("0"),
             "q=k%C3%B6ln", List.of("1"),
             "q=needles", List.of());
-    offsets.forEach(
-        (query, expected) ->
-            assertThat(
-                    column(
-                        clients.get("/api/topics/words/records?" + query).get("records"),
-                        "/offset"))
-                .as(query)
-                .isEqualTo(expected));
+    offsets.forEach((query, expected) ->
+        assertThat(
+                column(clients.get("/api/topics/words/records?" + query).get("records"), "/offset"))
+            .as(query)
+            .isEqualTo(expected));
   }
 
   @Test

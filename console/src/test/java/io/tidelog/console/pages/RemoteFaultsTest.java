@@ -66,10 +66,9 @@ class RemoteFaultsTest {
 
       for (String path :
           List.of("/api/groups", "/api/topics/orders", "/api/topics/orders/records")) {
-        eventually(
-            () ->
-                assertThat(one.get(path).text())
-                    .contains("Node 2 denies the requests of node 1", "super.users"));
+        eventually(() ->
+            assertThat(one.get(path).text())
+                .contains("Node 2 denies the requests of node 1", "super.users"));
       }
     }
   }
@@ -97,14 +96,13 @@ class RemoteFaultsTest {
       create(two, new NewTopic("wide", replicas).configs(Map.of("retention.ms", "-1")));
       new Clients(two).sendNumbered("wide", partitions, partitions);
       String search = "/api/topics/wide/records?q=v24";
-      eventually(
-          () -> {
-            assertThat(expect(200, one.get(search)).get("remaining").asInt()).isEqualTo(50);
-            assertThat(column(new Clients(one).allRecords(search), "/value/text"))
-                .hasSize(11)
-                .startsWith("v249")
-                .endsWith("v24");
-          });
+      eventually(() -> {
+        assertThat(expect(200, one.get(search)).get("remaining").asInt()).isEqualTo(50);
+        assertThat(column(new Clients(one).allRecords(search), "/value/text"))
+            .hasSize(11)
+            .startsWith("v249")
+            .endsWith("v24");
+      });
     }
   }
 
@@ -122,12 +120,11 @@ class RemoteFaultsTest {
       }
       try (TestConsole two = node(2, Map.of())) {
         String path = "/api/topics/damaged/records?order=oldest&offset=2&limit=3";
-        eventually(
-            () -> {
-              JsonNode records = expect(200, one.get(path)).get("records");
-              assertThat(column(records, "/offset")).containsExactly("2", "3", "8");
-              assertThat(records.at("/1/reason").asText()).contains("node 2, reports corrupt data");
-            });
+        eventually(() -> {
+          JsonNode records = expect(200, one.get(path)).get("records");
+          assertThat(column(records, "/offset")).containsExactly("2", "3", "8");
+          assertThat(records.at("/1/reason").asText()).contains("node 2, reports corrupt data");
+        });
         assertThat(two.get(path).text()).contains("corrupt");
       }
     }

@@ -128,23 +128,23 @@ class TopicsAndGroupsApiTest {
       delimiter = '|',
       textBlock =
           """
-      POST   | /api/topics                    | {}                                             | 400 | name is required
-      POST   | /api/topics                    | {"name": "a b"}                                | 400 | INVALID_TOPIC
-      POST   | /api/topics                    | {"name": "orders"}                             | 409 | already exists
-      POST   | /api/topics                    | {"name": "x", "partitions": 0}                 | 400 | 1 or more
-      POST   | /api/topics                    | {"name": "x", "configs": {"colour": "red"}}    | 400 | colour
-      POST   | /api/topics                    | {"name": "x", "configs": {"flush.ms": null}}   | 400 | flush.ms
-      DELETE | /api/topics/missing            |                                                | 404 | not deleted
-      DELETE | /api/topics/__consumer_offsets |                                                | 400 | internal topic
-      POST   | /api/topics/orders/partitions  | {"count": 1}                                   | 400 | INVALID_PARTITIONS
-      PATCH  | /api/topics/orders/configs     | {"configs": {"retention.ms": "soon"}}          | 400 | retention.ms
-      POST   | /api/topics/orders/records     | {"value": "zz", "valueEncoding": "hex"}        | 400 | hex digits
-      POST   | /api/topics/orders/records     | {"headers": [null]}                            | 400 | headers[] is required
-      POST   | /api/topics/orders/records     | {"partition": 2}                               | 404 | no partition 2
-      POST   | /api/group/plan?id=g           | {"to": "offset"}                               | 400 | value is required
-      POST   | /api/group/plan?id=g           | {"to": "end"}                                  | 404 | does not exist
-      PUT    | /api/group/offsets?id=g        | {"offsets": []}                                | 400 | empty
-      """)
+          POST   | /api/topics                    | {}                                             | 400 | name is required
+          POST   | /api/topics                    | {"name": "a b"}                                | 400 | INVALID_TOPIC
+          POST   | /api/topics                    | {"name": "orders"}                             | 409 | already exists
+          POST   | /api/topics                    | {"name": "x", "partitions": 0}                 | 400 | 1 or more
+          POST   | /api/topics                    | {"name": "x", "configs": {"colour": "red"}}    | 400 | colour
+          POST   | /api/topics                    | {"name": "x", "configs": {"flush.ms": null}}   | 400 | flush.ms
+          DELETE | /api/topics/missing            |                                                | 404 | not deleted
+          DELETE | /api/topics/__consumer_offsets |                                                | 400 | internal topic
+          POST   | /api/topics/orders/partitions  | {"count": 1}                                   | 400 | INVALID_PARTITIONS
+          PATCH  | /api/topics/orders/configs     | {"configs": {"retention.ms": "soon"}}          | 400 | retention.ms
+          POST   | /api/topics/orders/records     | {"value": "zz", "valueEncoding": "hex"}        | 400 | hex digits
+          POST   | /api/topics/orders/records     | {"headers": [null]}                            | 400 | headers[] is required
+          POST   | /api/topics/orders/records     | {"partition": 2}                               | 404 | no partition 2
+          POST   | /api/group/plan?id=g           | {"to": "offset"}                               | 400 | value is required
+          POST   | /api/group/plan?id=g           | {"to": "end"}                                  | 404 | does not exist
+          PUT    | /api/group/offsets?id=g        | {"offsets": []}                                | 400 | empty
+          """)
   void a_bad_change_gets_a_sentence(
       String method, String path, String body, int status, String text) {
     assertError(console.send(method, path, body), status, text);
@@ -214,15 +214,13 @@ class TopicsAndGroupsApiTest {
             Map.of("to", "offset", "value", "7", "topic", "orders", "partitions", List.of(1)),
                 List.of("7"),
             Map.of("to", "time", "value", T0 + 5, "topic", "orders"), List.of("3", "2"));
-    plans.forEach(
-        (reset, offsets) ->
-            assertThat(
-                    column(
-                        expect(200, console.send("POST", "/api/group/plan" + id, reset))
-                            .get("offsets"),
-                        "/offset"))
-                .as("%s", reset)
-                .isEqualTo(offsets));
+    plans.forEach((reset, offsets) ->
+        assertThat(
+                column(
+                    expect(200, console.send("POST", "/api/group/plan" + id, reset)).get("offsets"),
+                    "/offset"))
+            .as("%s", reset)
+            .isEqualTo(offsets));
     Map<String, Object> valid =
         Map.of("topic", "orders", "partition", 0, "offset", "9007199254740993");
     assertError(
@@ -291,9 +289,8 @@ class TopicsAndGroupsApiTest {
         route
             .get("params")
             .fieldNames()
-            .forEachRemaining(
-                name ->
-                    assertThat(manual).as("%s", route).containsAnyOf("`" + name + "`", name + "="));
+            .forEachRemaining(name ->
+                assertThat(manual).as("%s", route).containsAnyOf("`" + name + "`", name + "="));
       }
     }
     assertThat(documented).containsExactlyElementsOf(registered);

@@ -344,10 +344,9 @@ class WholeClusterTest {
     join(two.admin().createAcls(List.of(acl)).all());
     for (TestConsole node : List.of(one, two)) {
       var cache = node.broker().internals().node().cache();
-      eventually(
-          () ->
-              assertThat(cache.image().acls().acls().values())
-                  .anyMatch(stored -> stored.toBinding().equals(acl)));
+      eventually(() ->
+          assertThat(cache.image().acls().acls().values())
+              .anyMatch(stored -> stored.toBinding().equals(acl)));
     }
   }
 
@@ -400,10 +399,9 @@ class WholeClusterTest {
     join(two.admin().alterClientQuotas(changes).all());
     for (TestConsole node : List.of(one, two, three)) {
       var cache = node.broker().internals().node().cache();
-      eventually(
-          () ->
-              assertThat(cache.image().clientQuotas().entities().containsKey(everyone))
-                  .isEqualTo(rate != null));
+      eventually(() ->
+          assertThat(cache.image().clientQuotas().entities().containsKey(everyone))
+              .isEqualTo(rate != null));
     }
   }
 

@@ -255,12 +255,11 @@ class SiteTest {
             "{\"count\": 1.5}", "Invalid value for count: expected a whole number.",
             "{\"count\": 99999999999}", "Invalid value for count",
             "{\"offsets\": [1, \"hunter2\"]}", "Invalid value for offsets[1]")
-        .forEach(
-            (body, sentence) -> {
-              Response response = client.send("POST", "/api/echo", body);
-              assertError(response, 400, sentence);
-              assertThat(response.text()).doesNotContain("hunter2", "java");
-            });
+        .forEach((body, sentence) -> {
+          Response response = client.send("POST", "/api/echo", body);
+          assertError(response, 400, sentence);
+          assertThat(response.text()).doesNotContain("hunter2", "java");
+        });
     assertError(client.send("POST", "/api/echo", " ".repeat(1001)), 413, "at most 1000 bytes");
   }
 
@@ -374,12 +373,11 @@ class SiteTest {
     assertThat(client.get("/healthz").status()).isEqualTo(200);
     assertThat(client.get("/api/items/a").status()).isEqualTo(200);
 
-    until(
-        () -> {
-          nanos.addAndGet(TimeUnit.SECONDS.toNanos(Connection.TRANSFER_TIMEOUT_S));
-          server.closeOverdue();
-          return server.workers().waitingCount() == 0;
-        });
+    until(() -> {
+      nanos.addAndGet(TimeUnit.SECONDS.toNanos(Connection.TRANSFER_TIMEOUT_S));
+      server.closeOverdue();
+      return server.workers().waitingCount() == 0;
+    });
     // A worker that sees the deadline before the selector does responds, and then closes.
     byte[] rest = sockets.get(sockets.size() - 1).getInputStream().readAllBytes();
     assertThat(new String(rest, StandardCharsets.UTF_8)).matches("(?s)|HTTP/1\\.1 400 .*");
@@ -392,12 +390,11 @@ class SiteTest {
       throws IOException {
     assertThat(statusOf(open("GET /api/endless HTTP/1.1\r\nHost: localhost\r\n\r\n")))
         .isEqualTo("200");
-    until(
-        () -> {
-          nanos.addAndGet(TimeUnit.SECONDS.toNanos(Connection.TRANSFER_TIMEOUT_S));
-          server.closeOverdue();
-          return endlessWasInterrupted.isDone();
-        });
+    until(() -> {
+      nanos.addAndGet(TimeUnit.SECONDS.toNanos(Connection.TRANSFER_TIMEOUT_S));
+      server.closeOverdue();
+      return endlessWasInterrupted.isDone();
+    });
     assertThat(endlessWasInterrupted).isCompletedWithValue(false);
   }
 

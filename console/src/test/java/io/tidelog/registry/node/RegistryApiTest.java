@@ -507,14 +507,13 @@ class RegistryApiTest {
           .contains("42205", "another program has written");
       await()
           .atMost(Duration.ofSeconds(30))
-          .untilAsserted(
-              () ->
-                  assertThat(open.get("/api/health/cluster").text())
-                      .contains(
-                          "registry-read-only",
-                          "schemas-unreadable",
-                          "schemas-unsupported",
-                          "alias in old"));
+          .untilAsserted(() ->
+              assertThat(open.get("/api/health/cluster").text())
+                  .contains(
+                      "registry-read-only",
+                      "schemas-unreadable",
+                      "schemas-unsupported",
+                      "alias in old"));
     }
   }
 
@@ -525,7 +524,8 @@ class RegistryApiTest {
         """
         {"schemaType": "PROTOBUF", "schema": "syntax = 'proto3'; message M { repeated TEntry t = 1; \
         message TEntry { option map_entry = true; string key = 1; string value = 2; } \
-        message Credit {} message Debit {} }"}""";
+        message Credit {} message Debit {} }"}\
+        """;
     try (TestConsole open =
         TestConsole.start(data, Map.of(RegistrySettings.ADDRESS, "127.0.0.1:0"))) {
       ApiClient client = new ApiClient(open.registryUrl());
@@ -533,11 +533,10 @@ class RegistryApiTest {
       client.send("POST", "/subjects/s/versions?normalize=true", afterMap);
       await()
           .atMost(Duration.ofSeconds(30))
-          .untilAsserted(
-              () ->
-                  assertThat(open.get("/api/health/cluster").text())
-                      .contains("schemas-ambiguous", "M.Credit of subject s, version 1")
-                      .doesNotContain("subject plain"));
+          .untilAsserted(() ->
+              assertThat(open.get("/api/health/cluster").text())
+                  .contains("schemas-ambiguous", "M.Credit of subject s, version 1")
+                  .doesNotContain("subject plain"));
 
       assertThat(client.send("POST", "/subjects/s/versions", afterMap).text())
           .contains("\"version\":2");
@@ -655,10 +654,9 @@ class RegistryApiTest {
 
       await()
           .atMost(Duration.ofSeconds(30))
-          .until(
-              () ->
-                  client.send("POST", "/subjects/D/versions", fixed("D")).json().path("id").asInt()
-                      == 4);
+          .until(() ->
+              client.send("POST", "/subjects/D/versions", fixed("D")).json().path("id").asInt()
+                  == 4);
     }
   }
 

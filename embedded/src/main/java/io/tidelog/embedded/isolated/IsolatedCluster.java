@@ -411,16 +411,15 @@ final class IsolatedCluster implements Node {
 
   @Override
   public synchronized void close() {
-    context.run(
-        () -> {
-          try (Parts all = new Parts()) {
-            if (controller != null) {
-              all.add(controller::close);
-            }
-            brokers.forEach(broker -> all.add(broker::close));
-          } catch (IOException e) {
-            throw new UncheckedIOException("The embedded cluster failed to shut down: " + e, e);
-          }
-        });
+    context.run(() -> {
+      try (Parts all = new Parts()) {
+        if (controller != null) {
+          all.add(controller::close);
+        }
+        brokers.forEach(broker -> all.add(broker::close));
+      } catch (IOException e) {
+        throw new UncheckedIOException("The embedded cluster failed to shut down: " + e, e);
+      }
+    });
   }
 }

@@ -264,10 +264,8 @@ public final class IsolatedNode implements Node {
   public synchronized String consoleUrl() {
     Run now = running();
     if (consoleAddress == null) {
-      context.run(
-          () ->
-              startConsole(
-                  now, settings(givenSettings).with(ConsoleSettings.ADDRESS, HOST + ":0")));
+      context.run(() ->
+          startConsole(now, settings(givenSettings).with(ConsoleSettings.ADDRESS, HOST + ":0")));
     }
     return now.console.url().orElseThrow();
   }

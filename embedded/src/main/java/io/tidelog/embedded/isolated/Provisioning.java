@@ -99,10 +99,9 @@ record Provisioning(CombinedNode node) {
         cluster.validateConfigs(Map.of(resource, edit)).get(resource), "configure group " + group);
     List<AlterConfigOp> sets =
         configs.entrySet().stream()
-            .map(
-                one ->
-                    new AlterConfigOp(
-                        new ConfigEntry(one.getKey(), one.getValue()), AlterConfigOp.OpType.SET))
+            .map(one ->
+                new AlterConfigOp(
+                    new ConfigEntry(one.getKey(), one.getValue()), AlterConfigOp.OpType.SET))
             .toList();
     var request =
         new IncrementalAlterConfigsRequest.Builder(

@@ -164,14 +164,13 @@ class SoakTest {
     Map<String, Long> earlier = means(settled.subList(0, half));
     Map<String, String> grown = new TreeMap<>();
     means(settled.subList(half, settled.size()))
-        .forEach(
-            (name, later) -> {
-              long before = earlier.getOrDefault(name, 0L);
-              long noise = before * percent / 100 + (name.contains("bytes") ? 256 << 10 : 16);
-              if (later > before + noise) {
-                grown.put(name, "from " + before + " to " + later);
-              }
-            });
+        .forEach((name, later) -> {
+          long before = earlier.getOrDefault(name, 0L);
+          long noise = before * percent / 100 + (name.contains("bytes") ? 256 << 10 : 16);
+          if (later > before + noise) {
+            grown.put(name, "from " + before + " to " + later);
+          }
+        });
     return grown;
   }
 

@@ -23,13 +23,11 @@ class ShopTest {
 
   @Test
   void an_aborted_order_is_not_shipped(EmbeddedTidelog broker) {
-    assertThatThrownBy(
-            () ->
-                template.executeInTransaction(
-                    kafka -> {
-                      kafka.send("orders", "cancelled").join();
-                      throw new IllegalStateException("Payment declined");
-                    }))
+    assertThatThrownBy(() ->
+            template.executeInTransaction(kafka -> {
+              kafka.send("orders", "cancelled").join();
+              throw new IllegalStateException("Payment declined");
+            }))
         .hasMessage("Payment declined");
     template.executeInTransaction(kafka -> kafka.send("orders", "paid"));
 

@@ -76,11 +76,10 @@ public final class Gate {
   public Optional<User> find(Client client) {
     Peer peer = peerOf(client);
     return principalOf(client, peer)
-        .map(
-            principal -> {
-              peer.setPrincipal(principal);
-              return new User(peer, access, quotas);
-            });
+        .map(principal -> {
+          peer.setPrincipal(principal);
+          return new User(peer, access, quotas);
+        });
   }
 
   private Optional<KafkaPrincipal> principalOf(Client client, Peer peer) {

@@ -126,12 +126,11 @@ public final class Sessions {
     Object key = ScriptKey.of(credential, client);
     KafkaPrincipal principal =
         find(key, peer, client)
-            .orElseGet(
-                () -> {
-                  Session session = logIn(credential, peer, client);
-                  add(key, session);
-                  return session.principal;
-                });
+            .orElseGet(() -> {
+              Session session = logIn(credential, peer, client);
+              add(key, session);
+              return session.principal;
+            });
     limit.succeeded(address);
     return principal;
   }

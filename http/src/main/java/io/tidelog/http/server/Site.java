@@ -83,11 +83,10 @@ public final class Site {
     this.mode = mode;
     this.routes =
         routes.stream()
-            .filter(
-                route ->
-                    mode != Mode.METRICS_ONLY
-                        || route.kind() == Kind.METRICS
-                        || route.kind() == Kind.HEALTH)
+            .filter(route ->
+                mode != Mode.METRICS_ONLY
+                    || route.kind() == Kind.METRICS
+                    || route.kind() == Kind.HEALTH)
             .toList();
     this.hosts = hosts;
     this.gate = gate;

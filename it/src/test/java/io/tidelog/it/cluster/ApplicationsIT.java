@@ -175,12 +175,11 @@ class ApplicationsIT {
       KafkaConsumer<String, String> committed, KafkaConsumer<String, String> all) {
     // The stable offsets come last, so that a commit between the two reads does not count.
     eventually()
-        .until(
-            () -> {
-              Map<TopicPartition, Long> ends = all.endOffsets(OUTPUT);
-              Map<TopicPartition, Long> stable = committed.endOffsets(OUTPUT);
-              return OUTPUT.stream().anyMatch(one -> stable.get(one) < ends.get(one));
-            });
+        .until(() -> {
+          Map<TopicPartition, Long> ends = all.endOffsets(OUTPUT);
+          Map<TopicPartition, Long> stable = committed.endOffsets(OUTPUT);
+          return OUTPUT.stream().anyMatch(one -> stable.get(one) < ends.get(one));
+        });
   }
 
   private static boolean findsDuplicate(
@@ -199,10 +198,9 @@ class ApplicationsIT {
   /** The next kill must not take the only replica that is in sync. */
   private static void awaitReplicas(ProcessCluster cluster) {
     eventually()
-        .untilAsserted(
-            () ->
-                assertThat(cluster.partitions())
-                    .isNotEmpty()
-                    .allMatch(one -> one.isr().size() == one.replicas().size(), "in sync"));
+        .untilAsserted(() ->
+            assertThat(cluster.partitions())
+                .isNotEmpty()
+                .allMatch(one -> one.isr().size() == one.replicas().size(), "in sync"));
   }
 }

@@ -207,12 +207,11 @@ class BackupKillLoopIT {
   private HealthWatch watch(String bootstrap, CountingLoad load) {
     HealthWatch health = HealthWatch.start(bootstrap);
     health.watch("The producer", List.of(CountingLoad.INPUT), () -> true, load.committed::lastKey);
-    health.watchBackup(
-        () -> {
-          try (Archive archive = Archive.of(settings, new NioDisk())) {
-            return archive.head().orElseThrow().point().timeMs();
-          }
-        });
+    health.watchBackup(() -> {
+      try (Archive archive = Archive.of(settings, new NioDisk())) {
+        return archive.head().orElseThrow().point().timeMs();
+      }
+    });
     return health;
   }
 
@@ -228,12 +227,11 @@ class BackupKillLoopIT {
       soon().until(() -> !load.committed.isEmpty() && CountingLoad.progress(admin) > before);
       long busyMs = System.currentTimeMillis();
       soon()
-          .until(
-              () ->
-                  archive
-                      .head()
-                      .filter(head -> head.point().timeMs() > busyMs && head.listed().size() > 1)
-                      .isPresent());
+          .until(() ->
+              archive
+                  .head()
+                  .filter(head -> head.point().timeMs() > busyMs && head.listed().size() > 1)
+                  .isPresent());
     }
     soon().pollDelay(Duration.ofMillis(random.nextInt(INTERVAL_MS * 5 / 4))).until(() -> true);
   }

@@ -102,16 +102,15 @@ record ClusterPartition(ProcessCluster cluster, String topic, int index) {
 
   void awaitEqualBytes(int first, int... others) {
     eventually()
-        .untilAsserted(
-            () -> {
-              byte[] expected = bytesOn(first);
-              assertThat(expected).isNotEmpty();
-              for (int other : others) {
-                assertThat(Arrays.mismatch(expected, bytesOn(other)))
-                    .as("the first byte of %s that differs on nodes %d and %d", id(), first, other)
-                    .isEqualTo(-1);
-              }
-            });
+        .untilAsserted(() -> {
+          byte[] expected = bytesOn(first);
+          assertThat(expected).isNotEmpty();
+          for (int other : others) {
+            assertThat(Arrays.mismatch(expected, bytesOn(other)))
+                .as("the first byte of %s that differs on nodes %d and %d", id(), first, other)
+                .isEqualTo(-1);
+          }
+        });
   }
 
   /** All values, for a read_committed consumer. An error that the consumer throws is a failure. */

@@ -123,24 +123,22 @@ final class ClusterUnderLoad implements AutoCloseable {
   /** Gives every node its share of the leaders again, so that the clients use its copies. */
   void electPreferredLeaders() throws Exception {
     eventually()
-        .untilAsserted(
-            () -> {
-              cluster.admin().electLeaders(ElectionType.PREFERRED, null).partitions().get();
-              assertThat(describe(TOPICS))
-                  .allMatch(partition -> partition.replicas().get(0).equals(partition.leader()));
-            });
+        .untilAsserted(() -> {
+          cluster.admin().electLeaders(ElectionType.PREFERRED, null).partitions().get();
+          assertThat(describe(TOPICS))
+              .allMatch(partition -> partition.replicas().get(0).equals(partition.leader()));
+        });
     load.awaitProgress();
   }
 
   /** Waits until a node is in no ISR of the load's own topics. */
   void awaitOutOfSync(int id) {
     eventually()
-        .untilAsserted(
-            () ->
-                assertThat(describe(LOAD_TOPICS))
-                    .flatMap(TopicPartitionInfo::isr)
-                    .map(Node::id)
-                    .doesNotContain(id));
+        .untilAsserted(() ->
+            assertThat(describe(LOAD_TOPICS))
+                .flatMap(TopicPartitionInfo::isr)
+                .map(Node::id)
+                .doesNotContain(id));
   }
 
   /**
@@ -182,10 +180,9 @@ final class ClusterUnderLoad implements AutoCloseable {
 
   private List<ClusterPartition> partitionsOf(List<String> topics) {
     return topics.stream()
-        .flatMap(
-            topic ->
-                IntStream.range(0, PARTITIONS)
-                    .mapToObj(index -> new ClusterPartition(cluster, topic, index)))
+        .flatMap(topic ->
+            IntStream.range(0, PARTITIONS)
+                .mapToObj(index -> new ClusterPartition(cluster, topic, index)))
         .toList();
   }
 

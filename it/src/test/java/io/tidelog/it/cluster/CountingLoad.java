@@ -66,10 +66,8 @@ public final class CountingLoad implements AutoCloseable {
     admin
         .createTopics(
             Stream.of(INPUT, OUTPUT)
-                .map(
-                    name ->
-                        new org.apache.kafka.clients.admin.NewTopic(
-                            name, PARTITIONS, (short) replicas))
+                .map(name ->
+                    new org.apache.kafka.clients.admin.NewTopic(name, PARTITIONS, (short) replicas))
                 .toList())
         .all()
         .get();
@@ -133,12 +131,10 @@ public final class CountingLoad implements AutoCloseable {
                 return created;
               }
             });
-    streams.setUncaughtExceptionHandler(
-        failure -> {
-          System.out.println(
-              "Streams replaces a thread after " + failure + ": " + failure.getCause());
-          return StreamThreadExceptionResponse.REPLACE_THREAD;
-        });
+    streams.setUncaughtExceptionHandler(failure -> {
+      System.out.println("Streams replaces a thread after " + failure + ": " + failure.getCause());
+      return StreamThreadExceptionResponse.REPLACE_THREAD;
+    });
     streams.start();
     producer =
         TestClients.producer(
@@ -148,23 +144,22 @@ public final class CountingLoad implements AutoCloseable {
   /** Runs until it is closed. Every fifth transaction is aborted first. */
   void produceFrom(int first) {
     Thread thread =
-        new Thread(
-            () -> {
-              try {
-                producer.initTransactions();
-                for (int number = first; number < 1_000_000; number++) {
-                  if (number % 5 == 0) {
-                    send(number);
-                    producer.abortTransaction();
-                  }
-                  send(number);
-                  producer.commitTransaction();
-                  committed.put(System.currentTimeMillis(), number + 1);
-                }
-              } catch (KafkaException | IllegalStateException closed) {
-                // The test has killed the broker.
+        new Thread(() -> {
+          try {
+            producer.initTransactions();
+            for (int number = first; number < 1_000_000; number++) {
+              if (number % 5 == 0) {
+                send(number);
+                producer.abortTransaction();
               }
-            });
+              send(number);
+              producer.commitTransaction();
+              committed.put(System.currentTimeMillis(), number + 1);
+            }
+          } catch (KafkaException | IllegalStateException closed) {
+            // The test has killed the broker.
+          }
+        });
     thread.setDaemon(true);
     thread.start();
   }
@@ -207,20 +202,18 @@ public final class CountingLoad implements AutoCloseable {
       Map<TopicPartition, OffsetAndMetadata> offsets = offsets(admin);
       consumer
           .endOffsets(offsets.keySet())
-          .forEach(
-              (partition, end) ->
-                  assertThat(offsets.get(partition).offset()).isLessThanOrEqualTo(end));
+          .forEach((partition, end) ->
+              assertThat(offsets.get(partition).offset()).isLessThanOrEqualTo(end));
       for (String topic : List.of(INPUT, REPARTITION)) {
         pending +=
             read(consumer, topic).stream()
-                .filter(
-                    one ->
-                        one.offset()
-                            >= offsets
-                                .getOrDefault(
-                                    new TopicPartition(topic, one.partition()),
-                                    new OffsetAndMetadata(0))
-                                .offset())
+                .filter(one ->
+                    one.offset()
+                        >= offsets
+                            .getOrDefault(
+                                new TopicPartition(topic, one.partition()),
+                                new OffsetAndMetadata(0))
+                            .offset())
                 .count();
       }
       assertThat(counted(consumer) + pending)
@@ -244,10 +237,9 @@ public final class CountingLoad implements AutoCloseable {
   private static int counted(KafkaConsumer<String, String> consumer) {
     Map<String, Integer> last = new HashMap<>();
     List<ConsumerRecord<String, String>> counts = read(consumer, OUTPUT);
-    counts.forEach(
-        one ->
-            assertThat(Integer.parseInt(one.value()))
-                .isEqualTo(last.merge(one.key(), 1, Integer::sum)));
+    counts.forEach(one ->
+        assertThat(Integer.parseInt(one.value()))
+            .isEqualTo(last.merge(one.key(), 1, Integer::sum)));
     return counts.size();
   }
 

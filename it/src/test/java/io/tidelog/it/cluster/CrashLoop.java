@@ -141,10 +141,9 @@ final class CrashLoop implements AutoCloseable {
       cluster.signal(paused, "STOP");
       long deadline = System.nanoTime() + MAX_PAUSE_NANOS;
       eventually()
-          .until(
-              () ->
-                  load.requestsInFlight() >= MAX_IN_FLIGHT * leaders
-                      || deadline - System.nanoTime() < 0);
+          .until(() ->
+              load.requestsInFlight() >= MAX_IN_FLIGHT * leaders
+                  || deadline - System.nanoTime() < 0);
     }
     int inFlight = load.requestsInFlight();
     cluster.killAll();
@@ -219,15 +218,14 @@ final class CrashLoop implements AutoCloseable {
   /** Waits until all replicas are in sync, and each node leads its share of the partitions. */
   private void awaitPreferredLeaders() {
     eventually()
-        .untilAsserted(
-            () -> {
-              List<TopicPartitionInfo> partitions = cluster.partitions();
-              assertThat(partitions).allMatch(one -> one.isr().size() == ids.size(), "in sync");
-              if (!partitions.stream().allMatch(CrashLoop::hasPreferredLeader)) {
-                cluster.admin().electLeaders(ElectionType.PREFERRED, null).partitions().get();
-              }
-              assertThat(partitions).allMatch(CrashLoop::hasPreferredLeader, "preferred leader");
-            });
+        .untilAsserted(() -> {
+          List<TopicPartitionInfo> partitions = cluster.partitions();
+          assertThat(partitions).allMatch(one -> one.isr().size() == ids.size(), "in sync");
+          if (!partitions.stream().allMatch(CrashLoop::hasPreferredLeader)) {
+            cluster.admin().electLeaders(ElectionType.PREFERRED, null).partitions().get();
+          }
+          assertThat(partitions).allMatch(CrashLoop::hasPreferredLeader, "preferred leader");
+        });
   }
 
   private static boolean hasPreferredLeader(TopicPartitionInfo partition) {

@@ -107,11 +107,8 @@ final class DebeziumPipeline extends Pipeline {
     eventually().untilAsserted(() -> assertThat(configure(config)).contains("\"tasks\""));
     // Debezium may repeat the rows that are written while it takes its first snapshot.
     eventually()
-        .untilAsserted(
-            () ->
-                assertThat(root.resolve("application.log"))
-                    .content()
-                    .contains("Processing messages"));
+        .untilAsserted(() ->
+            assertThat(root.resolve("application.log")).content().contains("Processing messages"));
   }
 
   private String configure(String config) throws IOException, InterruptedException {

@@ -238,11 +238,10 @@ final class FaultRound {
               .all()
               .toCompletionStage()
               .toCompletableFuture()
-              .exceptionally(
-                  failure -> {
-                    history.accept(topic.id() + ": the reassignment failed: " + failure);
-                    return null;
-                  }));
+              .exceptionally(failure -> {
+                history.accept(topic.id() + ": the reassignment failed: " + failure);
+                return null;
+              }));
     }
   }
 

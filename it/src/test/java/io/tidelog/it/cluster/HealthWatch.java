@@ -193,12 +193,11 @@ public final class HealthWatch implements AutoCloseable {
     }
     return rows.stream()
         .filter(row -> row.has("finding") || row.path("status").asText().equals("failed"))
-        .map(
-            row ->
-                new Finding(
-                    row.path("check").asText(),
-                    row.path("finding").asText(UNREACHABLE),
-                    row.path("detail").asText()))
+        .map(row ->
+            new Finding(
+                row.path("check").asText(),
+                row.path("finding").asText(UNREACHABLE),
+                row.path("detail").asText()))
         .toList();
   }
 
@@ -295,12 +294,10 @@ public final class HealthWatch implements AutoCloseable {
   void awaitThroughEach(String text) {
     eventually()
         .atMost(Duration.ofMinutes(1))
-        .untilAsserted(
-            () ->
-                assertThat(throughEach())
-                    .allSatisfy(
-                        (address, findings) ->
-                            assertThat(findings).anyMatch(one -> one.detail.contains(text))));
+        .untilAsserted(() ->
+            assertThat(throughEach())
+                .allSatisfy((address, findings) ->
+                    assertThat(findings).anyMatch(one -> one.detail.contains(text))));
   }
 
   /** Reports that a consumer has skipped an acknowledged record. */
@@ -335,14 +332,12 @@ public final class HealthWatch implements AutoCloseable {
         .untilAsserted(
             () -> assertThat(remaining()).as("the findings when all is well again").isEmpty());
     eventually()
-        .untilAsserted(
-            () ->
-                assertThat(throughEach())
-                    .as("the findings through each node, of which some may be gone")
-                    .allSatisfy(
-                        (address, findings) ->
-                            assertThat(withoutStanding(findings))
-                                .allMatch(one -> one.kind.equals(UNREACHABLE))));
+        .untilAsserted(() ->
+            assertThat(throughEach())
+                .as("the findings through each node, of which some may be gone")
+                .allSatisfy((address, findings) ->
+                    assertThat(withoutStanding(findings))
+                        .allMatch(one -> one.kind.equals(UNREACHABLE))));
   }
 
   List<String> disagreements() {

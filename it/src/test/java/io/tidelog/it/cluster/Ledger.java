@@ -59,14 +59,13 @@ final class Ledger {
    * all of them that compaction may not remove.
    */
   synchronized void assertServed(String reader, NavigableMap<Long, Entry> got) {
-    got.forEach(
-        (offset, entry) -> {
-          if (!entry.equals(acknowledged.get(offset))) {
-            fail(
-                "%s got %s at offset %d, where the acknowledged record is %s",
-                reader, entry, offset, acknowledged.get(offset));
-          }
-        });
+    got.forEach((offset, entry) -> {
+      if (!entry.equals(acknowledged.get(offset))) {
+        fail(
+            "%s got %s at offset %d, where the acknowledged record is %s",
+            reader, entry, offset, acknowledged.get(offset));
+      }
+    });
     NavigableMap<Long, Entry> skipped = new TreeMap<>(acknowledged);
     skipped.keySet().removeIf(offset -> got.containsKey(offset) || isRemovable(offset));
     if (!skipped.isEmpty()) {

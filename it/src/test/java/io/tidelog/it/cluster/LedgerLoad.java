@@ -77,21 +77,18 @@ final class LedgerLoad implements AutoCloseable {
             Map.of("transactional.id", ID, "transaction.timeout.ms", TRANSACTION_TIMEOUT_MS));
     transactional.initTransactions();
     follower = new LedgerReader(bootstrap, ledgers.keySet());
-    ledgers.forEach(
-        (topic, ledger) -> {
-          // One transaction writes to several topics, and any of them can hold it up.
-          List<String> topics =
-              (LoadTopic.IN_TRANSACTIONS.contains(topic)
-                      ? LoadTopic.IN_TRANSACTIONS
-                      : List.of(topic))
-                  .stream().map(one -> one.topic).toList();
-          health.watch("The producer of " + topic.topic, topics, () -> isFollowing, ledger::end);
-          health.watch(
-              "The consumer of " + topic.topic,
-              topics,
-              () -> isFollowing && follower.end(topic) < ledger.end(),
-              () -> follower.end(topic));
-        });
+    ledgers.forEach((topic, ledger) -> {
+      // One transaction writes to several topics, and any of them can hold it up.
+      List<String> topics =
+          (LoadTopic.IN_TRANSACTIONS.contains(topic) ? LoadTopic.IN_TRANSACTIONS : List.of(topic))
+              .stream().map(one -> one.topic).toList();
+      health.watch("The producer of " + topic.topic, topics, () -> isFollowing, ledger::end);
+      health.watch(
+          "The consumer of " + topic.topic,
+          topics,
+          () -> isFollowing && follower.end(topic) < ledger.end(),
+          () -> follower.end(topic));
+    });
   }
 
   /** The linger sets the pace, because each writer waits for its batch. */

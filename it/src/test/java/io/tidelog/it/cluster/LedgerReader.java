@@ -54,17 +54,16 @@ final class LedgerReader implements AutoCloseable {
     long deadline = System.nanoTime() + limit.toNanos();
     Map<TopicPartition, Long> ends = new HashMap<>(consumer.endOffsets(records.keySet(), limit));
     ledgers.forEach((topic, ledger) -> ends.merge(topic.id(), ledger.end(), Math::max));
-    ends.forEach(
-        (partition, end) -> {
-          for (long at = consumer.position(partition, limit);
-              at < end;
-              at = consumer.position(partition, limit)) {
-            assertThat(deadline - System.nanoTime())
-                .withFailMessage("%s is served only up to offset %d of %d", partition, at, end)
-                .isPositive();
-            poll();
-          }
-        });
+    ends.forEach((partition, end) -> {
+      for (long at = consumer.position(partition, limit);
+          at < end;
+          at = consumer.position(partition, limit)) {
+        assertThat(deadline - System.nanoTime())
+            .withFailMessage("%s is served only up to offset %d of %d", partition, at, end)
+            .isPositive();
+        poll();
+      }
+    });
   }
 
   NavigableMap<Long, Entry> records(LoadTopic topic) {

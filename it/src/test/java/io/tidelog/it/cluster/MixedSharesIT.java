@@ -98,21 +98,19 @@ class MixedSharesIT {
 
   private static void lead(ClusterPartition partition, int node) {
     eventually()
-        .untilAsserted(
-            () -> {
-              if (partition.describe().leader().id() != node
-                  || partition.describe().isr().size() < 2) {
-                partition.beginReassignment(node, other(node));
-                partition.awaitIsr(KAFKA, TIDELOG);
-                partition
-                    .cluster()
-                    .admin()
-                    .electLeaders(ElectionType.PREFERRED, Set.of(partition.id()))
-                    .partitions()
-                    .get();
-              }
-              assertThat(partition.describe().leader().id()).isEqualTo(node);
-            });
+        .untilAsserted(() -> {
+          if (partition.describe().leader().id() != node || partition.describe().isr().size() < 2) {
+            partition.beginReassignment(node, other(node));
+            partition.awaitIsr(KAFKA, TIDELOG);
+            partition
+                .cluster()
+                .admin()
+                .electLeaders(ElectionType.PREFERRED, Set.of(partition.id()))
+                .partitions()
+                .get();
+          }
+          assertThat(partition.describe().leader().id()).isEqualTo(node);
+        });
   }
 
   /** The group gets exactly the new records, and rejects the first. */
@@ -123,10 +121,9 @@ class MixedSharesIT {
       assertThat(Queues.take(member, RECORDS, offset -> offset == first ? REJECT : ACCEPT))
           .isEqualTo(LongStream.range(first, first + RECORDS).mapToObj(at -> at + "#1").toList());
       eventually()
-          .untilAsserted(
-              () ->
-                  assertThat(Queues.offsets(cluster.admin(), "workers").get(jobs.id()).lag())
-                      .contains(0L));
+          .untilAsserted(() ->
+              assertThat(Queues.offsets(cluster.admin(), "workers").get(jobs.id()).lag())
+                  .contains(0L));
     }
   }
 

@@ -109,14 +109,13 @@ final class NumberLoad implements AutoCloseable {
   }
 
   private Future<?> start(String name, Client client) {
-    return threads.submit(
-        () -> {
-          try {
-            client.run();
-          } catch (Exception | AssertionError e) {
-            failure.complete(new AssertionError(name + " failed: " + e, e));
-          }
-        });
+    return threads.submit(() -> {
+      try {
+        client.run();
+      } catch (Exception | AssertionError e) {
+        failure.complete(new AssertionError(name + " failed: " + e, e));
+      }
+    });
   }
 
   private void follow() {
@@ -197,12 +196,11 @@ final class NumberLoad implements AutoCloseable {
     awaitOrFail(
         goals.keySet(),
         () -> {
-          goals.forEach(
-              (name, goal) -> {
-                if (goal.getAsBoolean()) {
-                  reached.add(name);
-                }
-              });
+          goals.forEach((name, goal) -> {
+            if (goal.getAsBoolean()) {
+              reached.add(name);
+            }
+          });
           reached.forEach(goals::remove);
           return goals.isEmpty();
         });

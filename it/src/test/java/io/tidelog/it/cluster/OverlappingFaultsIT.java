@@ -132,10 +132,9 @@ class OverlappingFaultsIT {
     load.finish(RECOVERY_LIMIT);
     note("all partitions take writes, and the consumer has caught up");
     eventually()
-        .untilAsserted(
-            () ->
-                assertThat(cluster.admin().listPartitionReassignments().reassignments().get())
-                    .isEmpty());
+        .untilAsserted(() ->
+            assertThat(cluster.admin().listPartitionReassignments().reassignments().get())
+                .isEmpty());
     Map<LoadTopic, List<Integer>> replicas = new EnumMap<>(LoadTopic.class);
     for (LoadTopic topic : LoadTopic.values()) {
       replicas.put(topic, awaitReplicas(topic));
@@ -152,17 +151,15 @@ class OverlappingFaultsIT {
       try (LedgerReader reader = new LedgerReader(cluster.bootstrap(), replicas.keySet())) {
         reader.readToEnd(load.ledgers(), RECOVERY_LIMIT);
         load.ledgers()
-            .forEach(
-                (topic, ledger) -> {
-                  String name =
-                      "A consumer of " + topic.id() + " on node " + replicas.get(topic).get(0);
-                  load.assertServed(name, topic, reader);
-                  ledger.assertLatestValues(name, reader.records(topic));
-                });
-        replicas.forEach(
-            (topic, ids) ->
-                copies.computeIfAbsent(
-                    topic, first -> new Copies(List.copyOf(ids), reader.position(topic))));
+            .forEach((topic, ledger) -> {
+              String name =
+                  "A consumer of " + topic.id() + " on node " + replicas.get(topic).get(0);
+              load.assertServed(name, topic, reader);
+              ledger.assertLatestValues(name, reader.records(topic));
+            });
+        replicas.forEach((topic, ids) ->
+            copies.computeIfAbsent(
+                topic, first -> new Copies(List.copyOf(ids), reader.position(topic))));
       }
     }
     health.awaitWell();
@@ -173,16 +170,15 @@ class OverlappingFaultsIT {
   private List<Integer> awaitReplicas(LoadTopic topic) throws Exception {
     ClusterPartition partition = topic.in(cluster);
     eventually()
-        .untilAsserted(
-            () -> {
-              Set<List<Integer>> shown = new HashSet<>();
-              for (int id : NODES) {
-                var state = NodeConnection.stateOn(partition, id);
-                assertThat(state.isrNodes()).as("the ISR of %s", topic.id()).hasSize(REPLICAS);
-                shown.add(state.replicaNodes());
-              }
-              assertThat(shown).as("the replicas of %s", topic.id()).hasSize(1);
-            });
+        .untilAsserted(() -> {
+          Set<List<Integer>> shown = new HashSet<>();
+          for (int id : NODES) {
+            var state = NodeConnection.stateOn(partition, id);
+            assertThat(state.isrNodes()).as("the ISR of %s", topic.id()).hasSize(REPLICAS);
+            shown.add(state.replicaNodes());
+          }
+          assertThat(shown).as("the replicas of %s", topic.id()).hasSize(1);
+        });
     return new ArrayList<>(partition.describe().replicas().stream().map(Node::id).toList());
   }
 
@@ -190,22 +186,20 @@ class OverlappingFaultsIT {
   private void elect(Map<LoadTopic, List<Integer>> replicas) throws Exception {
     for (LoadTopic topic : replicas.keySet()) {
       eventually()
-          .untilAsserted(
-              () ->
-                  topic.in(cluster).beginReassignment(replicas.get(topic).toArray(Integer[]::new)));
+          .untilAsserted(() ->
+              topic.in(cluster).beginReassignment(replicas.get(topic).toArray(Integer[]::new)));
     }
     eventually()
-        .untilAsserted(
-            () -> {
-              cluster.admin().electLeaders(ElectionType.PREFERRED, null).partitions().get();
-              for (LoadTopic topic : replicas.keySet()) {
-                for (int id : NODES) {
-                  assertThat(NodeConnection.stateOn(topic.in(cluster), id).leaderId())
-                      .as("the leader of %s on node %d", topic.id(), id)
-                      .isEqualTo(replicas.get(topic).get(0));
-                }
-              }
-            });
+        .untilAsserted(() -> {
+          cluster.admin().electLeaders(ElectionType.PREFERRED, null).partitions().get();
+          for (LoadTopic topic : replicas.keySet()) {
+            for (int id : NODES) {
+              assertThat(NodeConnection.stateOn(topic.in(cluster), id).leaderId())
+                  .as("the leader of %s on node %d", topic.id(), id)
+                  .isEqualTo(replicas.get(topic).get(0));
+            }
+          }
+        });
   }
 
   private String awaitLastTransaction() {

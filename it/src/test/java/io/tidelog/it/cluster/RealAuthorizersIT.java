@@ -49,7 +49,8 @@ class RealAuthorizersIT {
       """
       [{"rsname": "Topic:app*", "scopes": ["Create", "Describe", "Write", "Read"]},
        {"rsname": "Group:app*", "scopes": ["Describe", "Read"]},
-       {"rsname": "Cluster:*", "scopes": ["IdempotentWrite"]}]""";
+       {"rsname": "Cluster:*", "scopes": ["IdempotentWrite"]}]\
+      """;
 
   @TempDir Path root;
   private HttpServer mock;

@@ -196,10 +196,8 @@ class RegistryClusterIT {
         for (int kill = 0; kill <= KILLS && clients.stream().noneMatch(Future::isDone); kill++) {
           int before = idsOfVersions.size();
           soon()
-              .until(
-                  () ->
-                      idsOfVersions.size() > before + 100
-                          || clients.stream().anyMatch(Future::isDone));
+              .until(() ->
+                  idsOfVersions.size() > before + 100 || clients.stream().anyMatch(Future::isDone));
           if (kill == KILLS - 1) {
             cluster.killAll();
             start(cluster, 1, 2, 3);
@@ -239,22 +237,19 @@ class RegistryClusterIT {
                           "0")
                       .entrySet()
                       .stream()
-                      .map(
-                          one ->
-                              new AlterConfigOp(
-                                  new ConfigEntry(one.getKey(), one.getValue()),
-                                  AlterConfigOp.OpType.SET))
+                      .map(one ->
+                          new AlterConfigOp(
+                              new ConfigEntry(one.getKey(), one.getValue()),
+                              AlterConfigOp.OpType.SET))
                       .toList()))
           .all()
           .get();
       for (int id : cluster.ids()) {
         soon()
             .pollInterval(Duration.ofMillis(300))
-            .until(
-                () ->
-                    ok(urls.get(id), "PUT", "/mode", Nodes.object().put("mode", "READWRITE"))
-                            .isObject()
-                        && segmentBytes(cluster.directory(id)) < 1_000_000);
+            .until(() ->
+                ok(urls.get(id), "PUT", "/mode", Nodes.object().put("mode", "READWRITE")).isObject()
+                    && segmentBytes(cluster.directory(id)) < 1_000_000);
       }
       cluster.killAll();
       start(cluster, 1, 2, 3);
@@ -266,15 +261,14 @@ class RegistryClusterIT {
       soon()
           .pollInterval(Duration.ofSeconds(1))
           .ignoreExceptions()
-          .untilAsserted(
-              () -> {
-                Utils.delete(restored.toFile());
-                assertThat(tidelog("restore", store, "--data", restored.toString(), "--execute"))
-                    .isZero();
-                try (RegistryNode node = RegistryNode.start(restored)) {
-                  assertHasAll(List.of(node.server().url()));
-                }
-              });
+          .untilAsserted(() -> {
+            Utils.delete(restored.toFile());
+            assertThat(tidelog("restore", store, "--data", restored.toString(), "--execute"))
+                .isZero();
+            try (RegistryNode node = RegistryNode.start(restored)) {
+              assertHasAll(List.of(node.server().url()));
+            }
+          });
       for (int later = 0; later < 20; later++) {
         register(urls.get(1), "after", request(numbers.incrementAndGet(), 0));
       }

@@ -131,11 +131,10 @@ class ShareKillLoopIT {
       isProducing = false;
       producer.get();
       eventually()
-          .untilAsserted(
-              () ->
-                  assertThat(Queues.offsets(cluster.admin(), "workers").values())
-                      .hasSize(PARTITIONS)
-                      .allMatch(offsets -> offsets.lag().equals(Optional.of(0L))));
+          .untilAsserted(() ->
+              assertThat(Queues.offsets(cluster.admin(), "workers").values())
+                  .hasSize(PARTITIONS)
+                  .allMatch(offsets -> offsets.lag().equals(Optional.of(0L))));
       isConsuming = false;
       member.get();
 
@@ -218,11 +217,10 @@ class ShareKillLoopIT {
         }
         member
             .commitSync()
-            .forEach(
-                (partition, failure) ->
-                    finished.stream()
-                        .filter(job -> failure.isEmpty() && job.partition == partition.partition())
-                        .forEach(confirmed::add));
+            .forEach((partition, failure) ->
+                finished.stream()
+                    .filter(job -> failure.isEmpty() && job.partition == partition.partition())
+                    .forEach(confirmed::add));
       }
     }
   }

@@ -219,11 +219,10 @@ class SickDiskIT {
         NumberProducer transactions =
             new NumberProducer.Java(cluster.bootstrap(), view.topic(), true, plan)) {
       Future<?> running =
-          threads.submit(
-              () -> {
-                transactions.run();
-                return null;
-              });
+          threads.submit(() -> {
+            transactions.run();
+            return null;
+          });
       within(120).until(() -> transactions.acknowledged() > 0);
       long writtenBefore = devices.get(0).writtenBytes();
 
@@ -290,10 +289,9 @@ class SickDiskIT {
   private static void throughout(int seconds, Callable<Boolean> condition) {
     within(2 * seconds)
         .during(Duration.ofSeconds(seconds))
-        .until(
-            () -> {
-              assertThat(condition.call()).isTrue();
-              return true;
-            });
+        .until(() -> {
+          assertThat(condition.call()).isTrue();
+          return true;
+        });
   }
 }

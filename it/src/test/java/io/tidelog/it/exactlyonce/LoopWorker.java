@@ -47,11 +47,10 @@ public final class LoopWorker {
     Thread work = new Thread(worker::run, "work");
     Runtime.getRuntime()
         .addShutdownHook(
-            new Thread(
-                () -> {
-                  worker.stopping = true;
-                  joined(work);
-                }));
+            new Thread(() -> {
+              worker.stopping = true;
+              joined(work);
+            }));
     work.start();
     work.join();
   }

@@ -43,11 +43,9 @@ final class OpenTransactions {
         admin.describeTopics(admin.listTopics(all).names().get()).allTopicNames().get().values()) {
       topic
           .partitions()
-          .forEach(
-              partition ->
-                  latest.put(
-                      new TopicPartition(topic.name(), partition.partition()),
-                      OffsetSpec.latest()));
+          .forEach(partition ->
+              latest.put(
+                  new TopicPartition(topic.name(), partition.partition()), OffsetSpec.latest()));
     }
     return latest;
   }

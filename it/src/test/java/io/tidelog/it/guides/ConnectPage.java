@@ -82,9 +82,8 @@ final class ConnectPage {
         await()
             .atMost(Duration.ofMinutes(2))
             .failFast("The program has exited. See " + log, () -> !running.get(client).isAlive())
-            .untilAsserted(
-                () ->
-                    assertThat(Files.readAllLines(log)).contains("hello from " + client.heading()));
+            .untilAsserted(() ->
+                assertThat(Files.readAllLines(log)).contains("hello from " + client.heading()));
       }
     } finally {
       running.values().forEach(process -> process.destroyForcibly().onExit().join());

@@ -202,14 +202,13 @@ final class Guide implements AutoCloseable {
         .atMost(LIMIT)
         .pollDelay(Duration.ZERO)
         .pollInSameThread()
-        .untilAsserted(
-            () -> {
-              if (nodes.values().stream().allMatch(node -> node.process().isAlive())) {
-                for (String name : nodes.keySet()) {
-                  assertThat(log(name)).as("the log of %s", name).contains(READY);
-                }
-              }
-            });
+        .untilAsserted(() -> {
+          if (nodes.values().stream().allMatch(node -> node.process().isAlive())) {
+            for (String name : nodes.keySet()) {
+              assertThat(log(name)).as("the log of %s", name).contains(READY);
+            }
+          }
+        });
     for (String name : nodes.keySet()) {
       assertThat(node(name).process().isAlive())
           .withFailMessage("%s has exited:%n%s", name, log(name))

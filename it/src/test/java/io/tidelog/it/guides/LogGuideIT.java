@@ -54,10 +54,9 @@ class LogGuideIT {
       await()
           .atMost(Duration.ofMinutes(2))
           .pollInSameThread()
-          .untilAsserted(
-              () ->
-                  assertThat(guide.follow(PAGE, "What remains"))
-                      .isEqualTo("1 milk 1\n2 tea 4\n3 milk 2\n"));
+          .untilAsserted(() ->
+              assertThat(guide.follow(PAGE, "What remains"))
+                  .isEqualTo("1 milk 1\n2 tea 4\n3 milk 2\n"));
 
       guide.follow(PAGE, "8. Recovery");
       guide.kill("node1");

@@ -155,10 +155,9 @@ class SecurityGuidesIT {
           """);
 
       guide.assertSurvivesLossOf("node3");
-      assertThatThrownBy(
-              () ->
-                  guide.run(
-                      "tidelog users add late --password x --server-config node3/server.properties"))
+      assertThatThrownBy(() ->
+              guide.run(
+                  "tidelog users add late --password x --server-config node3/server.properties"))
           .hasMessageContaining("Add the user through a running broker");
     }
   }

@@ -74,10 +74,9 @@ class UpgradeGuideIT {
     try (Stream<Path> files = Files.walk(root)) {
       for (Path file : files.filter(each -> each.endsWith("bootstrap.checkpoint")).toList()) {
         var records = new ArrayList<>(BootstrapMetadata.fromCheckpointFile(file).records());
-        records.removeIf(
-            record ->
-                record.message() instanceof FeatureLevelRecord level
-                    && level.name().equals("share.version"));
+        records.removeIf(record ->
+            record.message() instanceof FeatureLevelRecord level
+                && level.name().equals("share.version"));
         Files.delete(file);
         try (BatchFileWriter writer = BatchFileWriter.open(file)) {
           writer.append(records);

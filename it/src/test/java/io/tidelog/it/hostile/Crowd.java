@@ -166,15 +166,14 @@ final class Crowd implements AutoCloseable {
 
   /** Each slow reader takes a few bytes, so that it never looks stalled. */
   synchronized void readALittle() {
-    slowReaders.removeIf(
-        wire -> {
-          try {
-            wire.readAvailable(ByteBuffer.allocate(4_096));
-            return false;
-          } catch (IOException closed) {
-            return true;
-          }
-        });
+    slowReaders.removeIf(wire -> {
+      try {
+        wire.readAvailable(ByteBuffer.allocate(4_096));
+        return false;
+      } catch (IOException closed) {
+        return true;
+      }
+    });
   }
 
   /** How many connections have shown each habit. */

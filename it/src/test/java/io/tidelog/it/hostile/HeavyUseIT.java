@@ -173,13 +173,12 @@ class HeavyUseIT {
           .atMost(Duration.ofMinutes(2))
           .pollInSameThread()
           .pollInterval(Duration.ofMillis(100))
-          .until(
-              () -> {
-                leaveALargeResponseUnread();
-                byte[] piece = new byte[Math.min(response.remaining(), 400_000)];
-                in.readFully(piece);
-                return !response.put(piece).hasRemaining();
-              });
+          .until(() -> {
+            leaveALargeResponseUnread();
+            byte[] piece = new byte[Math.min(response.remaining(), 400_000)];
+            in.readFully(piece);
+            return !response.put(piece).hasRemaining();
+          });
 
       FetchResponseData data =
           (FetchResponseData)
@@ -196,9 +195,8 @@ class HeavyUseIT {
     List<DescribeConfigsResource> topics =
         IntStream.range(0, 200)
             .mapToObj(i -> i + "x".repeat(30_000))
-            .map(
-                name ->
-                    new DescribeConfigsResource().setResourceType((byte) 2).setResourceName(name))
+            .map(name ->
+                new DescribeConfigsResource().setResourceType((byte) 2).setResourceName(name))
             .toList();
     Wire wire = logIn(Nodes.GUEST, 4_096);
     try {
@@ -243,11 +241,10 @@ class HeavyUseIT {
       await()
           .atMost(Duration.ofMinutes(2))
           .pollInSameThread()
-          .until(
-              () -> {
-                reader.poll(Duration.ofMillis(200)).forEach(record -> copied.add(record.value()));
-                return copied.size() >= values.size();
-              });
+          .until(() -> {
+            reader.poll(Duration.ofMillis(200)).forEach(record -> copied.add(record.value()));
+            return copied.size() >= values.size();
+          });
       assertThat(streams.metadataForLocalThreads()).hasSize(24);
     }
     assertThat(copied.stream().sorted().toList()).isEqualTo(values.stream().sorted().toList());

@@ -175,20 +175,19 @@ final class HostileRun {
   private void repeat(ExecutorService threads, String name, int pauseMs, Round round) {
     AtomicInteger done = new AtomicInteger();
     rounds.put(name, done);
-    threads.execute(
-        () -> {
-          try {
-            do {
-              round.run(done.get() + 1);
-              done.incrementAndGet();
-            } while (!end.await(pauseMs, MILLISECONDS));
-          } catch (Exception | AssertionError | OutOfMemoryError e) {
-            if (end.getCount() > 0) {
-              faults.add("Round %d of %s failed: %s".formatted(done.get() + 1, name, e));
-              end.countDown();
-            }
-          }
-        });
+    threads.execute(() -> {
+      try {
+        do {
+          round.run(done.get() + 1);
+          done.incrementAndGet();
+        } while (!end.await(pauseMs, MILLISECONDS));
+      } catch (Exception | AssertionError | OutOfMemoryError e) {
+        if (end.getCount() > 0) {
+          faults.add("Round %d of %s failed: %s".formatted(done.get() + 1, name, e));
+          end.countDown();
+        }
+      }
+    });
   }
 
   private SplittableRandom randomOf(int stream, int number) {

@@ -46,11 +46,10 @@ class ClusterMatrixIT {
   static List<ClientProgram> clients() {
     String only = System.getProperty("matrix.clients");
     return MatrixClients.all()
-        .filter(
-            client ->
-                only == null
-                    ? Sample.isLongRun() || client.title().equals(SAMPLE)
-                    : client.title().matches(only))
+        .filter(client ->
+            only == null
+                ? Sample.isLongRun() || client.title().equals(SAMPLE)
+                : client.title().matches(only))
         .toList();
   }
 

@@ -75,9 +75,8 @@ final class JavaDataRows {
         List<Header> headers = new ArrayList<>();
         record
             .headers()
-            .forEach(
-                (name, text) ->
-                    headers.add(new RecordHeader(name, text.getBytes(StandardCharsets.UTF_8))));
+            .forEach((name, text) ->
+                headers.add(new RecordHeader(name, text.getBytes(StandardCharsets.UTF_8))));
         sent.add(
             producer.send(
                 new ProducerRecord<>(

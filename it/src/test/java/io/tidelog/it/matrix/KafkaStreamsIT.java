@@ -74,11 +74,10 @@ class KafkaStreamsIT {
       client.createTopic("counts", PARTITIONS);
       count(client);
       assertThat(counted.keySet()).isEqualTo(expected.keySet());
-      counted.forEach(
-          (word, counts) ->
-              assertThat(counts)
-                  .as("seed %d: %s", SEED, word)
-                  .isEqualTo(LongStream.rangeClosed(1, expected.get(word)).boxed().toList()));
+      counted.forEach((word, counts) ->
+          assertThat(counts)
+              .as("seed %d: %s", SEED, word)
+              .isEqualTo(LongStream.rangeClosed(1, expected.get(word)).boxed().toList()));
       assertThat(broker.stop()).isZero();
       System.out.printf(
           "MATRIX kafka-streams %s: word count, exactly_once_v2, %s groups, %d kills, %d node(s): 1 row passed%n",

@@ -95,11 +95,8 @@ class LoginMatrixIT {
         .as("%s%nThe broker's log:%n%s", output, broker.log())
         .containsExactlyElementsOf(
             expected.keySet().stream()
-                .map(
-                    a ->
-                        "attempt "
-                            + a.name()
-                            + (expected.get(a) ? " consumed " + a.name() : " failed"))
+                .map(a ->
+                    "attempt " + a.name() + (expected.get(a) ? " consumed " + a.name() : " failed"))
                 .toList());
     for (LoginAttempt attempt : expected.keySet()) {
       assertThat(endOffset(attempt.topic()))

@@ -70,11 +70,10 @@ final class MetadataBarrier implements AutoCloseable {
         .pollInSameThread()
         .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(10))
-        .until(
-            () ->
-                admin.describeConfigs(brokers).all().get().values().stream()
-                    .map(config -> config.get(MARKER))
-                    .allMatch(entry -> entry != null && value.equals(entry.value())));
+        .until(() ->
+            admin.describeConfigs(brokers).all().get().values().stream()
+                .map(config -> config.get(MARKER))
+                .allMatch(entry -> entry != null && value.equals(entry.value())));
   }
 
   @Override

@@ -81,12 +81,11 @@ final class Audit {
       Map<TopicPartition, Long> ends = new HashMap<>(uncommitted.endOffsets(partitions));
       consumer.assign(partitions);
       CutLoop.withinLimit()
-          .untilAsserted(
-              () -> {
-                consumer.poll(Application.POLL).forEach(records::add);
-                ends.entrySet().removeIf(end -> consumer.position(end.getKey()) >= end.getValue());
-                assertThat(ends).as("the offsets that a new consumer does not reach").isEmpty();
-              });
+          .untilAsserted(() -> {
+            consumer.poll(Application.POLL).forEach(records::add);
+            ends.entrySet().removeIf(end -> consumer.position(end.getKey()) >= end.getValue());
+            assertThat(ends).as("the offsets that a new consumer does not reach").isEmpty();
+          });
     }
     return records;
   }

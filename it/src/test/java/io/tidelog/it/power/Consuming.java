@@ -166,12 +166,11 @@ abstract class Consuming extends Application {
             }
             member
                 .commitSync()
-                .forEach(
-                    (partition, error) -> {
-                      if (error.isEmpty()) {
-                        records.records(partition.topicPartition()).forEach(this::onAccepted);
-                      }
-                    });
+                .forEach((partition, error) -> {
+                  if (error.isEmpty()) {
+                    records.records(partition.topicPartition()).forEach(this::onAccepted);
+                  }
+                });
           }
         } finally {
           member.close(CLOSE_LIMIT);

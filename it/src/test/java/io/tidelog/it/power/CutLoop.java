@@ -208,10 +208,9 @@ final class CutLoop implements AutoCloseable {
     addNames(line, "restarted after an error", failed);
     addNames(line, "restarted after a stall", stalled);
     assertThat(waiting)
-        .withFailMessage(
-            () ->
-                "No progress within %d s: %s. Health has %s"
-                    .formatted(LIMIT.toSeconds(), namesOf(waiting.keySet()), health()))
+        .withFailMessage(() ->
+            "No progress within %d s: %s. Health has %s"
+                .formatted(LIMIT.toSeconds(), namesOf(waiting.keySet()), health()))
         .isEmpty();
     line.add("all clients work %d s later".formatted(secondsSince(readyAt)));
     assertThat(namesOf(Stream.concat(failed.stream(), stalled.stream()).toList()))
@@ -268,15 +267,14 @@ final class CutLoop implements AutoCloseable {
   private void awaitHealth(Predicate<Finding> counted, int maxFindings) {
     withinLimit()
         .pollInterval(Duration.ofSeconds(2))
-        .untilAsserted(
-            () -> {
-              findings = health();
-              assertThat(findings)
-                  .as("the findings of health")
-                  .filteredOn(counted)
-                  .hasSizeLessThanOrEqualTo(maxFindings)
-                  .allMatch(finding -> finding.check().equals("offsets"), "reports a loss");
-            });
+        .untilAsserted(() -> {
+          findings = health();
+          assertThat(findings)
+              .as("the findings of health")
+              .filteredOn(counted)
+              .hasSizeLessThanOrEqualTo(maxFindings)
+              .allMatch(finding -> finding.check().equals("offsets"), "reports a loss");
+        });
   }
 
   /**

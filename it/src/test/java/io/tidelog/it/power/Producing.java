@@ -59,9 +59,8 @@ final class Producing extends Application {
   /** The numbers whose commit was acknowledged. */
   List<Long> committed() {
     List<Long> numbers = new ArrayList<>();
-    instancesByFirstNumber.forEach(
-        (first, producer) ->
-            LongStream.range(first, first + producer.acknowledged()).forEach(numbers::add));
+    instancesByFirstNumber.forEach((first, producer) ->
+        LongStream.range(first, first + producer.acknowledged()).forEach(numbers::add));
     return numbers;
   }
 }

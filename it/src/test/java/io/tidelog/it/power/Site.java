@@ -61,10 +61,9 @@ final class Site implements AutoCloseable {
     start(ids);
     if (ids.size() > 1) {
       CutLoop.withinLimit()
-          .untilAsserted(
-              () ->
-                  assertThat(cluster.admin().describeMetadataQuorum().quorumInfo().get().voters())
-                      .hasSameSizeAs(ids));
+          .untilAsserted(() ->
+              assertThat(cluster.admin().describeMetadataQuorum().quorumInfo().get().voters())
+                  .hasSameSizeAs(ids));
     }
   }
 

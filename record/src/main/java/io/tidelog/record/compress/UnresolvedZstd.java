@@ -29,15 +29,14 @@ final class UnresolvedZstd extends URLClassLoader {
 
   /** New codecs whose zstd works; empty if the usual ones are as good. */
   static Optional<Codecs> createCodecs() {
-    return LOADER.map(
-        loader -> {
-          try {
-            return (Codecs)
-                loader.loadClass(KafkaCodecs.class.getName()).getMethod("create").invoke(null);
-          } catch (ReflectiveOperationException e) {
-            throw new LinkageError("Cannot load " + MODULE, e);
-          }
-        });
+    return LOADER.map(loader -> {
+      try {
+        return (Codecs)
+            loader.loadClass(KafkaCodecs.class.getName()).getMethod("create").invoke(null);
+      } catch (ReflectiveOperationException e) {
+        throw new LinkageError("Cannot load " + MODULE, e);
+      }
+    });
   }
 
   private static Optional<ClassLoader> find() {

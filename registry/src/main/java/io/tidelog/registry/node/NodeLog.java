@@ -278,16 +278,15 @@ final class NodeLog implements SchemaLog {
           MemoryRecords.withRecords(
               Compression.NONE,
               batch.stream()
-                  .map(
-                      one ->
-                          new SimpleRecord(
-                              clock.millis(),
-                              one.key(),
-                              one.value(),
-                              new Header[] {
-                                new RecordHeader(
-                                    WRITER_HEADER, one.writer().getBytes(StandardCharsets.UTF_8))
-                              }))
+                  .map(one ->
+                      new SimpleRecord(
+                          clock.millis(),
+                          one.key(),
+                          one.value(),
+                          new Header[] {
+                            new RecordHeader(
+                                WRITER_HEADER, one.writer().getBytes(StandardCharsets.UTF_8))
+                          }))
                   .toArray(SimpleRecord[]::new));
       await(TIMEOUT_MS, () -> leaderOf(topic).appendState(records, TIMEOUT_MS));
     };
@@ -339,10 +338,9 @@ final class NodeLog implements SchemaLog {
     }
     return lists.stream()
         .flatMap(list -> list.groups().stream())
-        .filter(
-            group ->
-                group.protocolType().equals(REGISTRY_PROTOCOL)
-                    && !group.groupState().matches("Empty|Dead"))
+        .filter(group ->
+            group.protocolType().equals(REGISTRY_PROTOCOL)
+                && !group.groupState().matches("Empty|Dead"))
         .map(group -> group.groupId())
         .toList();
   }

@@ -76,12 +76,11 @@ public final class NodeRegistry implements NodeFeature, SchemaIds {
   }
 
   private static ScheduledExecutorService thread(String name) {
-    return Executors.newSingleThreadScheduledExecutor(
-        task -> {
-          Thread thread = new Thread(task, name);
-          thread.setDaemon(true);
-          return thread;
-        });
+    return Executors.newSingleThreadScheduledExecutor(task -> {
+      Thread thread = new Thread(task, name);
+      thread.setDaemon(true);
+      return thread;
+    });
   }
 
   public SchemaStore store() {
@@ -101,14 +100,13 @@ public final class NodeRegistry implements NodeFeature, SchemaIds {
       List<Problem> found = new ArrayList<>();
       store
           .whyReadOnly()
-          .ifPresent(
-              why ->
-                  found.add(
-                      new Problem(
-                          RegistrySpec.REGISTRY_READ_ONLY,
-                          "",
-                          "the schema registry serves only reads",
-                          "No schema can be registered, because " + why)));
+          .ifPresent(why ->
+              found.add(
+                  new Problem(
+                      RegistrySpec.REGISTRY_READ_ONLY,
+                      "",
+                      "the schema registry serves only reads",
+                      "No schema can be registered, because " + why)));
       if (!skipped.isEmpty()) {
         found.add(
             new Problem(
@@ -156,15 +154,14 @@ public final class NodeRegistry implements NodeFeature, SchemaIds {
         .limit(MAX_LISTED)
         .map(found -> OneLine.of(found.feature()) + " in " + OneLine.of(found.subject()))
         .reduce((first, second) -> first + ", " + second)
-        .map(
-            list ->
-                new Problem(
-                    RegistrySpec.SCHEMAS_UNSUPPORTED,
-                    "",
-                    "the schema registry does not support "
-                        + list
-                        + (all.size() > MAX_LISTED ? ", and more" : ""),
-                    "Another registry has stored this in _schemas. `tidelog schemas inspect` lists each case with its effect."));
+        .map(list ->
+            new Problem(
+                RegistrySpec.SCHEMAS_UNSUPPORTED,
+                "",
+                "the schema registry does not support "
+                    + list
+                    + (all.size() > MAX_LISTED ? ", and more" : ""),
+                "Another registry has stored this in _schemas. `tidelog schemas inspect` lists each case with its effect."));
   }
 
   @Override
@@ -175,17 +172,16 @@ public final class NodeRegistry implements NodeFeature, SchemaIds {
   @Override
   public List<NodeCall> calls() {
     return List.of(
-        NodeLog.DECIDE.servedBy(
-            lines ->
-                CompletableFuture.supplyAsync(
-                    () -> NodeLog.linesOf(decide(lines)),
-                    task -> {
-                      if (isClosed) {
-                        task.run(); // It fails at once, and the sender tries the next leader.
-                      } else {
-                        decider.execute(task);
-                      }
-                    })));
+        NodeLog.DECIDE.servedBy(lines ->
+            CompletableFuture.supplyAsync(
+                () -> NodeLog.linesOf(decide(lines)),
+                task -> {
+                  if (isClosed) {
+                    task.run(); // It fails at once, and the sender tries the next leader.
+                  } else {
+                    decider.execute(task);
+                  }
+                })));
   }
 
   private JsonNode decide(List<String> lines) {

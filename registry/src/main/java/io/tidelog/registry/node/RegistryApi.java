@@ -193,13 +193,12 @@ public final class RegistryApi {
           Predicate<Version> isWanted = wanted(call);
           boolean isLatestOnly = flag(call, "latestOnly");
           return view.names(prefix(call), isWanted)
-              .flatMap(
-                  name ->
-                      isLatestOnly
-                          ? view.all().versionsOf(name).descendingMap().values().stream()
-                              .filter(isWanted)
-                              .limit(1)
-                          : view.all().versionsOf(name).values().stream().filter(isWanted))
+              .flatMap(name ->
+                  isLatestOnly
+                      ? view.all().versionsOf(name).descendingMap().values().stream()
+                          .filter(isWanted)
+                          .limit(1)
+                      : view.all().versionsOf(name).values().stream().filter(isWanted))
               .map(Version::toJson);
         });
     get("/schemas/ids/{id}", this::byId);
@@ -209,9 +208,8 @@ public final class RegistryApi {
         "/schemas/ids/{id}/versions",
         call ->
             usersOfId(call)
-                .map(
-                    one ->
-                        Nodes.object().put("subject", one.subject()).put("version", one.number())));
+                .map(one ->
+                    Nodes.object().put("subject", one.subject()).put("version", one.number())));
     get("/schemas/guids/{guid}", this::byGuid);
     get(
         "/schemas/guids/{guid}/ids",
@@ -230,9 +228,8 @@ public final class RegistryApi {
     if (view.all().withId(id).stream().noneMatch(view::isVisible)) {
       view.all().withId(id).stream()
           .findFirst()
-          .ifPresent(
-              hidden ->
-                  call.user().audit(Permission.DESCRIBE_TOPIC, View.topicOf(hidden.subject())));
+          .ifPresent(hidden ->
+              call.user().audit(Permission.DESCRIBE_TOPIC, View.topicOf(hidden.subject())));
     }
   }
 
@@ -397,19 +394,17 @@ public final class RegistryApi {
     List<String> values = call.texts("value");
     return viewOf(call, subject).versions(subject, flag(call, "deleted")).stream()
         .map(Version::toJson)
-        .filter(
-            json ->
-                keys.size() == values.size()
-                    && IntStream.range(0, keys.size())
-                        .allMatch(
-                            i ->
-                                values
-                                    .get(i)
-                                    .equals(
-                                        json.path("metadata")
-                                            .path("properties")
-                                            .path(keys.get(i))
-                                            .textValue())))
+        .filter(json ->
+            keys.size() == values.size()
+                && IntStream.range(0, keys.size())
+                    .allMatch(i ->
+                        values
+                            .get(i)
+                            .equals(
+                                json.path("metadata")
+                                    .path("properties")
+                                    .path(keys.get(i))
+                                    .textValue())))
         .reduce((older, newer) -> newer)
         .orElseThrow(() -> new RegistryException(RegistryException.NO_SCHEMA, "Schema not found"));
   }

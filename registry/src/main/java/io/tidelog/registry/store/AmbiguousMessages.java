@@ -44,11 +44,10 @@ public final class AmbiguousMessages {
   public static List<Found> in(Subjects all) {
     return all.ambiguous.served.values().stream()
         .filter(found -> found.lastVersion == all.lastVersionOf(found.subject))
-        .filter(
-            found -> {
-              Version version = all.versionsOf(found.subject).get(found.version);
-              return version != null && !version.isDeleted();
-            })
+        .filter(found -> {
+          Version version = all.versionsOf(found.subject).get(found.version);
+          return version != null && !version.isDeleted();
+        })
         .sorted(Comparator.comparing(Found::subject).thenComparingInt(Found::version))
         .toList();
   }

@@ -138,11 +138,10 @@ public final class Candidate {
         Stream.of(Schema.Type.values())
             .filter(one -> one.name().equals(content.type()))
             .findFirst()
-            .orElseThrow(
-                () ->
-                    RegistryException.invalidSchema(
-                        "its type is %.50s, expected AVRO, PROTOBUF or JSON"
-                            .formatted(content.type())));
+            .orElseThrow(() ->
+                RegistryException.invalidSchema(
+                    "its type is %.50s, expected AVRO, PROTOBUF or JSON"
+                        .formatted(content.type())));
     try {
       Map<String, String> texts = new LinkedHashMap<>();
       countParsing(work, addReferences(all, content, new HashSet<>(), texts, 0));
@@ -196,10 +195,9 @@ public final class Candidate {
   Optional<Version> registered(Predicate<Version> isWanted) {
     List<Version> versions =
         ranked(
-            isWanted.and(
-                version ->
-                    !version.isDeleted()
-                        && (version.isFromRelease04() || matchOf(version) != Match.UNSPECIFIED)));
+            isWanted.and(version ->
+                !version.isDeleted()
+                    && (version.isFromRelease04() || matchOf(version) != Match.UNSPECIFIED)));
     if (!hasOldBroker) {
       return search.sameAmong(versions);
     }
@@ -328,11 +326,10 @@ public final class Candidate {
               view.all().withId(id).stream()
                   .filter(version -> Metadata.agree(version.content().metadata(), given.metadata()))
                   .toList())
-          .orElseThrow(
-              () ->
-                  new RegistryException(
-                      RegistryException.NOT_PERMITTED,
-                      "Overwrite new schema with id " + id + " is not permitted."))
+          .orElseThrow(() ->
+              new RegistryException(
+                  RegistryException.NOT_PERMITTED,
+                  "Overwrite new schema with id " + id + " is not permitted."))
           .copyAs(subject, number);
     }
     String guid = request.path("guid").asText();

@@ -50,9 +50,8 @@ public record Content(
   /** Another registry may have stored their subjects with the prefix of the default context. */
   List<Reference> plainReferences() {
     return references.stream()
-        .map(
-            stored ->
-                new Reference(stored.name(), View.unqualified(stored.subject()), stored.version()))
+        .map(stored ->
+            new Reference(stored.name(), View.unqualified(stored.subject()), stored.version()))
         .toList();
   }
 
@@ -67,12 +66,11 @@ public record Content(
     }
     if (!references.isEmpty()) {
       ArrayNode list = json.putArray("references");
-      references.forEach(
-          one ->
-              list.addObject()
-                  .put("name", one.name())
-                  .put("subject", one.subject())
-                  .put("version", one.version()));
+      references.forEach(one ->
+          list.addObject()
+              .put("name", one.name())
+              .put("subject", one.subject())
+              .put("version", one.version()));
     }
     if (metadata != null) {
       json.set("metadata", metadata);

@@ -203,10 +203,9 @@ final class Decision {
   private void requireUnreferenced(Version version, boolean withSubject) {
     List<Integer> ids =
         view.all().referrersOf(version).stream()
-            .filter(
-                one ->
-                    (change.flag() || !one.isDeleted())
-                        && !(withSubject && one.subject().equals(subject)))
+            .filter(one ->
+                (change.flag() || !one.isDeleted())
+                    && !(withSubject && one.subject().equals(subject)))
             .map(Version::id)
             .distinct()
             .limit(10)

@@ -18,12 +18,11 @@ public enum Level {
     return Stream.of(values())
         .filter(level -> level.name().equalsIgnoreCase(name))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new RegistryException(
-                    RegistryException.INVALID_LEVEL,
-                    "Invalid compatibility level. Valid values are "
-                        + Arrays.toString(values()).toLowerCase(Locale.ROOT)));
+        .orElseThrow(() ->
+            new RegistryException(
+                RegistryException.INVALID_LEVEL,
+                "Invalid compatibility level. Valid values are "
+                    + Arrays.toString(values()).toLowerCase(Locale.ROOT)));
   }
 
   boolean readsOld() {

@@ -196,43 +196,36 @@ public final class SchemaStore {
    */
   public JsonNode change(Change change, Predicate<String> mayRead) {
     JsonNode[] attempted = new JsonNode[1];
-    return retrying(
-        () -> {
-          try {
-            // Most requests name a schema that exists, or are invalid. They need not wait for the
-            // leader.
-            Decision trial =
-                new Decision(
-                    new View(catchUp(), defaultLevel, mayRead),
-                    change,
-                    0,
-                    heap,
-                    log.hasOldBroker());
-            if (trial.records.isEmpty()) {
-              return trial.response;
-            }
-            // The leader may have started after a loss that this process has seen.
-            Loaded now = loaded;
-            Change sent = change.takesOver() ? change.withLastId(now.lostLastId) : change;
-            if (!change.takesOver()) {
-              reject(whyLost(now));
-            }
-            try {
-              Optional<JsonNode> response = log.elsewhere(sent);
-              return response.isPresent() ? response.get() : decide(sent);
-            } catch (IOException mayHaveHappened) {
-              attempted[0] = trial.response;
-              throw mayHaveHappened;
-            }
-          } catch (RegistryException e) {
-            if (attempted[0] != null
-                && e.status() == 404
-                && change.kind() != Change.Kind.REGISTER) {
-              return attempted[0]; // The earlier attempt has deleted it.
-            }
-            throw e;
-          }
-        });
+    return retrying(() -> {
+      try {
+        // Most requests name a schema that exists, or are invalid. They need not wait for the
+        // leader.
+        Decision trial =
+            new Decision(
+                new View(catchUp(), defaultLevel, mayRead), change, 0, heap, log.hasOldBroker());
+        if (trial.records.isEmpty()) {
+          return trial.response;
+        }
+        // The leader may have started after a loss that this process has seen.
+        Loaded now = loaded;
+        Change sent = change.takesOver() ? change.withLastId(now.lostLastId) : change;
+        if (!change.takesOver()) {
+          reject(whyLost(now));
+        }
+        try {
+          Optional<JsonNode> response = log.elsewhere(sent);
+          return response.isPresent() ? response.get() : decide(sent);
+        } catch (IOException mayHaveHappened) {
+          attempted[0] = trial.response;
+          throw mayHaveHappened;
+        }
+      } catch (RegistryException e) {
+        if (attempted[0] != null && e.status() == 404 && change.kind() != Change.Kind.REGISTER) {
+          return attempted[0]; // The earlier attempt has deleted it.
+        }
+        throw e;
+      }
+    });
   }
 
   /** One attempt, on the process that decides. */
@@ -299,16 +292,15 @@ public final class SchemaStore {
     JsonNode mark = Nodes.object().put("maxId", lastId).put("since", now.subjects.next());
     appender.append(
         Stream.concat(records.stream(), Stream.of(Map.entry(Key.MARK.text(), mark)))
-            .map(
-                one ->
-                    new SchemaLog.Entry(
-                        -1,
-                        -1,
-                        one.getKey().getBytes(StandardCharsets.UTF_8),
-                        one.getValue() == null
-                            ? null
-                            : one.getValue().toString().getBytes(StandardCharsets.UTF_8),
-                        writerOf(now.end)))
+            .map(one ->
+                new SchemaLog.Entry(
+                    -1,
+                    -1,
+                    one.getKey().getBytes(StandardCharsets.UTF_8),
+                    one.getValue() == null
+                        ? null
+                        : one.getValue().toString().getBytes(StandardCharsets.UTF_8),
+                    writerOf(now.end)))
             .toList());
     Loaded after = load();
     if (after.end == null || after.subjects.foreignOffset() >= 0) {

@@ -308,10 +308,9 @@ public final class Subjects {
     List<Content> contents = versions.stream().map(Version::content).distinct().toList();
     return contents.size() > 1
         && contents.stream()
-                .map(
-                    content ->
-                        new Registered(0, content.type(), content.text(), content.references())
-                            .essence())
+                .map(content ->
+                    new Registered(0, content.type(), content.text(), content.references())
+                        .essence())
                 .distinct()
                 .count()
             > 1;

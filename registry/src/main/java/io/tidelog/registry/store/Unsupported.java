@@ -70,38 +70,36 @@ public record Unsupported(String subject, String feature, String effect) {
     all.contexts()
         .forEach(context -> found.add(new Unsupported(context, "a named context", NO_REQUESTS)));
     all.settings()
-        .forEach(
-            (key, value) -> {
-              String subject = key.subject().isEmpty() ? "(global)" : key.subject();
-              if (key.type().equals(Key.CONFIG)) {
-                configsIn(value)
-                    .forEach(name -> found.add(new Unsupported(subject, name, effectOf(name))));
-              } else if (!Decision.MODES.contains(value.path("mode").asText())) {
-                found.add(
-                    new Unsupported(
-                        subject, "the mode " + value.path("mode").asText(), "it is ignored"));
-              }
-            });
+        .forEach((key, value) -> {
+          String subject = key.subject().isEmpty() ? "(global)" : key.subject();
+          if (key.type().equals(Key.CONFIG)) {
+            configsIn(value)
+                .forEach(name -> found.add(new Unsupported(subject, name, effectOf(name))));
+          } else if (!Decision.MODES.contains(value.path("mode").asText())) {
+            found.add(
+                new Unsupported(
+                    subject, "the mode " + value.path("mode").asText(), "it is ignored"));
+          }
+        });
     all.versions()
-        .forEach(
-            version -> {
-              if (version.content().ruleSet() != null && !version.isDeleted()) {
-                found.add(
-                    new Unsupported(
-                        version.subject(),
-                        "ruleSet",
-                        "it is served, but no new version can have or inherit it"));
-              }
-              if (all.withId(version.id()).stream()
-                  .limit(1)
-                  .anyMatch(first -> Subjects.differ(List.of(first, version)))) {
-                found.add(
-                    new Unsupported(
-                        version.subject(),
-                        "a second schema with id " + version.id(),
-                        "a request for the id must name the subject"));
-              }
-            });
+        .forEach(version -> {
+          if (version.content().ruleSet() != null && !version.isDeleted()) {
+            found.add(
+                new Unsupported(
+                    version.subject(),
+                    "ruleSet",
+                    "it is served, but no new version can have or inherit it"));
+          }
+          if (all.withId(version.id()).stream()
+              .limit(1)
+              .anyMatch(first -> Subjects.differ(List.of(first, version)))) {
+            found.add(
+                new Unsupported(
+                    version.subject(),
+                    "a second schema with id " + version.id(),
+                    "a request for the id must name the subject"));
+          }
+        });
     return found.stream().distinct().sorted(Comparator.comparing(Unsupported::subject)).toList();
   }
 
@@ -116,18 +114,17 @@ public record Unsupported(String subject, String feature, String effect) {
   public static Stream<Unsupported> unparsableIn(Subjects all) {
     return all.versions()
         .filter(version -> !version.isDeleted())
-        .flatMap(
-            version -> {
-              try {
-                Candidate.parse(all, version.content(), new Compatibility());
-                return Stream.empty();
-              } catch (RegistryException e) {
-                return Stream.of(
-                    new Unsupported(
-                        version.subject(),
-                        "version " + version.number(),
-                        "only its exact text finds it. " + e.getMessage()));
-              }
-            });
+        .flatMap(version -> {
+          try {
+            Candidate.parse(all, version.content(), new Compatibility());
+            return Stream.empty();
+          } catch (RegistryException e) {
+            return Stream.of(
+                new Unsupported(
+                    version.subject(),
+                    "version " + version.number(),
+                    "only its exact text finds it. " + e.getMessage()));
+          }
+        });
   }
 }

@@ -134,14 +134,13 @@ final class VersionSearch {
 
   Optional<Version> twinOfRelease04(Content content) {
     return contentOfRelease04()
-        .flatMap(
-            old ->
-                equivalent(
-                    all.withContent(content.with(old.text(), old.references()))
-                        .filter(Version::isFromRelease04)
-                        .limit(1)
-                        .toList(),
-                    key -> true));
+        .flatMap(old ->
+            equivalent(
+                all.withContent(content.with(old.text(), old.references()))
+                    .filter(Version::isFromRelease04)
+                    .limit(1)
+                    .toList(),
+                key -> true));
   }
 
   /** Whether even the loosest keys, old and new, show it to be none of these versions. */

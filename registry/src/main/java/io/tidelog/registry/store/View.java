@@ -84,9 +84,8 @@ public record View(Subjects all, Level defaultLevel, Predicate<String> mayRead) 
   public Stream<String> names(String prefix, Predicate<Version> isWanted) {
     return all.names().tailSet(prefix).stream()
         .takeWhile(name -> name.startsWith(prefix))
-        .filter(
-            name ->
-                all.versionsOf(name).values().stream().anyMatch(isWanted) && mayRead.test(name));
+        .filter(name ->
+            all.versionsOf(name).values().stream().anyMatch(isWanted) && mayRead.test(name));
   }
 
   /** The oldest first. */

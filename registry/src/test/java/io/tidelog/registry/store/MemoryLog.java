@@ -79,12 +79,11 @@ final class MemoryLog implements SchemaLog {
     return batch -> {
       int fault = faults.getAsInt();
       if (fault != 1) {
-        batch.forEach(
-            one ->
-                add(
-                    new String(one.key(), UTF_8),
-                    one.value() == null ? null : new String(one.value(), UTF_8),
-                    one.writer()));
+        batch.forEach(one ->
+            add(
+                new String(one.key(), UTF_8),
+                one.value() == null ? null : new String(one.value(), UTF_8),
+                one.writer()));
       }
       if (fault == 1 || fault == 2) {
         throw new IOException("the leader has changed");

@@ -98,11 +98,10 @@ class SchemaStoreTest {
             stores[index].change(change, any -> true);
             assertThat(stateOf(start()))
                 .as(place)
-                .noneMatch(
-                    one ->
-                        one.subject().equals(subject)
-                            && (change.version() == 0 || change.version() == one.number())
-                            && (change.flag() || !one.isDeleted()));
+                .noneMatch(one ->
+                    one.subject().equals(subject)
+                        && (change.version() == 0 || change.version() == one.number())
+                        && (change.flag() || !one.isDeleted()));
           } else if (choice < 19) {
             log.compact(random.nextLong(log.end + 1));
             log.epoch += random.nextInt(2);

@@ -200,15 +200,14 @@ class StoredSchemasTest {
     }
     SchemaSource topic =
         new SchemasTopic()
-            .in(
-                (offset, visitor) -> {
-                  for (int i = (int) offset; i < values.size(); i++) {
-                    byte[] key = new Key(Key.SCHEMA, subjects.get(i), 1).text().getBytes(UTF_8);
-                    if (!visitor.visit(i, key, values.get(i))) {
-                      return;
-                    }
-                  }
-                });
+            .in((offset, visitor) -> {
+              for (int i = (int) offset; i < values.size(); i++) {
+                byte[] key = new Key(Key.SCHEMA, subjects.get(i), 1).text().getBytes(UTF_8);
+                if (!visitor.visit(i, key, values.get(i))) {
+                  return;
+                }
+              }
+            });
 
     assertThatThrownBy(() -> topic.byId(7)).hasMessageContaining("several schemas with id 7");
     values.add(null);

@@ -111,10 +111,9 @@ final class AvroCompatibility {
         yield writer.getEnumSymbols().stream()
             .filter(symbol -> reader.getEnumDefault() == null && !reader.hasEnumSymbol(symbol))
             .limit(1)
-            .map(
-                symbol ->
-                    "%s can be %s in %s, but the enum %s in %s has neither that symbol nor a default"
-                        .formatted(place, symbol, check.writer, reader.getName(), check.reader))
+            .map(symbol ->
+                "%s can be %s in %s, but the enum %s in %s has neither that symbol nor a default"
+                    .formatted(place, symbol, check.writer, reader.getName(), check.reader))
             .toList();
       }
       default -> List.of();

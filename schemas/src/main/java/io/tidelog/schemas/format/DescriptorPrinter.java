@@ -244,9 +244,8 @@ final class DescriptorPrinter {
   private void enumeration(EnumDescriptorProto type) throws SchemaException {
     open("enum " + type.getName(), type.getOptions());
     type.getValueList()
-        .forEach(
-            value ->
-                numbered(value.getName(), value.getNumber(), optionsOf("", value.getOptions())));
+        .forEach(value ->
+            numbered(value.getName(), value.getNumber(), optionsOf("", value.getOptions())));
     type.getReservedRangeList()
         .forEach(range -> range("reserved", range.getStart(), range.getEnd()));
     sorted(type.getReservedNameList())

@@ -154,12 +154,11 @@ final class JsonCompatibility {
       JsonNode type = schema.path("type");
       List<String> named =
           (type.isArray() ? type.valueStream() : Stream.of(type)).map(JsonNode::asText).toList();
-      types.removeIf(
-          one ->
-              schema.isBoolean()
-                  || (!type.isMissingNode()
-                      && !named.contains(one)
-                      && !(one.equals("integer") && named.contains("number"))));
+      types.removeIf(one ->
+          schema.isBoolean()
+              || (!type.isMissingNode()
+                  && !named.contains(one)
+                  && !(one.equals("integer") && named.contains("number"))));
     }
     return types;
   }
@@ -217,15 +216,14 @@ final class JsonCompatibility {
           && ofType.values().stream().noneMatch(writer::contains)) {
         List<JsonNode> each =
             types.stream()
-                .map(
-                    type ->
-                        ofType.computeIfAbsent(
-                            type,
-                            name ->
-                                JsonValue.MAPPER
-                                    .createObjectNode()
-                                    .put("type", name)
-                                    .put("=type", true)))
+                .map(type ->
+                    ofType.computeIfAbsent(
+                        type,
+                        name ->
+                            JsonValue.MAPPER
+                                .createObjectNode()
+                                .put("type", name)
+                                .put("=type", true)))
                 .toList();
         return compareEach(reader, writer, each, path).orElse(null);
       } else if (problem.isPresent()) {
@@ -355,27 +353,23 @@ final class JsonCompatibility {
     static Stream<Bound> of(JsonNode schema, String inclusive, String exclusive) {
       return Stream.of(inclusive, exclusive)
           .filter(keyword -> schema.path(keyword).isNumber())
-          .map(
-              keyword ->
-                  new Bound(
-                      schema.get(keyword).decimalValue(),
-                      keyword.equals(exclusive) || schema.path(exclusive).booleanValue()));
+          .map(keyword ->
+              new Bound(
+                  schema.get(keyword).decimalValue(),
+                  keyword.equals(exclusive) || schema.path(exclusive).booleanValue()));
     }
   }
 
   private static boolean isWithin(
       JsonNode reader, List<JsonNode> writer, String inclusive, String exclusive, int inwards) {
     return Bound.of(reader, inclusive, exclusive)
-        .allMatch(
-            bound ->
-                writer.stream()
-                    .flatMap(one -> Bound.of(one, inclusive, exclusive))
-                    .anyMatch(
-                        own -> {
-                          int order = own.value.compareTo(bound.value) * inwards;
-                          return order > 0
-                              || (order == 0 && (own.isExclusive || !bound.isExclusive));
-                        }));
+        .allMatch(bound ->
+            writer.stream()
+                .flatMap(one -> Bound.of(one, inclusive, exclusive))
+                .anyMatch(own -> {
+                  int order = own.value.compareTo(bound.value) * inwards;
+                  return order > 0 || (order == 0 && (own.isExclusive || !bound.isExclusive));
+                }));
   }
 
   private String compareObjects(JsonNode reader, List<JsonNode> writer, String path)

@@ -193,17 +193,16 @@ final class JsonValidation {
   /** The drafts forbid these, but generators write them and Confluent's registry accepts them. */
   private static void dropHarmlessMistakes(JsonNode node) {
     node.properties()
-        .removeIf(
-            entry ->
-                switch (entry.getKey()) {
-                  case "examples" -> true;
-                  case "$id" -> entry.getValue().isTextual();
-                  case "enum" -> entry.getValue().isArray();
-                  case "required" ->
-                      entry.getValue().isArray()
-                          && entry.getValue().valueStream().allMatch(JsonNode::isTextual);
-                  default -> false;
-                });
+        .removeIf(entry ->
+            switch (entry.getKey()) {
+              case "examples" -> true;
+              case "$id" -> entry.getValue().isTextual();
+              case "enum" -> entry.getValue().isArray();
+              case "required" ->
+                  entry.getValue().isArray()
+                      && entry.getValue().valueStream().allMatch(JsonNode::isTextual);
+              default -> false;
+            });
     node.forEach(JsonValidation::dropHarmlessMistakes);
   }
 

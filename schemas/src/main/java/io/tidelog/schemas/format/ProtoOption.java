@@ -119,11 +119,10 @@ record ProtoOption(List<String> path, Object value) {
     fields.stream()
         .collect(
             Collectors.groupingBy(field -> field.path.get(0).replace('(', '[').replace(')', ']')))
-        .forEach(
-            (key, parts) -> {
-              List<Object> values = merged(parts);
-              message.put(key, values.size() == 1 ? values.get(0) : values);
-            });
+        .forEach((key, parts) -> {
+          List<Object> values = merged(parts);
+          message.put(key, values.size() == 1 ? values.get(0) : values);
+        });
     return message;
   }
 

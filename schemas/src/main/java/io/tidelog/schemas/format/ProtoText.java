@@ -171,14 +171,12 @@ final class ProtoText {
 
   private static List<FieldDescriptorProto> extensions(List<ExtendElement> parsed) {
     return parsed.stream()
-        .flatMap(
-            extend ->
-                extend.getFields().stream()
-                    .map(
-                        field ->
-                            addField(DescriptorProto.newBuilder(), field)
-                                .setExtendee(extend.getName())
-                                .build()))
+        .flatMap(extend ->
+            extend.getFields().stream()
+                .map(field ->
+                    addField(DescriptorProto.newBuilder(), field)
+                        .setExtendee(extend.getName())
+                        .build()))
         .toList();
   }
 

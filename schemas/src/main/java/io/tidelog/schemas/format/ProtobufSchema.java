@@ -311,19 +311,18 @@ final class ProtobufSchema extends Schema {
   private static Message withoutCustomOptions(Message part) {
     Message.Builder bare = part.newBuilderForType();
     part.getAllFields()
-        .forEach(
-            (field, value) -> {
-              if (!field.getName().equals("uninterpreted_option")
-                  && !field.getName().equals("extension")) {
-                UnaryOperator<Object> clean =
-                    one -> one instanceof Message inner ? withoutCustomOptions(inner) : one;
-                bare.setField(
-                    field,
-                    value instanceof List<?> list
-                        ? list.stream().map(clean).toList()
-                        : clean.apply(value));
-              }
-            });
+        .forEach((field, value) -> {
+          if (!field.getName().equals("uninterpreted_option")
+              && !field.getName().equals("extension")) {
+            UnaryOperator<Object> clean =
+                one -> one instanceof Message inner ? withoutCustomOptions(inner) : one;
+            bare.setField(
+                field,
+                value instanceof List<?> list
+                    ? list.stream().map(clean).toList()
+                    : clean.apply(value));
+          }
+        });
     return bare.build();
   }
 

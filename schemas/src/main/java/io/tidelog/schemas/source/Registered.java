@@ -51,12 +51,11 @@ public record Registered(int id, String type, String text, List<Reference> refer
             json.get("schema").textValue(),
             json.path("references")
                 .valueStream()
-                .map(
-                    reference ->
-                        new Reference(
-                            reference.path("name").asText(),
-                            reference.path("subject").asText(),
-                            reference.path("version").asInt(SchemaSource.LATEST)))
+                .map(reference ->
+                    new Reference(
+                        reference.path("name").asText(),
+                        reference.path("subject").asText(),
+                        reference.path("version").asInt(SchemaSource.LATEST)))
                 .toList()));
   }
 

@@ -69,12 +69,11 @@ public final class Registry implements SchemaSource {
       addresses.add(address(url, userInfo, token));
     }
     Map<String, String> ssl = new HashMap<>();
-    settings.forEach(
-        (name, value) -> {
-          if (name.startsWith(PREFIX + "ssl.")) {
-            ssl.put(name.substring(PREFIX.length()), value);
-          }
-        });
+    settings.forEach((name, value) -> {
+      if (name.startsWith(PREFIX + "ssl.")) {
+        ssl.put(name.substring(PREFIX.length()), value);
+      }
+    });
     this.tls = ssl.isEmpty() ? null : tls(ssl);
     this.checksHostName =
         !ssl.getOrDefault("ssl.endpoint.identification.algorithm", "https").isBlank();
@@ -231,21 +230,20 @@ public final class Registry implements SchemaSource {
   }
 
   private Optional<Registered> get(String path, int id) throws IOException {
-    return first(
-        address -> {
-          Response response = send(address, "GET", path, null, READ_TIMEOUT_MS);
-          if (response.status == 422 && response.body.hasNonNull("message")) {
-            throw new WithheldSchemaException(
-                "the registry responded: %.300s"
-                    .formatted(response.body.get("message").asText().replaceAll("\\p{Cc}", " ")));
-          }
-          return response.status == HttpURLConnection.HTTP_NOT_FOUND
-              ? Optional.<Registered>empty()
-              : Optional.of(
-                  Registered.of(response.body, id)
-                      .orElseThrow(
-                          () -> new IOException("responded with something other than a schema")));
-        });
+    return first(address -> {
+      Response response = send(address, "GET", path, null, READ_TIMEOUT_MS);
+      if (response.status == 422 && response.body.hasNonNull("message")) {
+        throw new WithheldSchemaException(
+            "the registry responded: %.300s"
+                .formatted(response.body.get("message").asText().replaceAll("\\p{Cc}", " ")));
+      }
+      return response.status == HttpURLConnection.HTTP_NOT_FOUND
+          ? Optional.<Registered>empty()
+          : Optional.of(
+              Registered.of(response.body, id)
+                  .orElseThrow(
+                      () -> new IOException("responded with something other than a schema")));
+    });
   }
 
   private interface Request<T> {

@@ -111,16 +111,15 @@ class GeneratedSchemasTest {
   private static void assertIndexes(String served, Map<String, List<Integer>> expected)
       throws SchemaException {
     FileDescriptorProto file = ProtoText.parse("served", served);
-    expected.forEach(
-        (name, indexes) -> {
-          StringBuilder found = new StringBuilder(file.getPackage());
-          List<DescriptorProto> level = file.getMessageTypeList();
-          for (int index : indexes) {
-            found.append('.').append(level.get(index).getName());
-            level = level.get(index).getNestedTypeList();
-          }
-          assertThat(found.toString()).as(served).isEqualTo(name);
-        });
+    expected.forEach((name, indexes) -> {
+      StringBuilder found = new StringBuilder(file.getPackage());
+      List<DescriptorProto> level = file.getMessageTypeList();
+      for (int index : indexes) {
+        found.append('.').append(level.get(index).getName());
+        level = level.get(index).getNestedTypeList();
+      }
+      assertThat(found.toString()).as(served).isEqualTo(name);
+    });
   }
 
   @ParameterizedTest(name = "seed {0}")
@@ -150,14 +149,13 @@ class GeneratedSchemasTest {
           "'name':'" + List.of("", "a.", "b.").get(content.nextInt(3)) + "R" + records++ + "'";
       List<String> fields =
           IntStream.rangeClosed(0, content.nextInt(3))
-              .mapToObj(
-                  i ->
-                      object(
-                          "'name':'f" + i + "'",
-                          avroFieldType(depth + 1),
-                          aliases(),
-                          "'z':1e30",
-                          "'b':" + json(2)))
+              .mapToObj(i ->
+                  object(
+                      "'name':'f" + i + "'",
+                      avroFieldType(depth + 1),
+                      aliases(),
+                      "'z':1e30",
+                      "'b':" + json(2)))
               .toList();
       return object("'type':'record'", name, "'fields':" + fields, aliases(), "'y':1", "'x':'é'");
     }

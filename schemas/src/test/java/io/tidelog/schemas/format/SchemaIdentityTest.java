@@ -41,15 +41,15 @@ class SchemaIdentityTest {
         .isNotEqualTo(before.key(Key.PRINTED_0_4))
         .isEqualTo(
             """
-        syntax = "proto3";
+            syntax = "proto3";
 
-        message M {
-          oneof o {
-            int32 a = 1;
-          }
-          int32 b = 2;
-        }
-        """);
+            message M {
+              oneof o {
+                int32 a = 1;
+              }
+              int32 b = 2;
+            }
+            """);
   }
 
   @Test
@@ -83,11 +83,11 @@ class SchemaIdentityTest {
     assertThat(schema.canonical(true))
         .isEqualToIgnoringWhitespace(
             """
-        syntax = "proto3";
-        option (o) = { [x]: {k: 8}, r: {n: [16, 2]} };
-        option (t) = "b";
-        option (t) = "a";
-        """);
+            syntax = "proto3";
+            option (o) = { [x]: {k: 8}, r: {n: [16, 2]} };
+            option (t) = "b";
+            option (t) = "a";
+            """);
   }
 
   @Test
@@ -195,20 +195,16 @@ class SchemaIdentityTest {
   @Test
   void long_scopes_are_rejected_before_they_fill_the_heap() {
     String scope = "p".repeat(100_000);
-    assertThatThrownBy(
-            () ->
-                proto("package " + scope + "; message M {" + repeated(500, "M f# = #;", "") + "}"))
+    assertThatThrownBy(() ->
+            proto("package " + scope + "; message M {" + repeated(500, "M f# = #;", "") + "}"))
         .hasMessageContaining("names are too long");
-    assertThatThrownBy(
-            () ->
-                parse(
-                    AVRO,
-                    avroRecord(
-                        scope + ".R",
-                        repeated(
-                            500,
-                            "{'name':'f#','type':{'type':'fixed','size':1,'name':'F#'}}",
-                            ","))))
+    assertThatThrownBy(() ->
+            parse(
+                AVRO,
+                avroRecord(
+                    scope + ".R",
+                    repeated(
+                        500, "{'name':'f#','type':{'type':'fixed','size':1,'name':'F#'}}", ","))))
         .hasMessageContaining("names are too long");
   }
 

@@ -33,11 +33,10 @@ final class Referee {
     this.expectedEnd = log.view().end();
     this.checkedSyncedEnd = log.syncedEnd();
     // Only a call of the disk can make an early claim true, so this sees every such claim.
-    disk.failWhen(
-        call -> {
-          Schedule.atomically(this::checkSynced);
-          return false;
-        });
+    disk.failWhen(call -> {
+      Schedule.atomically(this::checkSynced);
+      return false;
+    });
   }
 
   void begin(Step step) {

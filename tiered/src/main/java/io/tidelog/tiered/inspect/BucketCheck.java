@@ -105,12 +105,11 @@ public final class BucketCheck {
     }
     tier.rereadMetadata();
     Map<RemoteLogSegmentId, RemoteSegment> after = listedSegments();
-    doubts.forEach(
-        (id, found) -> {
-          if (after.containsKey(id) && after.get(id).isFinished()) {
-            findings.addAll(found);
-          }
-        });
+    doubts.forEach((id, found) -> {
+      if (after.containsKey(id) && after.get(id).isFinished()) {
+        findings.addAll(found);
+      }
+    });
     after.putAll(before);
     long orphanBytes = reportOrphans(objects, after.keySet());
     checkLocalLogs();

@@ -37,16 +37,15 @@ final class RemoteDisk extends ForwardingDisk {
     super(new ReadOnlyDisk(local));
     this.manager = manager;
     this.directory = directory.toAbsolutePath().normalize();
-    segments.forEach(
-        (base, segment) -> {
-          add(base, SegmentFiles.LOG, segment, null);
-          add(base, SegmentFiles.OFFSET_INDEX, segment, IndexType.OFFSET);
-          add(base, SegmentFiles.TIME_INDEX, segment, IndexType.TIMESTAMP);
-          add(segment.endOffset() + 1, SegmentFiles.SNAPSHOT, segment, IndexType.PRODUCER_SNAPSHOT);
-          if (!segment.isTxnIndexEmpty()) {
-            add(base, SegmentFiles.TXN_INDEX, segment, IndexType.TRANSACTION);
-          }
-        });
+    segments.forEach((base, segment) -> {
+      add(base, SegmentFiles.LOG, segment, null);
+      add(base, SegmentFiles.OFFSET_INDEX, segment, IndexType.OFFSET);
+      add(base, SegmentFiles.TIME_INDEX, segment, IndexType.TIMESTAMP);
+      add(segment.endOffset() + 1, SegmentFiles.SNAPSHOT, segment, IndexType.PRODUCER_SNAPSHOT);
+      if (!segment.isTxnIndexEmpty()) {
+        add(base, SegmentFiles.TXN_INDEX, segment, IndexType.TRANSACTION);
+      }
+    });
   }
 
   private void add(long base, String suffix, RemoteSegment segment, IndexType index) {

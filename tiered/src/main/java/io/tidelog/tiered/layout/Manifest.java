@@ -126,14 +126,13 @@ public final class Manifest {
         .put("finalTransformedChunkSize", (logBytes - 1) % CHUNK_BYTES + 1);
     ObjectNode positions = root.putObject("segmentIndexes");
     ObjectNode crcs = JSON.createObjectNode().put("log", logCrc);
-    indexes.forEach(
-        (type, index) -> {
-          positions
-              .putObject(nameOf(type))
-              .put("position", index.position())
-              .put("size", index.sizeBytes());
-          crcs.put(nameOf(type), index.crc().orElseThrow());
-        });
+    indexes.forEach((type, index) -> {
+      positions
+          .putObject(nameOf(type))
+          .put("position", index.position())
+          .put("size", index.sizeBytes());
+      crcs.put(nameOf(type), index.crc().orElseThrow());
+    });
     positions.putIfAbsent(nameOf(IndexType.TRANSACTION), JSON.nullNode());
     ObjectNode metadata = root.put("compression", false).putObject("remoteLogSegmentMetadata");
     ObjectNode id = metadata.putObject("remoteLogSegmentId");

@@ -38,21 +38,19 @@ final class AbandonedReads {
     CompletableFuture<LogSlice> read = adopt(key).orElseGet(begin);
     CompletableFuture<LogSlice> result = new CompletableFuture<>();
     CompletableFuture<?> unusedEnd =
-        result.whenComplete(
-            (slice, failure) -> {
-              if (result.isCancelled()) {
-                abandon(key, read);
-              }
-            });
+        result.whenComplete((slice, failure) -> {
+          if (result.isCancelled()) {
+            abandon(key, read);
+          }
+        });
     CompletableFuture<?> unused =
-        read.whenComplete(
-            (slice, failure) -> {
-              if (failure == null) {
-                result.complete(slice);
-              } else {
-                result.completeExceptionally(failure);
-              }
-            });
+        read.whenComplete((slice, failure) -> {
+          if (failure == null) {
+            result.complete(slice);
+          } else {
+            result.completeExceptionally(failure);
+          }
+        });
     return result;
   }
 

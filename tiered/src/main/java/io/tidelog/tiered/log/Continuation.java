@@ -40,55 +40,47 @@ final class Continuation {
   CompletableFuture<RemoteEnd> endOf(PartitionLog log, int leaderEpoch, long offset, int attempt) {
     return services
         .catchUp(log)
-        .thenCompose(
-            segments -> {
-              List<RemoteSegment> holders =
-                  segments.finished().stream()
-                      .filter(each -> each.holds(leaderEpoch, offset))
-                      .toList();
-              return holders.isEmpty()
-                  ? CompletableFuture.failedFuture(
-                      new IOException(
-                          "No remote segment has offset %d in leader epoch %d"
-                              .formatted(offset, leaderEpoch)))
-                  : download(holders.get(Math.floorMod(attempt, holders.size())));
-            });
+        .thenCompose(segments -> {
+          List<RemoteSegment> holders =
+              segments.finished().stream().filter(each -> each.holds(leaderEpoch, offset)).toList();
+          return holders.isEmpty()
+              ? CompletableFuture.failedFuture(
+                  new IOException(
+                      "No remote segment has offset %d in leader epoch %d"
+                          .formatted(offset, leaderEpoch)))
+              : download(holders.get(Math.floorMod(attempt, holders.size())));
+        });
   }
 
   private CompletableFuture<RemoteEnd> download(RemoteSegment segment) {
     Counters counters = services.countersOf(segment.partition().topic());
     counters.buildAuxStateRequests.increment();
-    return services.reader.submit(
-        () -> {
-          try {
-            RemoteLogSegmentMetadata described = segment.toKafka();
-            long end = segment.endOffset() + 1;
-            ByteBuffer producers = services.reader.index(described, IndexType.PRODUCER_SNAPSHOT);
-            ProducerSnapshot.check(Path.of(segment.id() + ".snapshot"), producers);
-            ByteBuffer epochs = services.reader.index(described, IndexType.LEADER_EPOCH);
-            return new RemoteEnd(end, EpochText.parse(epochs, end, segment.id()), producers);
-          } catch (IOException e) {
-            counters.buildAuxStateErrors.increment();
-            services.isStoreSuspect = true;
-            throw e;
-          }
-        });
+    return services.reader.submit(() -> {
+      try {
+        RemoteLogSegmentMetadata described = segment.toKafka();
+        long end = segment.endOffset() + 1;
+        ByteBuffer producers = services.reader.index(described, IndexType.PRODUCER_SNAPSHOT);
+        ProducerSnapshot.check(Path.of(segment.id() + ".snapshot"), producers);
+        ByteBuffer epochs = services.reader.index(described, IndexType.LEADER_EPOCH);
+        return new RemoteEnd(end, EpochText.parse(epochs, end, segment.id()), producers);
+      } catch (IOException e) {
+        counters.buildAuxStateErrors.increment();
+        services.isStoreSuspect = true;
+        throw e;
+      }
+    });
   }
 
   /** For a leader that serves no client yet. */
   CompletableFuture<Void> settle(PartitionLog log, int leaderEpoch) {
     return services
         .catchUp(log)
-        .thenCompose(
-            segments ->
-                (segments.isComplete() && segments.listedBelow() < 0)
-                        || !services.relisting.isPossible()
-                        || log.sizeBytes() > 0
-                    ? CompletableFuture.completedFuture(segments)
-                    : services
-                        .relisting
-                        .run(log, Long.MAX_VALUE)
-                        .handle((count, failure) -> segments))
+        .thenCompose(segments ->
+            (segments.isComplete() && segments.listedBelow() < 0)
+                    || !services.relisting.isPossible()
+                    || log.sizeBytes() > 0
+                ? CompletableFuture.completedFuture(segments)
+                : services.relisting.run(log, Long.MAX_VALUE).handle((count, failure) -> segments))
         .thenComposeAsync(segments -> settle(log, leaderEpoch, segments), services.local);
   }
 
@@ -128,24 +120,23 @@ final class Continuation {
     long end = isEmpty && (hasTip || ownEpoch <= 0) ? Math.max(view.end(), remoteEnd) : remoteEnd;
     CompletableFuture<Void> restarted =
         download(tip)
-            .thenCompose(
-                remote ->
-                    Services.on(
-                        services.local,
-                        () -> {
-                          log.tier().leadAfter(leaderEpoch, remote, end, hasTip);
-                          LOG.warn(
-                              "{} lacks records that the remote store has up to offset {}. Its local log ended at {}, and continues at {}.",
-                              log.topicPartition(),
-                              tip.endOffset(),
-                              view.end(),
-                              end);
-                          Services.check(
-                              log.view().end() >= remoteEnd,
-                              "a leader continues after the remote log",
-                              log);
-                          return null;
-                        }));
+            .thenCompose(remote ->
+                Services.on(
+                    services.local,
+                    () -> {
+                      log.tier().leadAfter(leaderEpoch, remote, end, hasTip);
+                      LOG.warn(
+                          "{} lacks records that the remote store has up to offset {}. Its local log ended at {}, and continues at {}.",
+                          log.topicPartition(),
+                          tip.endOffset(),
+                          view.end(),
+                          end);
+                      Services.check(
+                          log.view().end() >= remoteEnd,
+                          "a leader continues after the remote log",
+                          log);
+                      return null;
+                    }));
     // Other replicas can supply these records too, so the store need not be up.
     return hasTip && !Services.isSole(log) ? restarted.exceptionally(failure -> null) : restarted;
   }
@@ -186,24 +177,21 @@ final class Continuation {
     int firstEpoch = log.epochAt(log.tier().epochsBegin());
     return segments.finished().stream()
         .filter(each -> each.startOffset() < begin && each.endOffset() >= view.start())
-        .filter(
-            each ->
-                firstEpoch < 0
-                    || (each.endOffset() < begin
-                        ? each.lastEpoch() <= firstEpoch
-                        : Lineage.sharedTo(log, each) > begin))
+        .filter(each ->
+            firstEpoch < 0
+                || (each.endOffset() < begin
+                    ? each.lastEpoch() <= firstEpoch
+                    : Lineage.sharedTo(log, each) > begin))
         .max(NEWEST)
-        .map(
-            each ->
-                download(each)
-                    .thenCompose(
-                        remote ->
-                            Services.<Void>on(
-                                services.local,
-                                () -> {
-                                  log.tier().restoreEpochs(remote);
-                                  return null;
-                                })))
+        .map(each ->
+            download(each)
+                .thenCompose(remote ->
+                    Services.<Void>on(
+                        services.local,
+                        () -> {
+                          log.tier().restoreEpochs(remote);
+                          return null;
+                        })))
         .orElse(DONE);
   }
 
@@ -230,17 +218,16 @@ final class Continuation {
         last != null && from == last.segment().endOffset() + 1
             ? download(last.segment())
             : CompletableFuture.completedFuture(new RemoteEnd(from, List.of(), null));
-    return before.thenCompose(
-        remote ->
-            Services.on(
-                services.local,
-                () -> {
-                  LOG.warn(
-                      "{}: {} are neither local nor remote, and will be fetched from another replica or the backup",
-                      log.topicPartition(),
-                      new OffsetRange(from, view.localStart()).describe());
-                  log.tier().restoreFrom(remote, view);
-                  return null;
-                }));
+    return before.thenCompose(remote ->
+        Services.on(
+            services.local,
+            () -> {
+              LOG.warn(
+                  "{}: {} are neither local nor remote, and will be fetched from another replica or the backup",
+                  log.topicPartition(),
+                  new OffsetRange(from, view.localStart()).describe());
+              log.tier().restoreFrom(remote, view);
+              return null;
+            }));
   }
 }

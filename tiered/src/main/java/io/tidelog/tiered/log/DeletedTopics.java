@@ -80,12 +80,11 @@ final class DeletedTopics {
     quietRounds = orphans.isEmpty() ? QUIET_ROUNDS : 0;
     return CompletableFuture.allOf(
         orphans.stream()
-            .filter(
-                each ->
-                    topic
-                        .partitions()
-                        .get(MetadataRecords.partitionOf(each.partition(), topic.partitionCount()))
-                        .isStillLeader())
+            .filter(each ->
+                topic
+                    .partitions()
+                    .get(MetadataRecords.partitionOf(each.partition(), topic.partitionCount()))
+                    .isStillLeader())
             .map(each -> deleter.run(each, isDeleted(each) ? any -> true : none -> false))
             .toArray(CompletableFuture<?>[]::new));
   }

@@ -72,13 +72,12 @@ final class Deleter {
       CompletableFuture<?> unused =
           Services.on(services.deleters, () -> remove(segment))
               .thenCompose(gone -> write(gone, RemoteLogSegmentState.DELETE_SEGMENT_FINISHED))
-              .whenComplete(
-                  (none, failure) ->
-                      removeNext(
-                          due,
-                          failure == null ? 0 : failuresInARow + 1,
-                          failure == null ? lastFailure : failure,
-                          done));
+              .whenComplete((none, failure) ->
+                  removeNext(
+                      due,
+                      failure == null ? 0 : failuresInARow + 1,
+                      failure == null ? lastFailure : failure,
+                      done));
     } else if (lastFailure == null) {
       done.complete(null);
     } else {

@@ -106,24 +106,21 @@ final class Lookups {
             : services.reader.submit(() -> result.isDone() ? null : lookup.in(known.get(), false));
     CompletableFuture<?> unused =
         first
-            .exceptionallyCompose(
-                failure ->
-                    failure instanceof Unknown || failure instanceof LogChangedException
-                        ? services
-                            .catchUp(log)
-                            .thenCompose(
-                                fresh ->
-                                    services.reader.submit(
-                                        () -> result.isDone() ? null : lookup.in(fresh, true)))
-                        : CompletableFuture.failedFuture(failure))
-            .whenComplete(
-                (value, failure) -> {
-                  if (failure == null) {
-                    result.complete(value);
-                  } else {
-                    result.completeExceptionally(forClient(Errors.maybeUnwrapException(failure)));
-                  }
-                });
+            .exceptionallyCompose(failure ->
+                failure instanceof Unknown || failure instanceof LogChangedException
+                    ? services
+                        .catchUp(log)
+                        .thenCompose(fresh ->
+                            services.reader.submit(
+                                () -> result.isDone() ? null : lookup.in(fresh, true)))
+                    : CompletableFuture.failedFuture(failure))
+            .whenComplete((value, failure) -> {
+              if (failure == null) {
+                result.complete(value);
+              } else {
+                result.completeExceptionally(forClient(Errors.maybeUnwrapException(failure)));
+              }
+            });
   }
 
   /** Clients retry after an I/O error. */
@@ -353,10 +350,8 @@ final class Lookups {
                   return (last == null ? deleted : last.to()) - 1;
                 },
                 services.local)
-            .exceptionallyCompose(
-                failure ->
-                    CompletableFuture.failedFuture(
-                        forClient(Errors.maybeUnwrapException(failure)))));
+            .exceptionallyCompose(failure ->
+                CompletableFuture.failedFuture(forClient(Errors.maybeUnwrapException(failure)))));
   }
 
   private <T> CompletableFuture<T> withTimeout(CompletableFuture<T> result) {

@@ -94,16 +94,15 @@ final class Relisting {
   CompletableFuture<Integer> run(PartitionLog log, long neededBelow) {
     long localStart = Math.min(neededBelow, log.view().localStart());
     return search(log, neededBelow)
-        .thenCompose(
-            found -> {
-              CompletableFuture<Void> written = CompletableFuture.completedFuture(null);
-              for (RemoteLogSegmentMetadata segment : found.segments) {
-                written = written.thenCompose(none -> add(segment));
-              }
-              return written
-                  .thenCompose(none -> services.catchUp(log))
-                  .thenApply(segments -> finish(log, segments, found, localStart));
-            });
+        .thenCompose(found -> {
+          CompletableFuture<Void> written = CompletableFuture.completedFuture(null);
+          for (RemoteLogSegmentMetadata segment : found.segments) {
+            written = written.thenCompose(none -> add(segment));
+          }
+          return written
+              .thenCompose(none -> services.catchUp(log))
+              .thenApply(segments -> finish(log, segments, found, localStart));
+        });
   }
 
   private static int finish(
@@ -126,15 +125,14 @@ final class Relisting {
     return services
         .metadata
         .write(segment)
-        .thenCompose(
-            none ->
-                services.metadata.write(
-                    new RemoteLogSegmentMetadataUpdate(
-                        segment.remoteLogSegmentId(),
-                        services.nowMs(),
-                        Optional.empty(),
-                        RemoteLogSegmentState.COPY_SEGMENT_FINISHED,
-                        services.nodeId())));
+        .thenCompose(none ->
+            services.metadata.write(
+                new RemoteLogSegmentMetadataUpdate(
+                    segment.remoteLogSegmentId(),
+                    services.nowMs(),
+                    Optional.empty(),
+                    RemoteLogSegmentState.COPY_SEGMENT_FINISHED,
+                    services.nodeId())));
   }
 
   /**
@@ -145,15 +143,12 @@ final class Relisting {
     LogView view = log.view();
     TopicIdPartition id = Services.idOf(log);
     return Services.on(services.deleters, () -> manager.store().listAll(SegmentKey.prefixOf(id)))
-        .thenCompose(
-            objects ->
-                services
-                    .catchUp(log)
-                    .thenCompose(
-                        listed ->
-                            Services.on(
-                                services.deleters,
-                                () -> unlisted(objects, listed, view, neededBelow))));
+        .thenCompose(objects ->
+            services
+                .catchUp(log)
+                .thenCompose(listed ->
+                    Services.on(
+                        services.deleters, () -> unlisted(objects, listed, view, neededBelow))));
   }
 
   private Found unlisted(
@@ -193,11 +188,9 @@ final class Relisting {
     // An upload that was interrupted has been repeated.
     unreadable
         .keySet()
-        .removeIf(
-            offset ->
-                found.stream()
-                        .anyMatch(one -> one.startOffset() <= offset && offset <= one.endOffset())
-                    || listed.firstFrom(offset, one -> one.startOffset() <= offset).isPresent());
+        .removeIf(offset ->
+            found.stream().anyMatch(one -> one.startOffset() <= offset && offset <= one.endOffset())
+                || listed.firstFrom(offset, one -> one.startOffset() <= offset).isPresent());
     return new Found(
         needed(found, listed, view.start(), neededBelow),
         objects.isEmpty()

@@ -96,9 +96,8 @@ final class RemoteGaps {
     List<EpochEntry> epochs = log.tier().epochsBelow(to);
     Optional<RemoteLogSegmentMetadata> begun =
         remote.all().stream()
-            .filter(
-                one ->
-                    one.startOffset() == from && one.endOffset() == to - 1 && one.sizeBytes() == 0)
+            .filter(one ->
+                one.startOffset() == from && one.endOffset() == to - 1 && one.sizeBytes() == 0)
             .filter(one -> one.state() == RemoteLogSegmentState.COPY_SEGMENT_STARTED)
             .map(RemoteSegment::toKafka)
             .findFirst();
@@ -107,15 +106,14 @@ final class RemoteGaps {
             ? CompletableFuture.<Void>completedFuture(null)
             : services.metadata.write(segment))
         .thenCompose(none -> Services.on(services.copiers, () -> copy(segment, epochs)))
-        .thenCompose(
-            custom ->
-                services.metadata.write(
-                    new RemoteLogSegmentMetadataUpdate(
-                        segment.remoteLogSegmentId(),
-                        segment.eventTimestampMs(),
-                        custom,
-                        RemoteLogSegmentState.COPY_SEGMENT_FINISHED,
-                        services.nodeId())));
+        .thenCompose(custom ->
+            services.metadata.write(
+                new RemoteLogSegmentMetadataUpdate(
+                    segment.remoteLogSegmentId(),
+                    segment.eventTimestampMs(),
+                    custom,
+                    RemoteLogSegmentState.COPY_SEGMENT_FINISHED,
+                    services.nodeId())));
   }
 
   /** It takes the times of the next segment, so that it does not delay retention. */

@@ -216,14 +216,13 @@ final class Services implements Closeable {
   static <T> CompletableFuture<T> on(Executor executor, Callable<T> work) {
     CompletableFuture<T> result = new CompletableFuture<>();
     try {
-      executor.execute(
-          () -> {
-            try {
-              result.complete(work.call());
-            } catch (Exception | LinkageError | VirtualMachineError e) {
-              result.completeExceptionally(e);
-            }
-          });
+      executor.execute(() -> {
+        try {
+          result.complete(work.call());
+        } catch (Exception | LinkageError | VirtualMachineError e) {
+          result.completeExceptionally(e);
+        }
+      });
     } catch (RejectedExecutionException closed) {
       result.completeExceptionally(closed);
     }

@@ -129,11 +129,10 @@ public final class Tier implements RemoteTier, RemoteProbe, StoredCopy, NodeFeat
 
   private void tickSoon() {
     if (!isTickQueued.getAndSet(true)) {
-      services.planner.execute(
-          () -> {
-            isTickQueued.set(false);
-            tickChanged();
-          });
+      services.planner.execute(() -> {
+        isTickQueued.set(false);
+        tickChanged();
+      });
     }
   }
 
@@ -171,19 +170,18 @@ public final class Tier implements RemoteTier, RemoteProbe, StoredCopy, NodeFeat
         || !damage.all().isEmpty()) {
       services.isStoreSuspect = false;
       CompletableFuture<?> unused =
-          storeCheck.start(
-              () ->
-                  Services.on(
-                      services.deleters,
-                      () -> {
-                        if (store != null) {
-                          store.check();
-                        }
-                        damage.recheck();
-                        services.checkOwnership();
-                        services.finishTakeOver();
-                        return null;
-                      }));
+          storeCheck.start(() ->
+              Services.on(
+                  services.deleters,
+                  () -> {
+                    if (store != null) {
+                      store.check();
+                    }
+                    damage.recheck();
+                    services.checkOwnership();
+                    services.finishTakeOver();
+                    return null;
+                  }));
     }
   }
 
@@ -276,16 +274,15 @@ public final class Tier implements RemoteTier, RemoteProbe, StoredCopy, NodeFeat
   public CompletableFuture<Void> settle(PartitionLog log, int leaderEpoch) {
     return continuation
         .settle(log, leaderEpoch)
-        .exceptionallyCompose(
-            failure -> {
-              String problem =
-                  services.report(
-                      log.topicPartition(), "comparing it with the remote log", failure, "");
-              return CompletableFuture.failedFuture(
-                  new IOException(
-                      "It does not lead until it is compared with the remote log: "
-                          + Objects.requireNonNullElse(problem, "its role has changed")));
-            });
+        .exceptionallyCompose(failure -> {
+          String problem =
+              services.report(
+                  log.topicPartition(), "comparing it with the remote log", failure, "");
+          return CompletableFuture.failedFuture(
+              new IOException(
+                  "It does not lead until it is compared with the remote log: "
+                      + Objects.requireNonNullElse(problem, "its role has changed")));
+        });
   }
 
   @Override
@@ -336,12 +333,11 @@ public final class Tier implements RemoteTier, RemoteProbe, StoredCopy, NodeFeat
                 .relisting
                 .search(log, Relisting.neededBelow(log))
                 .thenApply(found -> found.segments().size()))
-        .handle(
-            (count, failure) ->
-                name
-                    + (failure == null
-                        ? count + " "
-                        : "0 " + StoreWatch.describe(Errors.maybeUnwrapException(failure))));
+        .handle((count, failure) ->
+            name
+                + (failure == null
+                    ? count + " "
+                    : "0 " + StoreWatch.describe(Errors.maybeUnwrapException(failure))));
   }
 
   @Override
@@ -390,13 +386,9 @@ public final class Tier implements RemoteTier, RemoteProbe, StoredCopy, NodeFeat
         : services.metadata.segments(Services.idOf(found.log())).stream()
             .flatMap(segments -> new Lineage(found.log(), segments.finished()).pieces().stream())
             .map(Lineage.Piece::segment)
-            .map(
-                each ->
-                    new Segment(
-                        each.startOffset(),
-                        each.endOffset(),
-                        each.sizeBytes(),
-                        each.maxTimestampMs()))
+            .map(each ->
+                new Segment(
+                    each.startOffset(), each.endOffset(), each.sizeBytes(), each.maxTimestampMs()))
             .toList();
   }
 

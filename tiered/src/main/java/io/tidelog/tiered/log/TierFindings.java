@@ -31,10 +31,8 @@ public final class TierFindings {
                 Stream.ofNullable(remote.storeError()).map(TierFindings::failing),
                 damage.stream().map(TierFindings::damaged)),
             remote.uploads().stream()
-                .filter(
-                    one ->
-                        one.waitingMs()
-                            >= (one.error() == null ? SLOW_UPLOAD_MS : FAILING_UPLOAD_MS))
+                .filter(one ->
+                    one.waitingMs() >= (one.error() == null ? SLOW_UPLOAD_MS : FAILING_UPLOAD_MS))
                 .sorted(Comparator.comparingLong(RemoteProbe.Uploads::copyLagBytes).reversed())
                 .map(TierFindings::stuck)));
   }

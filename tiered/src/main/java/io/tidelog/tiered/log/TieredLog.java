@@ -436,11 +436,10 @@ final class TieredLog {
                   }
                   return DONE;
                 })
-            .exceptionally(
-                failure -> {
-                  done.completeExceptionally(failure);
-                  return null;
-                });
+            .exceptionally(failure -> {
+              done.completeExceptionally(failure);
+              return null;
+            });
   }
 
   /** Null unless this broker leads. */

@@ -131,19 +131,17 @@ final class Uploader {
   private CompletableFuture<Void> copyAndFinish(Attempt attempt) {
     RemoteLogSegmentMetadata segment = attempt.segment;
     return Services.on(services.copiers, () -> copy(attempt))
-        .thenCompose(
-            custom ->
-                services.metadata.write(
-                    new RemoteLogSegmentMetadataUpdate(
-                        segment.remoteLogSegmentId(),
-                        services.nowMs(),
-                        custom,
-                        RemoteLogSegmentState.COPY_SEGMENT_FINISHED,
-                        services.nodeId())))
-        .exceptionallyCompose(
-            failure ->
-                announceIfForgotten(segment)
-                    .thenCompose(none -> CompletableFuture.failedFuture(failure)));
+        .thenCompose(custom ->
+            services.metadata.write(
+                new RemoteLogSegmentMetadataUpdate(
+                    segment.remoteLogSegmentId(),
+                    services.nowMs(),
+                    custom,
+                    RemoteLogSegmentState.COPY_SEGMENT_FINISHED,
+                    services.nodeId())))
+        .exceptionallyCompose(failure ->
+            announceIfForgotten(segment)
+                .thenCompose(none -> CompletableFuture.failedFuture(failure)));
   }
 
   private boolean isStarted(RemoteLogSegmentMetadata segment) {
@@ -257,24 +255,23 @@ final class Uploader {
   private CompletableFuture<Void> announceIfForgotten(RemoteLogSegmentMetadata segment) {
     return services
         .catchUp(log)
-        .thenCompose(
-            segments -> {
-              Optional<RemoteSegment> known = segments.find(segment.remoteLogSegmentId().id());
-              if (known.isEmpty()) {
-                return services.metadata.write(segment);
-              }
-              if (Deleter.isMarked(known.get())) {
-                // The deletion may miss the last object, and ignores announcements until it ends.
-                Future<?> unused =
-                    services.timer.schedule(
-                        () -> {
-                          Future<?> unusedCheck = announceIfForgotten(segment);
-                        },
-                        services.setting(Tier.INTERVAL),
-                        TimeUnit.MILLISECONDS);
-              }
-              return CompletableFuture.<Void>completedFuture(null);
-            })
+        .thenCompose(segments -> {
+          Optional<RemoteSegment> known = segments.find(segment.remoteLogSegmentId().id());
+          if (known.isEmpty()) {
+            return services.metadata.write(segment);
+          }
+          if (Deleter.isMarked(known.get())) {
+            // The deletion may miss the last object, and ignores announcements until it ends.
+            Future<?> unused =
+                services.timer.schedule(
+                    () -> {
+                      Future<?> unusedCheck = announceIfForgotten(segment);
+                    },
+                    services.setting(Tier.INTERVAL),
+                    TimeUnit.MILLISECONDS);
+          }
+          return CompletableFuture.<Void>completedFuture(null);
+        })
         .exceptionally(failure -> null); // Then only verify finds the objects.
   }
 

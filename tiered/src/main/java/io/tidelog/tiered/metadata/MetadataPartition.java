@@ -78,11 +78,10 @@ final class MetadataPartition {
   /** Any thread may call it. */
   CompletableFuture<Void> catchUp() {
     CompletableFuture<Void> result = attempts.newResult();
-    attempts.execute(
-        () -> {
-          waiting.add(result);
-          readIfIdle();
-        });
+    attempts.execute(() -> {
+      waiting.add(result);
+      readIfIdle();
+    });
     return result;
   }
 
@@ -153,14 +152,13 @@ final class MetadataPartition {
     CompletableFuture<?> unused =
         attempts
             .retrying(this::read)
-            .whenComplete(
-                (done, error) -> {
-                  if (error == null) {
-                    readNext(end, result);
-                  } else {
-                    result.completeExceptionally(error);
-                  }
-                });
+            .whenComplete((done, error) -> {
+              if (error == null) {
+                readNext(end, result);
+              } else {
+                result.completeExceptionally(error);
+              }
+            });
   }
 
   private CompletableFuture<Void> read() {

@@ -89,10 +89,9 @@ public final class SegmentCatalog {
   /** Why segments may be missing here, as a sentence. */
   public Optional<String> problem() {
     return Optional.ofNullable(gap)
-        .map(
-            reason ->
-                "%s-%d: %s, so remote segments may be unknown."
-                    .formatted(MetadataRecords.TOPIC, index, reason));
+        .map(reason ->
+            "%s-%d: %s, so remote segments may be unknown."
+                .formatted(MetadataRecords.TOPIC, index, reason));
   }
 
   /** The live view of a partition. */

@@ -181,13 +181,12 @@ final class TopicMetadata implements RemoteMetadata {
                         Integer.toString(TierSettings.metadataMinIsr(settings, replicas))));
     return node.control()
         .createTopics(List.of(topic), Controller.Mode.APPLY)
-        .thenAccept(
-            outcomes -> {
-              if (outcomes.get(0).isRejected()
-                  && !(outcomes.get(0).error() instanceof TopicExistsException)) {
-                throw outcomes.get(0).error();
-              }
-            });
+        .thenAccept(outcomes -> {
+          if (outcomes.get(0).isRejected()
+              && !(outcomes.get(0).error() instanceof TopicExistsException)) {
+            throw outcomes.get(0).error();
+          }
+        });
   }
 
   private static void requireApplied(RemoteLogMetadata record, RemoteSegments segments) {

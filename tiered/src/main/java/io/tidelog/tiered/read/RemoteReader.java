@@ -119,14 +119,13 @@ public final class RemoteReader implements Closeable {
       }
     } catch (Retry retry) {
       CompletableFuture<?> unused =
-          retry.after.whenComplete(
-              (done, failure) -> {
-                if (failure == null) {
-                  enqueue(work, result);
-                } else {
-                  result.completeExceptionally(new IOException(failure.getMessage(), failure));
-                }
-              });
+          retry.after.whenComplete((done, failure) -> {
+            if (failure == null) {
+              enqueue(work, result);
+            } else {
+              result.completeExceptionally(new IOException(failure.getMessage(), failure));
+            }
+          });
     } catch (Exception | Error e) {
       result.completeExceptionally(e);
     }

@@ -92,7 +92,8 @@ class LayoutTest {
                      "topicIdPartition": {"topicId": "AAAAAAAAAAEAAAAAAAAAAg",
                        "topicPartition": {"topic": "a-b.c", "partition": 3}}},
                    "startOffset": 100, "endOffset": 115, "maxTimestampMs": 1150, "brokerId": 1,
-                   "eventTimestampMs": 1000, "segmentLeaderEpochs": {"7": 100}}}"""));
+                   "eventTimestampMs": 1000, "segmentLeaderEpochs": {"7": 100}}}\
+                """));
     assertThat(all(manager.fetchIndex(segment, IndexType.LEADER_EPOCH))).containsExactly(4, 5);
   }
 
@@ -166,16 +167,15 @@ class LayoutTest {
       }
     }
     store.put(key.log(), Content.of(frames.toByteArray()));
-    changeManifest(
-        json ->
-            json.put("compression", true)
-                .putObject("chunkIndex")
-                .put("type", "variable")
-                .put("originalChunkSize", 300)
-                .put("originalFileSize", 800)
-                .put(
-                    "transformedChunks",
-                    Base64.getEncoder().encodeToString(Zstd.compress(sizes.array()))));
+    changeManifest(json ->
+        json.put("compression", true)
+            .putObject("chunkIndex")
+            .put("type", "variable")
+            .put("originalChunkSize", 300)
+            .put("originalFileSize", 800)
+            .put(
+                "transformedChunks",
+                Base64.getEncoder().encodeToString(Zstd.compress(sizes.array()))));
 
     assertThat(manager.manifest(key).storedLogBytes()).isEqualTo(frames.size());
     for (int[] range : new int[][] {{0, 799}, {299, 300}, {300, 599}, {650, 5000}}) {
