@@ -39,7 +39,7 @@
   </modules>
 
   <properties>
-    <revision>0.8.0-SNAPSHOT</revision>
+    <revision>0.9.0-SNAPSHOT</revision>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-30T00:00:00Z</project.build.outputTimestamp>

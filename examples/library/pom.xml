@@ -10,7 +10,7 @@
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <tidelog.version>0.8.0-SNAPSHOT</tidelog.version>
+    <tidelog.version>0.9.0-SNAPSHOT</tidelog.version>
   </properties>
 
   <dependencies>

@@ -11,7 +11,7 @@
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <quarkus.version>3.33.2</quarkus.version>
-    <tidelog.version>0.8.0-SNAPSHOT</tidelog.version>
+    <tidelog.version>0.9.0-SNAPSHOT</tidelog.version>
   </properties>
 
   <dependencyManagement>

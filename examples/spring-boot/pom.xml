@@ -15,7 +15,7 @@
 
   <properties>
     <java.version>17</java.version>
-    <tidelog.version>0.8.0-SNAPSHOT</tidelog.version>
+    <tidelog.version>0.9.0-SNAPSHOT</tidelog.version>
   </properties>
 
   <dependencies>
