@@ -37,10 +37,10 @@ class ReplicatedBudgetTest {
    * follower, and sends three responses. Its two loops wake each other once, which is a write and a
    * read each. They sleep after each of these five events.
    */
-  private static final Cost LEADER = new Cost(13, 5, 11_900);
+  private static final Cost LEADER = new Cost(13, 5, 11_600);
 
   /** Each reads a response, appends, sends a fetch, and sleeps once. */
-  private static final Cost FOLLOWERS = new Cost(6, 2, 4_450);
+  private static final Cost FOLLOWERS = new Cost(6, 2, 4_400);
 
   private static final int ROUNDS = 12;
   private static final int RECORDS = 8;
@@ -111,11 +111,9 @@ class ReplicatedBudgetTest {
     assertThat(rounds.stream().mapToLong(Cost::wakeUps).min().orElseThrow())
         .as("wake-ups of " + who)
         .isBetween(1L, budget.wakeUps);
-    if (Runtime.version().feature() == 17) { // Other JDKs allocate differently.
-      assertThat(rounds.stream().mapToLong(Cost::bytes).min().orElseThrow())
-          .as("allocated bytes of " + who)
-          .isBetween(1L, budget.bytes);
-    }
+    assertThat(rounds.stream().mapToLong(Cost::bytes).min().orElseThrow())
+        .as("allocated bytes of " + who)
+        .isBetween(1L, budget.bytes);
   }
 
   private static boolean produce(RawClient client, Uuid topic) throws IOException {

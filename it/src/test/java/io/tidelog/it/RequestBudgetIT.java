@@ -2,7 +2,6 @@ package io.tidelog.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidelog.testkit.ChildJvm;
 import java.nio.file.Files;
@@ -25,12 +24,13 @@ class RequestBudgetIT {
   /** The measured counts, with 30 to 40 spare bytes. Lower a budget when its count falls. */
   private static final Map<String, Cost> BUDGETS =
       Map.of(
-          "produce-1k", new Cost(3_800, 4, 12),
-          "five-pipelined-1k", new Cost(17_190, 5, 20),
-          "idempotent-16k", new Cost(3_904, 4, 12),
-          "fetch-16k", new Cost(3_540, 4, 9),
-          "fetch-64k", new Cost(3_630, 7, 10),
-          "session-16k", new Cost(3_310, 4, 9));
+          "produce-1k", new Cost(3_790, 4, 12),
+          "five-pipelined-1k", new Cost(17_170, 5, 20),
+          "idempotent-16k", new Cost(3_910, 4, 12),
+          "fetch-16k", new Cost(3_520, 4, 9),
+          // The JDK tries copy_file_range before each sendfile.
+          "fetch-64k", new Cost(3_590, 8, 10),
+          "session-16k", new Cost(3_150, 4, 9));
 
   /** The loop makes these when it wakes the JIT compiler or loads a class. */
   private static final String CALLS_OF_THE_JVM = "futex,gettid,mprotect,sched_yield,sysinfo";
@@ -52,7 +52,6 @@ class RequestBudgetIT {
   @BeforeAll
   static void measure(@TempDir Path directory) throws Exception {
     Prerequisite.STRACE.require();
-    assumeTrue(Runtime.version().feature() == 17, "the budgets are those of Java 17");
     Path trace = directory.resolve("trace");
     List<String> command =
         new ArrayList<>(
