@@ -7,6 +7,7 @@ import io.tidelog.record.Packer;
 import io.tidelog.record.Packing;
 import io.tidelog.record.Unpacker;
 import java.nio.ByteBuffer;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Codecs that count what they decompress, and stop at a {@link DecompressionLimit} or at the end of
@@ -14,6 +15,7 @@ import java.nio.ByteBuffer;
  */
 final class MeteredCodecs implements Codecs, Unpacker {
   private final Codecs codecs;
+  private final AtomicBoolean isZstdLoaded;
   private WorkBudget budget;
   private DecompressionLimit limit;
   private Compression codec;
@@ -21,8 +23,12 @@ final class MeteredCodecs implements Codecs, Unpacker {
   private long batchBytes;
   private int largestBufferBytes;
 
-  MeteredCodecs(Codecs codecs) {
+  /**
+   * @param isZstdLoaded shared by all validators of a pool
+   */
+  MeteredCodecs(Codecs codecs, AtomicBoolean isZstdLoaded) {
     this.codecs = codecs;
+    this.isZstdLoaded = isZstdLoaded;
   }
 
   /** Starts to count for another batch. Either argument may be null. */
@@ -55,7 +61,15 @@ final class MeteredCodecs implements Codecs, Unpacker {
     if (limit != null) {
       limit.check(1);
     }
+    // Without the launcher's options, zstd-jni links its functions for a quarter of a second.
+    boolean loadsZstd = compression == Compression.ZSTD && !isZstdLoaded.get();
+    if (loadsZstd && budget != null) {
+      throw new WouldBlockException();
+    }
     unpacker = codecs.unpacker(compression);
+    if (loadsZstd) {
+      isZstdLoaded.set(true);
+    }
     codec = compression;
     return this;
   }

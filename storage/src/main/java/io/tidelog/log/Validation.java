@@ -9,6 +9,7 @@ import io.tidelog.record.InvalidBatchException;
 import io.tidelog.record.Origin;
 import io.tidelog.record.RecordBatch;
 import java.nio.ByteBuffer;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
@@ -24,9 +25,9 @@ final class Validation implements AutoCloseable {
   private final BatchTimes times;
   private boolean hadLargeBatch;
 
-  Validation(Consumer<Validation> home, Codecs codecs) {
+  Validation(Consumer<Validation> home, Codecs codecs, AtomicBoolean isZstdLoaded) {
     this.home = home;
-    this.codecs = new MeteredCodecs(codecs);
+    this.codecs = new MeteredCodecs(codecs, isZstdLoaded);
     this.validator = new BatchValidator(this.codecs);
     this.times = new BatchTimes(this.codecs);
   }

@@ -1,6 +1,7 @@
 package io.tidelog.log;
 
 import io.tidelog.record.Codecs;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Supplier;
 
@@ -17,6 +18,7 @@ public final class Validations implements AutoCloseable {
   private final AtomicReferenceArray<Validation> idle =
       new AtomicReferenceArray<>(slots * SLOT_DISTANCE);
   private final Supplier<Codecs> codecs;
+  private final AtomicBoolean isZstdLoaded = new AtomicBoolean();
 
   /**
    * @param codecs makes the codecs of one validator
@@ -28,7 +30,9 @@ public final class Validations implements AutoCloseable {
   /** Borrows a validator for one append. Closing it returns it to the pool. */
   Validation borrow() {
     Validation validation = poll();
-    return validation != null ? validation : new Validation(this::giveBack, codecs.get());
+    return validation != null
+        ? validation
+        : new Validation(this::giveBack, codecs.get(), isZstdLoaded);
   }
 
   private Validation poll() {
@@ -61,7 +65,7 @@ public final class Validations implements AutoCloseable {
 
   /** The loops of a listener have consecutive ids, and so different slots. */
   private int indexOf(int step) {
-    return (int) ((Thread.currentThread().getId() + step) % slots) * SLOT_DISTANCE;
+    return (int) ((Thread.currentThread().threadId() + step) % slots) * SLOT_DISTANCE;
   }
 
   /** Frees the native memory of the idle ones. */

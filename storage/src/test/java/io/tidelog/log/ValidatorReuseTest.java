@@ -1,7 +1,9 @@
 package io.tidelog.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tidelog.disk.WouldBlockException;
 import io.tidelog.producer.TransactionGuard;
 import io.tidelog.record.Compression;
 import io.tidelog.record.compress.KafkaCodecs;
@@ -69,6 +71,33 @@ class ValidatorReuseTest {
     } finally {
       other.shutdown();
     }
+  }
+
+  @Test
+  void only_a_thread_without_a_budget_loads_zstd() {
+    try (Validations pool = new Validations(KafkaCodecs::create);
+        Validation loop = pool.borrow();
+        Validation worker = pool.borrow()) {
+      assertThatThrownBy(() -> validateZstd(loop, new WorkBudget()))
+          .isInstanceOf(WouldBlockException.class);
+
+      assertThat(validateZstd(worker, null)).isEqualTo(1);
+
+      assertThat(validateZstd(loop, new WorkBudget())).isEqualTo(1);
+    }
+  }
+
+  private static int validateZstd(Validation validation, WorkBudget budget) {
+    return validation
+        .validate(
+            Lab.batch(Compression.ZSTD, SimClock.START_MS, "value"),
+            AppendSource.CLIENT,
+            LogSettings.of(Map.of()),
+            SimClock.START_MS,
+            budget,
+            null,
+            null)
+        .recordCount();
   }
 
   @Test
