@@ -41,7 +41,6 @@ run_gate() {
     $untimed -Dtest.fork.timeout.seconds=3600 "$@"
   (use_last_build check; run_tagged check -q -Pbench)
   run_tests_quietly -Pbench -DexcludedGroups=long,check,simulated "$@"
-  JAVA_HOME=$users_java_home ./dev --built test-newest quick
   if conformance/loopback-only true 2>/dev/null; then
     conformance/run --built sample
   else

@@ -5,11 +5,9 @@
 maven_wrapper=()
 
 maven() {
-  local mvn
-  mvn=$(command -v mvn) || give_up "$(maven_is_missing)"
   # Maven ends before the optimizing compiler pays off, and the tests need the other core.
   MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms512m ${MAVEN_OPTS:-}" \
-    ${maven_wrapper[@]+"${maven_wrapper[@]}"} "$mvn" -B -ntp "$@"
+    ${maven_wrapper[@]+"${maven_wrapper[@]}"} mvn -B -ntp "$@"
 }
 
 # Every file of this commit has passed these checks. Move it forward after a gate has passed, to keep the gate short.

@@ -72,7 +72,7 @@ record_step() {
   local result=passed begun=$SECONDS log=target/qualify/$1.log
   say "running $1; its output is in $log"
   # In a ./dev of its own, a skip is a failure.
-  CI=true DEV_SKIPPED='' JAVA_HOME=$users_java_home run_step "$1" >"$log" 2>&1 </dev/null || result=failed
+  CI=true DEV_SKIPPED='' run_step "$1" >"$log" 2>&1 </dev/null || result=failed
   require_frozen
   printf '%s\t%s\t%s\t%d\n' "$1" $result "$frozen" $((SECONDS - begun)) >>$qualified
 }
@@ -90,7 +90,7 @@ qualify_classes() {
 # record_classes FILES KEPT: the summary shows a class that has failed or has not run.
 record_classes() {
   cp $qualified target/qualify/before
-  JAVA_HOME=$users_java_home ./dev qualify-long "$@" || true
+  ./dev qualify-long "$@" || true
   (require_frozen) || { cp target/qualify/before $qualified; rm -f "$long_running"; exit 3; }
 }
 

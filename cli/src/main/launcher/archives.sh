@@ -15,16 +15,12 @@ serve_archive='' cluster_archive='' verify_archive='' tools_archive='' training_
 # There are four, since the JVM loads every class in one: for a single node, for a node of a cluster,
 # for verify, and for the rest.
 name_archives() {
-  local key=${java_build//[^A-Za-z0-9.]/_} sum kind=jsa
+  local key=${java_build//[^A-Za-z0-9.]/_} sum
   hash_text "$2$archive_options"
-  use_archive=-XX:SharedArchiveFile= make_archive=-XX:ArchiveClassesAtExit=
-  if [ "$java_version" -ge 24 ]; then
-    use_archive=-XX:AOTCache= make_archive=-XX:AOTConfiguration= kind=aot
-  fi
-  serve_archive=$1/serve-$key-$sum.$kind
-  cluster_archive=$1/cluster-$key-$sum.$kind
-  verify_archive=$1/verify-$key-$sum.$kind
-  tools_archive=$1/tools-$key-$sum.$kind
+  serve_archive=$1/serve-$key-$sum.aot
+  cluster_archive=$1/cluster-$key-$sum.aot
+  verify_archive=$1/verify-$key-$sum.aot
+  tools_archive=$1/tools-$key-$sum.aot
 }
 
 # Sets sum to the 32-bit FNV-1a hash of a text. A pipe to cksum would cost three processes.
@@ -43,9 +39,7 @@ name_package_archives() {
   read -r build <"$app/build-id"
   name_archives "$1" "$build $(date -r "$app/tidelog.jar" +%s) $2"
   # Cached machine code could use instructions that another machine's processor lacks.
-  if [ "$java_version" -ge 25 ]; then
-    training_options+=(-XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching)
-  fi
+  training_options+=(-XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching)
 }
 
 # The same for the archives that a package brings along, which were created at another path.
@@ -162,22 +156,18 @@ has_cluster_settings() {
 
 # train NAME ARGUMENT...: becomes a JVM that records the classes it loads in $scene/NAME.
 train() {
-  local how=("${training_options[@]}" "$make_archive$scene/$1")
-  if [ "$java_version" -ge 24 ]; then how+=(-XX:AOTMode=record); fi
+  local how=("${training_options[@]}" -XX:AOTMode=record "-XX:AOTConfiguration=$scene/$1")
   # Profiles of so short a run make each start compile early what it hardly needs.
   if [ "$java_version" -eq 25 ]; then how+=(-XX:+UnlockDiagnosticVMOptions -XX:-AOTRecordTraining); fi
   exec "$java" "${how[@]}" -cp "${training_app:-$app}/tidelog.jar" io.tidelog.cli.Rehearsal "$@"
 }
 
-# Moves a recording into place, after making an AOT cache from it where the JVM has those.
+# Makes an AOT cache from a recording, and moves it into place.
 # An archive that cannot be made becomes an empty file, so that it is not tried at every start.
 keep_archive() {
-  local made=$scene/$1 target=$1_archive
-  if [ "$java_version" -ge 24 ]; then
-    made=$made.aot
-    "$java" "${training_options[@]}" -XX:AOTMode=create "-XX:AOTConfiguration=$scene/$1" "-XX:AOTCache=$made" \
-      -cp "${training_app:-$app}/tidelog.jar" || rm -f "$made"
-  fi
+  local made=$scene/$1.aot target=$1_archive
+  "$java" "${training_options[@]}" -XX:AOTMode=create "-XX:AOTConfiguration=$scene/$1" "-XX:AOTCache=$made" \
+    -cp "${training_app:-$app}/tidelog.jar" || rm -f "$made"
   # The JVM does not verify an archive's contents, so a power cut must not leave half of one.
   sync "$made" || true
   mv -f "$made" "${!target}" || : >"${!target}"

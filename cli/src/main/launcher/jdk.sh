@@ -2,7 +2,7 @@
 # Finds Java for ./tidelog, ./dev and a package's bin/tidelog. It reads the file "release" of each
 # Java home, which is much faster than starting a JVM.
 
-oldest_java=17
+oldest_java=25
 
 # Sets java_found (its number) and build_found of a Java home; fails if it is none.
 read_release() {
@@ -16,6 +16,7 @@ read_release() {
     esac
   done <"$1/release"
   java_found=${java_found//[^0-9.]/}
+  java_found=${java_found#1.} # Java 8 calls itself 1.8.
   java_found=${java_found%%.*}
   build_found=${build_found:-$java_found}
   [ -n "$java_found" ]
@@ -24,7 +25,11 @@ read_release() {
 # Takes a Java home if it is newer than the one at hand. A JDK, which can build, is better than any
 # that only runs.
 consider() {
-  read_release "$1" && [ "$java_found" -ge "$oldest_java" ] || return 0
+  read_release "$1" || return 0
+  if [ "$java_found" -lt "$oldest_java" ]; then
+    if [ "$java_found" -gt "${too_old_java:-0}" ]; then too_old_java=$java_found; fi
+    return 0
+  fi
   local is_jdk=''
   [ -x "$1/bin/javac" ] && is_jdk=yes
   if [ -n "$jdk" ] && [ -z "$is_jdk" ]; then return 0; fi
@@ -66,38 +71,39 @@ find_jdk() {
 }
 
 require_jdk() {
-  [ -n "$jdk" ] || give_up "$java is a JRE; building Tidelog needs a JDK. $(how_to_install)"
+  [ -n "$jdk" ] || give_up "$java is a JRE, but building Tidelog needs a JDK; $(how_to_get_java)."
 }
 
-jdk_is_missing() {
-  echo "Java $oldest_java or newer is needed (a JDK), but none was found in JAVA_HOME, on the PATH or in the standard install directories. $(how_to_install)"
+# java_is_missing [ALTERNATIVE]: the sentence for a find_jdk that has failed.
+java_is_missing() {
+  local found='no Java was found in JAVA_HOME, on the PATH or in the standard install directories'
+  [ -z "${too_old_java:-}" ] || found="the newest Java found is Java $too_old_java"
+  echo "Tidelog needs Java $oldest_java or later, but $found; $(how_to_get_java)${1:+, or $1}."
 }
 
-maven_is_missing() {
-  echo "Maven is needed to build Tidelog, but mvn is not on the PATH. $(how_to_install)"
-}
-
-# The command that installs both.
-how_to_install() {
-  local version
-  if command -v apt-get >/dev/null; then
-    for version in 25 21 17; do
-      if apt-cache show "openjdk-$version-jdk-headless" >/dev/null 2>&1; then break; fi
-    done
-    echo "Install with: sudo apt-get install openjdk-$version-jdk-headless maven"
+how_to_get_java() {
+  local package=openjdk-$oldest_java-jdk-headless
+  if command -v apt-cache >/dev/null && apt-cache show "$package" >/dev/null 2>&1; then
+    echo "install it with: sudo apt-get install $package"
   elif command -v dnf >/dev/null; then
-    echo "Install with: sudo dnf install java-21-openjdk-devel maven"
-  elif command -v zypper >/dev/null; then
-    echo "Install with: sudo zypper install java-21-openjdk-devel maven"
-  elif command -v pacman >/dev/null; then
-    echo "Install with: sudo pacman -S jdk21-openjdk maven"
-  elif command -v apk >/dev/null; then
-    echo "Install with: sudo apk add openjdk21-jdk maven bash"
+    echo "install it with: sudo dnf install java-$oldest_java-openjdk-devel"
   elif command -v brew >/dev/null; then
-    echo "Install with: brew install openjdk maven"
+    echo "install it with: brew install openjdk"
   else
-    echo "Get a JDK from https://adoptium.net and Maven from https://maven.apache.org"
+    echo "get a JDK from https://adoptium.net and set JAVA_HOME to it"
   fi
+}
+
+# Ends the script unless mvn is on the PATH and new enough. Needs jdk.
+require_maven() {
+  local found='mvn is not on the PATH' version='Apache Maven (([0-9]+)[.]([0-9]+)[^ ]*)'
+  if command -v mvn >/dev/null; then
+    # If Maven cannot even print its version, the build shows why.
+    [[ $(JAVA_HOME=$jdk mvn -B --version 2>&1) =~ $version ]] || return 0
+    [ $((BASH_REMATCH[2] * 1000 + BASH_REMATCH[3])) -lt 3010 ] || return 0
+    found="this is Maven ${BASH_REMATCH[1]}"
+  fi
+  give_up "building Tidelog needs Maven 3.10 or later, but $found; get it from https://maven.apache.org/download.cgi and put its bin directory first on the PATH."
 }
 
 # log_build LOG COMMAND...: runs Maven with its output in the log, and reports every fourth module.

@@ -46,7 +46,7 @@ choose_collector() {
       '') mib=$((mib >> 20)) ;;
     esac
   fi
-  if [ "$mib" -le 256 ]; then
+  if [ "$mib" -eq 256 ]; then
     # It wastes least of a small heap, and collects all of that in a fraction of a second.
     collector='-XX:+UseSerialGC -XX:NewRatio=9' sizes='' young=''
     return

@@ -16,11 +16,11 @@ set_options() {
   options=("-XX:MaxDirectMemorySize=${direct_mib}m" -XX:+ExitOnOutOfMemoryError -Dfile.encoding=UTF-8
     -Xlog:disable -Xlog:all=error:stderr)
   use_native_libraries
-  if [ "$java_version" -ge 24 ]; then
-    options+=(--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow)
-    # Else the first map of a file, which the JDK makes by reflection, generates code for 30 ms.
-    options+=(-Djdk.reflect.useNativeAccessorOnly=true)
-  fi
+  options+=(--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow)
+  # Else the first map of a file, which the JDK makes by reflection, generates code for 30 ms.
+  options+=(-Djdk.reflect.useNativeAccessorOnly=true)
+  # Selects zstd-jni's JNI classes. Those for Java 22 generate code for 200 ms, which no archive holds.
+  options+=(-Djdk.util.jar.version=21)
 
   # Options are separated by spaces, and are not file patterns.
   set -f
@@ -61,8 +61,7 @@ set_options() {
   # Most agents read MBeans.
   case $users in *-javaagent:*) options+=(-Dtidelog.agent=true) ;; esac
   # An archive that does not fit, for example beside an agent, only makes startup slower.
-  options+=('-Xlog:cds*=off:stderr')
-  if [ "$java_version" -ge 25 ]; then options+=('-Xlog:aot*=off:stderr'); fi
+  options+=('-Xlog:cds*=off:stderr' '-Xlog:aot*=off:stderr')
   # shellcheck disable=SC2206
   options+=($collector ${TIDELOG_JAVA_OPTS:-})
   set +f
@@ -98,9 +97,9 @@ start_java() {
       # The collector would write to a mapped file in /tmp, and a hang of that disk would stop the hand-over.
       if runs_cluster_node "$@"; then options=(-XX:+PerfDisableSharedMem "${options[@]}"); fi
       # Returns the memory that the compiler has freed; the C library would keep it.
-      if [ "$java_version" -ge 22 ]; then options=(-XX:TrimNativeHeapInterval=5000 "${options[@]}"); fi
+      options=(-XX:TrimNativeHeapInterval=5000 "${options[@]}")
       # Two threads of an idle JVM would wake 25 times a second to find nothing. A later Java may drop a diagnostic option.
-      if [ "$java_version" -ge 21 ] && [ "$java_version" -le 25 ]; then
+      if [ "$java_version" -eq 25 ]; then
         # Our young generation is too small to leave work for concurrent refinement.
         if [ -n "$has_small_young" ]; then options=(-XX:-G1UseConcRefinement "${options[@]}"); fi
         options=(-XX:+UnlockDiagnosticVMOptions -XX:AsyncDeflationInterval=5000 "${options[@]}")
@@ -122,8 +121,8 @@ start_java() {
     verify) archive=$verify_archive options+=(-XX:FreqInlineSize=60) ;;
   esac
   if [ -s "$archive" ]; then
-    options+=("$use_archive$archive")
-    # Java 17's default. Moving the archive to a random address copies and patches most of its pages.
+    options+=("-XX:AOTCache=$archive")
+    # Moving the archive to a random address copies and patches most of its pages.
     options=(-XX:ArchiveRelocationMode=0 "${options[@]}")
     # The archive has no method profiles, but a thread would look for them in every class.
     if [ "$java_version" -eq 25 ]; then options=(-XX:-AOTReplayTraining "${options[@]}"); fi

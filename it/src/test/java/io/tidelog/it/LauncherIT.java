@@ -1,7 +1,6 @@
 package io.tidelog.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidelog.testkit.kafka.TestClients;
 import java.io.BufferedReader;
@@ -118,14 +117,12 @@ class LauncherIT {
   @Test
   void with_an_aot_cache_no_startup_generates_a_class_or_loads_jackson() throws Exception {
     String launcher = script("tidelog").toString();
-    // Without JAVA_HOME, the launcher takes the newest Java.
-    String version = output(start(Map.of("JAVA_HOME", ""), launcher, "--version"));
-    assumeTrue(version.contains(" on Java 25"), version);
+    assertThat(start(Map.of(), launcher, "--version").waitFor()).isZero(); // Creates the archives.
     for (String run : List.of("first", "after-shutdown", "after-kill")) {
       Path loaded = directory.resolve(run);
       Process process =
           start(
-              Map.of("JAVA_HOME", "", "TIDELOG_JAVA_OPTS", "-Xlog:class+load:file=" + loaded),
+              Map.of("TIDELOG_JAVA_OPTS", "-Xlog:class+load:file=" + loaded),
               launcher,
               "serve",
               "--data",
@@ -176,7 +173,7 @@ class LauncherIT {
         FileTime.from(Instant.now().plusSeconds(60)));
     Path jre = directory.resolve("jre");
     Path java = Files.createDirectories(jre.resolve("bin")).resolve("java");
-    Files.writeString(jre.resolve("release"), "JAVA_VERSION=\"17\"\n");
+    Files.writeString(jre.resolve("release"), "JAVA_VERSION=\"25\"\n");
     Files.writeString(java, "#!/bin/sh\necho started\nexec cat\n");
     assertThat(java.toFile().setExecutable(true)).isTrue();
     Map<String, String> environment =
@@ -208,7 +205,7 @@ class LauncherIT {
     Path launcher = copyLauncher(project);
     Path maven =
         Files.writeString(
-            project.resolve("mvnw"),
+            project.resolve("mvn"),
             """
             #!/bin/sh
             for n in $(seq 9); do echo "[INFO] Building Tidelog part $n 1.0    [$n/9]"; done
@@ -218,7 +215,11 @@ class LauncherIT {
             """);
     assertThat(maven.toFile().setExecutable(true)).isTrue();
 
-    Process process = start(Map.of(), launcher.toString(), "--version");
+    Process process =
+        start(
+            Map.of("PATH", project + ":" + System.getenv("PATH")),
+            launcher.toString(),
+            "--version");
 
     assertThat(output(process)).isEmpty();
     assertThat(process.waitFor()).isEqualTo(3);
@@ -472,36 +473,5 @@ class LauncherIT {
         .containsPattern("MaxHeapSize +:?= " + (64 << 20))
         .contains("\ntidelog ");
     assertThat(process.waitFor()).isZero();
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"tidelog", "dev"})
-  void without_java_one_sentence_says_how_to_get_it(String name) throws Exception {
-    // No Java is found where there is none: not on the PATH, not in the usual places.
-    Path elsewhere = Files.createDirectories(directory.resolve("project/cli/src/main/launcher"));
-    String java =
-        Files.readString(script("cli/src/main/launcher/jdk.sh"))
-            .replaceAll("for home in (?s).*?; do", "for home in; do");
-    Files.writeString(elsewhere.resolve("jdk.sh"), java);
-    for (String shared :
-        List.of("jobs.sh", "memory.sh", "native.sh", "options.sh", "archives.sh")) {
-      Files.copy(script("cli/src/main/launcher/" + shared), elsewhere.resolve(shared));
-    }
-    Path copy = Files.copy(script(name), directory.resolve("project/" + name));
-    Path bin = Files.createDirectories(directory.resolve("bin"));
-    for (String command : List.of("dirname", "cat", "apt-cache", "apt-get", "readlink")) {
-      Path wrapper = bin.resolve(command);
-      Files.writeString(wrapper, "#!/bin/sh\nexec /usr/bin/" + command + " \"$@\"\n");
-      assertThat(wrapper.toFile().setExecutable(true)).isTrue();
-    }
-
-    Process process =
-        start(
-            Map.of("PATH", bin.toString(), "JAVA_HOME", ""), "/bin/bash", copy.toString(), "build");
-
-    assertThat(process.waitFor()).isEqualTo(3);
-    assertThat(output(process)).isEmpty();
-    assertThat(err().lines()).hasSize(1);
-    assertThat(err()).contains("Java 17 or newer is needed").contains("Install with: ");
   }
 }

@@ -102,9 +102,7 @@ class PackageIT {
 
       String mapped = mappedFiles(broker);
       assertThat(mapped).contains(withRuntime + "/runtime/lib/server/libjvm.so");
-      if (Files.notExists(withRuntime.resolve("runtime/lib/server/classes.jsa"))) {
-        assertThat(mapped).contains(withRuntime + "/app/serve-"); // built with Java 24 or later
-      }
+      assertThat(mapped).contains(withRuntime + "/app/serve-");
       assertThat(broker.stop()).isZero();
       assertThat(user.start(asUser(withRuntime.resolve("bin/tidelog"), "--version")).line())
           .matches("tidelog \\d.*");

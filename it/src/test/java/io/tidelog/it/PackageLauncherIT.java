@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The package's {@code bin/tidelog}. Most tests give it a fake Java; PackageIT has a real one. */
 class PackageLauncherIT {
-  private static final String USE_ARCHIVE = "-XX:SharedArchiveFile=";
+  private static final String USE_ARCHIVE = "-XX:AOTCache=";
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
   private Path directory;

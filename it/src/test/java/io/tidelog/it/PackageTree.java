@@ -22,8 +22,12 @@ final class PackageTree {
       """
       #!/bin/bash
       for argument; do
-        case $argument in -XX:ArchiveClassesAtExit=*) echo "$* ${JAVA_TOOL_OPTIONS:-}" >"${argument#*=}" ;; esac
+        case $argument in -XX:AOTConfiguration=*) recording=${argument#*=} ;; -XX:AOTCache=*) cache=${argument#*=} ;; esac
       done
+      case $* in
+        *AOTMode=record*) echo "$* ${JAVA_TOOL_OPTIONS:-}" >"$recording" ;;
+        *AOTMode=create*) mv "$recording" "$cache"; exit ;;
+      esac
       case $* in
         *'Rehearsal serve'* | *'Rehearsal cluster'*)
           trap 'exit 0' TERM
@@ -63,14 +67,14 @@ final class PackageTree {
     return copy(PROJECT.resolve("dist/package/bin/tidelog"), root.resolve("bin/tidelog"));
   }
 
-  /** Creates a JRE 17 whose {@code java} is a script, to observe the launcher without a JVM. */
+  /** Creates a JRE 25 whose {@code java} is a script, to observe the launcher without a JVM. */
   static Path fakeJava(Path home) throws IOException {
     Path java = Files.createDirectories(home.resolve("bin")).resolve("java");
     Files.writeString(java, FAKE_JAVA);
     if (!java.toFile().setExecutable(true)) {
       throw new IOException("cannot make " + java + " executable");
     }
-    Files.writeString(home.resolve("release"), "JAVA_VERSION=\"17.0.1\"\n");
+    Files.writeString(home.resolve("release"), "JAVA_VERSION=\"25.0.1\"\n");
     return home;
   }
 
