@@ -580,7 +580,7 @@ public final class BrokerConfigDef {
         "0",
         0,
         32_768,
-        "The most index files of sealed segments that are memory-mapped, on Java 22 and later. With maps, a disk that hangs can stop the whole JVM.");
+        "The most index files of sealed segments that are memory-mapped. With maps, a disk that hangs can stop the whole JVM.");
     dynamicLimit(
         "tidelog.max.state.bytes",
         1_048_576,

@@ -9,12 +9,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A broker can be started and stopped again and again, and many live side by side. */
-@Tag("jdk")
 class BrokerLifeTest {
   @TempDir Path directory;
 

@@ -14,11 +14,9 @@ import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What is unusual and allowed goes all the way: over the wire, to the disk and back. */
-@Tag("jdk")
 class EndToEndTest extends WithBroker {
 
   @Test

@@ -39,13 +39,11 @@ import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.quota.ClientQuotaFilter;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Kafka's own Admin gets from us what it gets from a Kafka of one node. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
-@Tag("jdk")
 class JavaAdminTest extends WithBroker {
   private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
   private static final TopicPartition NONE = new TopicPartition("none", 0);

@@ -50,7 +50,7 @@ class QuietPartitionsTest extends WithBroker {
     long[] ids =
         TestBroker.threads().stream()
             .filter(thread -> thread.getName().contains("loop"))
-            .mapToLong(Thread::getId)
+            .mapToLong(Thread::threadId)
             .toArray();
     assertThat(ids).isNotEmpty();
     return Arrays.stream(threads.getThreadAllocatedBytes(ids)).sum();

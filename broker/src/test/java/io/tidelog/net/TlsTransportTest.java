@@ -46,7 +46,6 @@ import org.apache.kafka.common.security.auth.AuthenticationContext;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.security.auth.SaslAuthenticationContext;
 import org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -62,7 +61,6 @@ class TlsTransportTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
-  @Tag("jdk")
   void a_slow_reader_gets_every_byte_while_others_use_the_loop(String version) throws Exception {
     byte[] contents = new byte[1 << 20];
     Random random = new Random(1);
@@ -102,7 +100,6 @@ class TlsTransportTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
-  @Tag("jdk")
   void requests_of_all_sizes_arrive_whole_however_they_are_split_into_records(String version)
       throws Exception {
     RequestHandler hash =
@@ -343,7 +340,6 @@ class TlsTransportTest {
   }
 
   @Test
-  @Tag("jdk")
   void a_key_update_works_and_renegotiation_is_rejected() throws Exception {
     try (SecureServer server = new SecureServer(SSL, Map.of());
         RawClient current = server.connectWithoutTls(0).startTls(anonymous(), "TLSv1.3");
@@ -363,7 +359,6 @@ class TlsTransportTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
-  @Tag("jdk")
   void a_resumed_session_keeps_its_principal(String version) throws Exception {
     SSLContext context = AUTHORITY.clientContext(AUTHORITY.issue("CN=alice"));
     List<Long> created = new ArrayList<>();

@@ -35,14 +35,12 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.NotEnoughReplicasException;
 import org.apache.kafka.image.MetadataImage;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kafka's clients against a partition whose leader and replicas change. Node 1 is the quorum. */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
-@Tag("jdk")
 class ReplicationTest {
   private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
 

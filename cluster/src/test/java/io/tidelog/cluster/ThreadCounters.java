@@ -35,7 +35,7 @@ final class ThreadCounters {
           Long.parseLong(thread.group(1)),
           Path.of("/proc/self/task", Long.decode(thread.group(2)).toString()));
     }
-    tasks.keySet().retainAll(LiveThreads.named(name).stream().map(Thread::getId).toList());
+    tasks.keySet().retainAll(LiveThreads.named(name).stream().map(Thread::threadId).toList());
   }
 
   int threads() {

@@ -1,52 +1,31 @@
 package io.tidelog.disk;
 
-import java.lang.reflect.Method;
+import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.nio.channels.FileChannel;
+import java.nio.channels.FileChannel.MapMode;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
  * Asks Linux what its page cache holds: maps a range without touching it, and lets the JDK call
- * {@code mincore}. Only the API of Java 22 can unmap at once. It is reached by reflection, because
- * the build is for Java 17.
+ * {@code mincore}.
  */
 final class PageCache {
-  private static final int FIRST_JAVA = 22;
-
-  /** Null if this JVM or system cannot tell. */
-  private static final Api API = find();
-
-  private record Api(Method newArena, Method map, Method isLoaded) {}
+  private static final boolean IS_LINUX = "Linux".equals(System.getProperty("os.name"));
 
   private PageCache() {}
 
-  private static Api find() {
-    if (Runtime.version().feature() < FIRST_JAVA
-        || !"Linux".equals(System.getProperty("os.name"))) {
-      return null;
-    }
-    try {
-      Class<?> arena = Class.forName("java.lang.foreign.Arena");
-      Method map =
-          FileChannel.class.getMethod(
-              "map", FileChannel.MapMode.class, long.class, long.class, arena);
-      return new Api(arena.getMethod("ofConfined"), map, map.getReturnType().getMethod("isLoaded"));
-    } catch (ReflectiveOperationException e) {
-      return null;
-    }
-  }
-
+  /** Returns false if that is unknown, so that the caller treats the range as cold. */
   static boolean holds(Path path, long position, long sizeBytes) {
-    if (API == null) {
+    if (!IS_LINUX) {
       return false;
     }
     // The channel must be read-only: mapping a writable one extends a file that was just truncated.
     try (FileChannel file = FileChannel.open(path, StandardOpenOption.READ);
-        AutoCloseable arena = (AutoCloseable) API.newArena.invoke(null)) {
-      return (Boolean)
-          API.isLoaded.invoke(
-              API.map.invoke(file, FileChannel.MapMode.READ_ONLY, position, sizeBytes, arena));
-    } catch (Exception unknown) {
+        Arena arena = Arena.ofConfined()) {
+      return file.map(MapMode.READ_ONLY, position, sizeBytes, arena).isLoaded();
+    } catch (IOException | UnsupportedOperationException _) {
       return false;
     }
   }

@@ -18,11 +18,9 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Assumptions;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@Tag("jdk")
 class NioDiskTest {
   @TempDir Path root;
   private final Disk disk = new NioDisk();
@@ -34,8 +32,7 @@ class NioDiskTest {
     try (DiskFile file = disk.create(path)) {
       file.write(ByteBuffer.allocate(10_000), last);
     }
-    boolean canTell =
-        Runtime.version().feature() >= 22 && System.getProperty("os.name").equals("Linux");
+    boolean canTell = System.getProperty("os.name").equals("Linux");
 
     assertThat(disk.isCached(path, last + 1, 9_999)).isEqualTo(canTell);
     assertThat(disk.isCached(path, last / 2, last / 2 + 1)).as("with a hole").isFalse();

@@ -6,6 +6,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.MalformedURLException;
+import java.net.URI;
+import java.net.URISyntaxException;
 import java.net.URL;
 import java.net.URLConnection;
 import java.net.URLStreamHandler;
@@ -142,12 +144,11 @@ final class BundledJars {
       this.entry = entry;
     }
 
-    @SuppressWarnings("deprecation") // Its replacement needs Java 20.
     URL url(String jarName) {
       String path = "/" + jarName.substring(jarName.lastIndexOf('/') + 1) + "!/" + entry.getName();
       try {
-        return new URL("tidelog-embedded", null, -1, path, this);
-      } catch (MalformedURLException e) {
+        return URL.of(new URI("tidelog-embedded", null, path, null), this);
+      } catch (MalformedURLException | URISyntaxException e) {
         throw new IllegalStateException("No URL for " + path, e);
       }
     }

@@ -117,7 +117,7 @@ final class CountedRequests {
   /** Ends each round by looking for a file, whose name puts the loop's counters into the trace. */
   private void count(String load, Step step) throws IOException {
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-    long loop = LiveThreads.named(LOOP::equals).iterator().next().getId();
+    long loop = LiveThreads.named(LOOP::equals).iterator().next().threadId();
     for (int round = 0; round < ROUNDS; round++) {
       long bytesBefore = threads.getThreadAllocatedBytes(loop);
       long readsBefore = CLOCK_READS.get();

@@ -48,7 +48,6 @@ class KafkaInternalsAreListedTest {
           "PageCache",
           "PasswordOptions",
           "PolicyLoader",
-          "RecordMethodCache",
           "StorageManagers",
           "TidelogExtension",
           "UnresolvedZstd",

@@ -221,7 +221,6 @@ public final class LogDirectory implements Closeable {
       directory.close();
     } finally {
       LOG.flush();
-      RecordMethodCache.clear();
     }
   }
 }

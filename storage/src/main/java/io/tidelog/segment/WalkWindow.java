@@ -44,7 +44,7 @@ public final class WalkWindow implements AutoCloseable {
 
   /** Borrows the thread's window, which is empty, until it is closed. */
   public static WalkWindow borrow() {
-    if (isVirtualThread()) {
+    if (Thread.currentThread().isVirtual()) {
       WalkWindow shared = SHARED.poll();
       return shared != null ? shared : direct(FIRST_BYTES);
     }
@@ -64,16 +64,11 @@ public final class WalkWindow implements AutoCloseable {
     if (bytes.capacity() > MOST_KEPT_BYTES) {
       return;
     }
-    if (isVirtualThread()) {
+    if (Thread.currentThread().isVirtual()) {
       SHARED.offer(this);
     } else {
       IDLE.get()[0] = this;
     }
-  }
-
-  /** Java 17 has no {@code Thread.isVirtual}. */
-  private static boolean isVirtualThread() {
-    return Thread.currentThread().getClass().getName().equals("java.lang.VirtualThread");
   }
 
   /** Empties the window. */

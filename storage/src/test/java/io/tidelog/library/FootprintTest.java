@@ -11,12 +11,10 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Each case runs in a JVM of its own, whose limits end it if the library needs too much memory. */
-@Tag("jdk")
 class FootprintTest {
   private static final boolean IS_LONG = Boolean.getBoolean("sweep.long");
   private static final LogOptions FAST = LogOptions.defaults().fsync(false);
@@ -76,13 +74,7 @@ class FootprintTest {
       return;
     }
     operate(Path.of(arguments[0], "platform"), count, Executors.newSingleThreadExecutor());
-    if (Runtime.version().feature() >= 21) {
-      operate(
-          Path.of(arguments[0], "virtual"),
-          count,
-          (ExecutorService)
-              Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null));
-    }
+    operate(Path.of(arguments[0], "virtual"), count, Executors.newVirtualThreadPerTaskExecutor());
   }
 
   private static void operate(Path path, int operations, ExecutorService threads) throws Exception {

@@ -25,7 +25,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.random.RandomGenerator;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,7 +36,6 @@ import org.junit.jupiter.params.provider.CsvSource;
  * records, and offsets only ever move as they should.
  */
 @Timeout(120)
-@Tag("jdk")
 class ConcurrentUseTest {
   private static final int APPENDS = 2500;
   private static final int APPENDS_PER_CUT = 250;

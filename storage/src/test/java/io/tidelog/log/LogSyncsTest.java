@@ -17,11 +17,9 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** One sync acknowledges all that was appended before it began, and nothing else. */
-@Tag("jdk")
 class LogSyncsTest {
   private static final Path DATA = Path.of("/data");
   private static final Map<String, String> FSYNC =

@@ -17,7 +17,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -29,7 +28,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -39,9 +37,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Real maps of real files, as the kernel lists them. Nothing that happens to a file misleads a
- * search. Before Java 22 there are no maps, and the cache has all pages of these indexes.
+ * search.
  */
-@Tag("jdk")
 @EnabledOnOs(OS.LINUX)
 class MappedIndexTest {
   private static final int BATCHES = 4 * IndexPages.ENTRIES;
@@ -50,10 +47,6 @@ class MappedIndexTest {
   private final Disk disk = new NioDisk();
 
   @TempDir Path directory;
-
-  private static int ifMapped(int count) {
-    return Runtime.version().feature() >= 22 ? count : 0;
-  }
 
   private List<String> maps() throws IOException {
     return Files.readAllLines(Path.of("/proc/self/maps")).stream()
@@ -79,16 +72,16 @@ class MappedIndexTest {
       for (int size : new int[] {0, 1, 100, 4095, 4096, 4097, 8192, sound.length - 1000}) {
         log.events.clear();
         log.findEvery(7);
-        assertThat(maps()).hasSize(ifMapped(2)).allMatch(line -> line.contains(" r--s "));
+        assertThat(maps()).hasSize(2).allMatch(line -> line.contains(" r--s "));
 
         new Damage(disk).cut(index, size);
         log.findEvery(7);
 
         assertThat(log.events)
             .as("%d bytes", size)
-            .hasSize(ifMapped(1))
+            .hasSize(1)
             .allMatch(event -> event.contains("rebuilt"));
-        assertThat(Arrays.equals(Files.readAllBytes(index), sound)).isEqualTo(ifMapped(1) > 0);
+        assertThat(index).hasBinaryContent(sound);
       }
     }
   }
@@ -100,11 +93,11 @@ class MappedIndexTest {
       IndexFile file =
           IndexFile.open(FileLocation.of(log.setting, 0, SegmentFiles.OFFSET_INDEX), 8);
       file.keep(IndexHandles.Keep.DESCRIPTOR_OR_MAP);
-      assertThat(failures(file, BATCHES + ifMapped(500_000))).isZero();
+      assertThat(failures(file, BATCHES + 500_000)).isZero();
 
       new Damage(disk).cut(file.path(), 0);
 
-      assertThat(failures(file, 2000)).isEqualTo(ifMapped(2000));
+      assertThat(failures(file, 2000)).isEqualTo(2000);
       file.keep(IndexHandles.Keep.NOTHING);
     }
   }
@@ -139,7 +132,7 @@ class MappedIndexTest {
         log.findEvery(1);
       }
       assertThat(log.events)
-          .hasSizeGreaterThanOrEqualTo(ifMapped(10))
+          .hasSizeGreaterThanOrEqualTo(10)
           .allMatch(event -> event.contains("rebuilt"));
 
       Path other = Files.write(directory.resolve("other"), new byte[24]);
@@ -148,7 +141,7 @@ class MappedIndexTest {
       Files.delete(index);
       log.findEvery(7);
 
-      assertThat(maps()).hasSize(ifMapped(2));
+      assertThat(maps()).hasSize(2);
     }
   }
 
@@ -160,7 +153,7 @@ class MappedIndexTest {
       for (int round = 0; round < 20; round++) {
         truncateUnderReaders(log, round % 2, threads);
       }
-      assertThat(log.events).hasSizeBetween(ifMapped(1), 20);
+      assertThat(log.events).hasSizeBetween(1, 20);
     } finally {
       threads.shutdown();
     }
@@ -185,8 +178,8 @@ class MappedIndexTest {
       log.findEvery(101);
       new Damage(disk).cut(log.segments.get(segment).path(SegmentFiles.OFFSET_INDEX), 0);
       // An index has no map while a reader rebuilds it, however long that takes.
-      long evictions = log.cache.maps().evictions() + ifMapped(10);
-      long lookups = log.cache.indexLookups(Source.MAP) + ifMapped(100);
+      long evictions = log.cache.maps().evictions() + 10;
+      long lookups = log.cache.indexLookups(Source.MAP) + 100;
       do {
         log.cache.maps().shrinkBy(3);
         log.findEvery(101);
@@ -234,7 +227,7 @@ class MappedIndexTest {
   private void requireMapsOfLiveFiles(Lab lab) throws IOException {
     FullScan.of(disk, directory.resolve("orders-0")).agreesWith(lab.orders());
     assertThat(maps())
-        .hasSizeGreaterThanOrEqualTo(ifMapped(2))
+        .hasSizeGreaterThanOrEqualTo(2)
         .hasSize(lab.store.fileUsage().indexMaps())
         .allMatch(line -> line.endsWith("index"), "is neither renamed nor deleted");
   }
@@ -249,7 +242,7 @@ class MappedIndexTest {
       for (long offset = 1; offset < 2 * batches; offset += IndexPages.ENTRIES) {
         assertThat(log.read(offset).orElseThrow().offset()).isEqualTo(offset);
       }
-      assertThat(maps()).as("of the sealed segment").hasSize(ifMapped(1));
+      assertThat(maps()).as("of the sealed segment").hasSize(1);
 
       new Damage(disk).cut(SegmentFiles.path(folder, 0, SegmentFiles.OFFSET_INDEX), 0);
 
@@ -266,11 +259,11 @@ class MappedIndexTest {
       for (int i = 0; i < segments; i++) {
         log.findByTime(3L * i + 2);
         if (i % (segments / 10) == 0) {
-          assertThat(maps().size()).isBetween(ifMapped(2), budget);
+          assertThat(maps().size()).isBetween(2, budget);
         }
       }
-      assertThat(maps()).hasSize(ifMapped(budget));
-      assertThat(log.cache.maps().additions()).isGreaterThanOrEqualTo(ifMapped(2 * segments));
+      assertThat(maps()).hasSize(budget);
+      assertThat(log.cache.maps().additions()).isGreaterThanOrEqualTo(2 * segments);
     }
   }
 }

@@ -16,13 +16,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** A batch that is being appended has its index entries before it counts: no search minds. */
 @Timeout(60)
-@Tag("jdk")
 class SearchWhileAppendingTest {
   private static final Path FOLDER = Path.of("/data/orders-0");
   private static final int APPENDS = 50_000;

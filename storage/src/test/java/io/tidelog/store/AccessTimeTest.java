@@ -10,13 +10,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Under {@code relatime}, a read writes the inode unless the access time is the latest time. */
-@Tag("jdk")
 class AccessTimeTest {
   @ParameterizedTest
   @ValueSource(strings = {".log", ".index"})

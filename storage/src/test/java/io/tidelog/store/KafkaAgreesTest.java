@@ -19,14 +19,12 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Kafka's own log code and ours, on the same input, leave the same bytes and read each other's. */
-@Tag("jdk")
 class KafkaAgreesTest {
   private static final Map<String, String> SMALL_SEGMENTS =
       Map.of("segment.bytes", "65536", "index.interval.bytes", "1024");

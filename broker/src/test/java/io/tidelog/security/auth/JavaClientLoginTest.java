@@ -44,7 +44,6 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.SaslAuthenticateResponse;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -135,7 +134,6 @@ class JavaClientLoginTest {
     "SASL_SSL, OAUTHBEARER",
     "SASL_SSL, GSSAPI",
   })
-  @Tag("jdk")
   void a_client_logs_in_and_reads_what_it_wrote(String protocol, String mechanism)
       throws Exception {
     Map<String, Object> config = client(protocol, mechanism, "alice", "alice-secret");

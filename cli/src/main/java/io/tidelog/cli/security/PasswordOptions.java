@@ -99,14 +99,8 @@ final class PasswordOptions {
     return new String(first);
   }
 
-  /** From Java 22 on there can be a console without a terminal, and a method that tells which. */
-  @SuppressWarnings("SystemConsoleNull") // It is null on Java 17, and again from Java 25 on.
   private static boolean hasTerminal() {
     Console console = System.console();
-    try {
-      return console != null && (Boolean) Console.class.getMethod("isTerminal").invoke(console);
-    } catch (ReflectiveOperationException beforeJava22) {
-      return true;
-    }
+    return console != null && console.isTerminal();
   }
 }

@@ -36,11 +36,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The rules and limits of the HTTP server, on routes of this test's own. */
-@Tag("jdk")
 class SiteTest {
   private record Item(String name, int count, List<Long> offsets) {}
 
