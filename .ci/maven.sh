@@ -10,50 +10,6 @@ maven() {
     ${maven_wrapper[@]+"${maven_wrapper[@]}"} mvn -B -ntp "$@"
 }
 
-# Every file of this commit has passed these checks. Move it forward after a gate has passed, to keep the gate short.
-checked_commit=e9fee3fed9e7
-
-# files_to_check [quick]: a regular expression for the paths of all Java files, or of those that differ from that commit.
-files_to_check() {
-  # This also fails in a clone that lacks the commit.
-  if [ "$1" != quick ] || ! git diff --quiet -G'ErrorProne|<(errorprone|nullaway)[.]version|google.*[fF]ormat' "$checked_commit" -- pom.xml lint/pom.xml 2>/dev/null; then
-    echo '.*[.]java'
-    return
-  fi
-  echo ".*/($({ git diff --name-only "$checked_commit" && git ls-files --others --exclude-standard; } |
-    sed -n 's|.*/\([^/]*/[^/]*\.java\)$|\1|p' | paste -sd'|' -))"
-}
-
-# Error Prone ignores Tidelog's @GuardedBy, so it gets a copy of the sources that imports its own. All lines keep their numbers.
-copy_sources_for_lint() {
-  local file copy=lint/target/sources theirs='import com.google.errorprone.annotations.concurrent.GuardedBy;'
-  mkdir -p $copy
-  tar cf - ./*/src/*/java examples/*/src/*/java | tar xf - -C $copy
-  grep -rl '@GuardedBy(' ./*/src/*/java | while read -r file; do
-    sed "s/^import io.tidelog.disk.GuardedBy;//; s/^package .*;/& $theirs/" "$file" >"$copy/$file"
-  done
-}
-
-# NullAway checks only classes with @NullMarked. Each product file that is newer than this commit needs the annotation.
-last_unmarked_commit=3281d3f65aa2
-
-check_null_marks() {
-  local file status=0
-  if ! git cat-file -e "$last_unmarked_commit" 2>/dev/null; then
-    say "not looking for new files without @NullMarked: this checkout lacks commit $last_unmarked_commit"
-    return 0
-  fi
-  while read -r file; do
-    case $file in
-      testkit/* | bench/* | conformance/* | examples/* | it/* | *-info.java) ;;
-      */src/main/java/*.java)
-        grep -q '^@NullMarked' "$file" || { say "$file is new: annotate its class with @NullMarked"; status=1; }
-        ;;
-    esac
-  done < <(git diff --name-only --find-renames --diff-filter=A "$last_unmarked_commit" && git ls-files --others --exclude-standard)
-  return $status
-}
-
 # What a run of tests asks of Maven, and a pattern for the directories of its reports.
 goals=(verify -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false)
 reports='.*/target/(surefire|failsafe)-reports'

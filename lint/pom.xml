@@ -136,11 +136,13 @@
           <implicit>none</implicit>
           <compilerArgs combine.self="override">
             <arg>-Xlint:none</arg>
-            <arg>-Werror</arg>
+            <!-- `./dev lint` fails for the warnings, except those from which an older file is exempt. -->
+            <arg>-Xmaxwarns</arg>
+            <arg>100000</arg>
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
             <!-- Off: matters of taste, and EnumOrdinal, which also minds values()[random.nextInt(n)]. -->
-            <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:EnumOrdinal:OFF -Xep:ArrayRecordComponent:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:OperatorPrecedence:OFF -Xep:BooleanLiteral:OFF -Xep:StringSplitter:OFF -Xep:VoidUsed:OFF -Xep:AddressSelection:OFF -Xep:CanonicalDuration:OFF -Xep:MissingSummary:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</arg>
+            <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:EnumOrdinal:OFF -Xep:ArrayRecordComponent:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:OperatorPrecedence:OFF -Xep:BooleanLiteral:OFF -Xep:StringSplitter:OFF -Xep:VoidUsed:OFF -Xep:AddressSelection:OFF -Xep:CanonicalDuration:OFF -Xep:MissingSummary:OFF -Xep:CompareToZero:WARN -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</arg>
           </compilerArgs>
           <annotationProcessorPaths>
             <path>

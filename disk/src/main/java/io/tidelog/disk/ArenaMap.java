@@ -19,6 +19,7 @@ record ArenaMap(Arena arena, ByteBuffer bytes) implements FileMap {
   }
 
   /** Maps the first bytes of a file. A writable channel would extend a file that is too short. */
+  @SuppressWarnings("MustBeClosedChecker") // The map closes its arena.
   static ArenaMap of(FileChannel readOnly, int sizeBytes) throws IOException {
     Arena arena = Arena.ofShared(); // It holds nothing if map fails.
     try {

@@ -99,6 +99,7 @@ final class PasswordOptions {
     return new String(first);
   }
 
+  @SuppressWarnings("SystemConsoleNull") // Java 25 returns null again.
   private static boolean hasTerminal() {
     Console console = System.console();
     return console != null && console.isTerminal();
