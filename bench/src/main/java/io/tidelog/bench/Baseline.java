@@ -88,7 +88,16 @@ public final class Baseline {
               "java-consume"));
 
   private static final Set<String> FIGURES =
-      Set.of("broker CPU", "first record", "all served", "resident", "shallow", "deep");
+      Set.of(
+          "broker CPU",
+          "first record",
+          "all served",
+          "resident",
+          "first lz4 batch",
+          "first snappy batch",
+          "first zstd batch",
+          "shallow",
+          "deep");
 
   /**
    * How long a run is.

@@ -19,10 +19,9 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.NullMarked;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Creates the segments, runs {@link Lookups} on each Java, and reports their pairs. */
+/** Creates the segments, runs {@link Lookups} in another JVM, and reports its pairs. */
 @NullMarked
 @Command(
     name = "lookups",
@@ -30,12 +29,8 @@ import picocli.CommandLine.Parameters;
         "Random offsets and times in up to 1 GiB of indexes, beside Kafka's LogSegment. Keeps 5 GiB"
             + " in bench/target/lookups.")
 public final class LookupBench implements Callable<Integer> {
-  private static final int FIRST_JAVA_WITH_MAPS = 22;
   private static final Figure TIME = Figure.of("time", "us");
   private static final Figure ALLOCATED = Figure.of("allocated", "B");
-
-  @Option(names = "--java", paramLabel = "PATH", description = "A java program. May be repeated.")
-  List<Path> javas = new ArrayList<>();
 
   @Parameters(paramLabel = "usual|small|medium|large|few_descriptors|cold")
   List<String> sizes = new ArrayList<>();
@@ -50,30 +45,24 @@ public final class LookupBench implements Callable<Integer> {
       size.data.create();
     }
     Report report = Report.begin(Checkout.JAVA, "lookups, " + wanted);
-    for (Path java : javas.isEmpty() ? List.of(Checkout.JAVA) : javas) {
-      for (Path file :
-          wanted.stream().flatMap(size -> size.data.files().stream()).distinct().toList()) {
-        Files.copy(file, OutputStream.nullOutputStream()); // into the page cache
-      }
-      String version = output(List.of(java.toString(), "--version")).get(0);
-      int feature = Runtime.Version.parse(version.split(" ", -1)[1]).feature();
-      report.note("java " + feature, version);
-      pairs(java, feature, wanted).forEach((load, pairs) -> add(report, load, feature, pairs));
+    for (Path file :
+        wanted.stream().flatMap(size -> size.data.files().stream()).distinct().toList()) {
+      Files.copy(file, OutputStream.nullOutputStream()); // into the page cache
     }
+    pairs(wanted).forEach((load, pairs) -> add(report, load, pairs));
     if (sizes.isEmpty()) {
       report.write(Checkout.RESULTS, "lookups");
     }
     return 0;
   }
 
-  private static void add(Report report, String load, int feature, List<String[]> pairs) {
+  private static void add(Report report, String load, List<String[]> pairs) {
     boolean hasTarget = !load.contains(Size.COLD.label);
-    Figure time = hasTarget ? TIME.atMost(feature >= FIRST_JAVA_WITH_MAPS ? 1 : 1.5) : TIME;
-    String name = "java" + feature + "-" + load;
-    report.add(new Comparison(name, time, column(pairs, 2), column(pairs, 3)));
+    Figure time = hasTarget ? TIME.atMost(1) : TIME;
+    report.add(new Comparison(load, time, column(pairs, 2), column(pairs, 3)));
     if (hasTarget && load.endsWith("-1t")) {
       report.add(
-          new Comparison(name, ALLOCATED.valueAtMost(500), column(pairs, 4), column(pairs, 5)));
+          new Comparison(load, ALLOCATED.valueAtMost(500), column(pairs, 4), column(pairs, 5)));
     }
   }
 
@@ -81,13 +70,12 @@ public final class LookupBench implements Callable<Integer> {
     return pairs.stream().map(fields -> Double.valueOf(fields[column])).toList();
   }
 
-  private static Map<String, List<String[]>> pairs(Path java, int feature, List<Size> sizes)
+  private static Map<String, List<String[]>> pairs(List<Size> sizes)
       throws IOException, InterruptedException {
-    List<String> command = new ArrayList<>(List.of(java.toString(), "-Xms512m", "-Xmx512m"));
+    List<String> command =
+        new ArrayList<>(List.of(Checkout.JAVA.toString(), "-Xms512m", "-Xmx512m"));
     command.add("-XX:+AlwaysPreTouch");
-    if (feature >= 24) {
-      command.add("--sun-misc-unsafe-memory-access=allow"); // Kafka unmaps with it.
-    }
+    command.add("--sun-misc-unsafe-memory-access=allow"); // Kafka unmaps with it.
     command.addAll(List.of("-cp", System.getProperty("java.class.path"), Lookups.class.getName()));
     sizes.forEach(size -> command.add(size.name()));
     Map<String, List<String[]>> byLoad = new LinkedHashMap<>();

@@ -13,6 +13,7 @@ import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopicCol
 import org.apache.kafka.common.message.CreateTopicsResponseData;
 import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicResult;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 
 /**
  * The first record that a server stores: a topic is created and a record is produced to it, each
@@ -30,8 +31,9 @@ public final class FirstProduce {
    *
    * @param answeredNs ApiVersions was answered
    * @param producedNs the record was acknowledged
+   * @param topic the topic that has the record
    */
-  public record Moments(long answeredNs, long producedNs) {}
+  public record Moments(long answeredNs, long producedNs, Topic topic) {}
 
   /** One try of a step. */
   @FunctionalInterface
@@ -49,10 +51,20 @@ public final class FirstProduce {
       retry(server, connection::versions);
       long answeredNs = System.nanoTime();
       Topic topic = retry(server, () -> create(connection, server.port()));
-      retry(server, () -> produce(connection, topic));
+      retry(server, () -> produce(connection, topic, Payload.ONE_KIB.batch()));
       long producedNs = System.nanoTime();
       EndOffsets.requireAdded(topic, 0, 1);
-      return new Moments(answeredNs, producedNs);
+      return new Moments(answeredNs, producedNs, topic);
+    }
+  }
+
+  /** The milliseconds until a batch is acknowledged on a new connection. */
+  public static double acknowledgedMs(Topic topic, MemoryRecords batch) throws IOException {
+    try (RawConnection connection = RawConnection.to(topic.port())) {
+      connection.versions();
+      long beginNs = System.nanoTime();
+      produce(connection, topic, batch);
+      return (System.nanoTime() - beginNs) / 1e6;
     }
   }
 
@@ -88,8 +100,9 @@ public final class FirstProduce {
     return new Topic(port, "first", id, 1);
   }
 
-  private static Tally produce(RawConnection connection, Topic topic) throws IOException {
-    ProduceWork work = ProduceWork.toAll(topic, Payload.ONE_KIB.batch());
+  private static Tally produce(RawConnection connection, Topic topic, MemoryRecords batch)
+      throws IOException {
+    ProduceWork work = ProduceWork.toAll(topic, batch);
     return new Pipeline(List.of(connection), work, 1).run(Duration.ofMinutes(1), 1);
   }
 }
