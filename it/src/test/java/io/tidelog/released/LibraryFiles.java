@@ -9,12 +9,14 @@ import io.tidelog.library.LogOptions;
 import io.tidelog.library.LogRecord;
 import io.tidelog.library.NewRecord;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** A recorded directory of the library, with every option, and with cursors on {@code outbox}. */
 final class LibraryFiles {
@@ -41,6 +43,7 @@ final class LibraryFiles {
       directory.log("events").deleteBefore(2);
       directory.log("deleted").append("key", "value");
       directory.delete("deleted");
+      awaitRemovalOfDeletedLogs(data);
 
       Log outbox = directory.log("outbox");
       Cursor slow = outbox.cursor("slow");
@@ -63,6 +66,16 @@ final class LibraryFiles {
       facts.once("library-read.txt", read(directory));
     }
     facts.once("library-served.txt", served(data));
+  }
+
+  /** Another thread removes their files, which must not vanish while the directory is recorded. */
+  private static void awaitRemovalOfDeletedLogs(Path data) {
+    Release.eventually()
+        .until(() -> {
+          try (Stream<Path> entries = Files.list(data)) {
+            return entries.noneMatch(entry -> entry.toString().endsWith("-delete"));
+          }
+        });
   }
 
   /** The logs, their cursors and their records, a line each. */
