@@ -43,6 +43,8 @@ record Release(String commit) {
   /** The first one with summaries of segments, and with snapshots in the library. */
   static final Release V0_7 = new Release("c0a71152");
 
+  static final Release V0_8 = new Release("d64b2070");
+
   /** The stored offsets and transactional ids must not expire as the recording gets older. */
   private static final String FOREVER = Integer.toString(Integer.MAX_VALUE);
 
@@ -50,7 +52,7 @@ record Release(String commit) {
   private static final String ANY_ROOT = "/ROOT";
 
   static List<Release> all() {
-    return List.of(new Release("10820a4"), E6884C6C, BF7BE024, CFA99913, V0_5, V0_6, V0_7);
+    return List.of(new Release("10820a4"), E6884C6C, BF7BE024, CFA99913, V0_5, V0_6, V0_7, V0_8);
   }
 
   /** This release and the later ones. */
@@ -70,6 +72,11 @@ record Release(String commit) {
   /** All but the first, which had no security, console or cluster. */
   static List<Release> withConsole() {
     return E6884C6C.andLater();
+  }
+
+  /** Those with an {@code api.txt}. What later releases added is in {@code new-api.txt}. */
+  static List<Release> withApiList() {
+    return all().subList(0, all().indexOf(V0_7) + 1);
   }
 
   /** Polls patiently, and treats an exception as "not yet". */

@@ -24,7 +24,7 @@ class ReleasedApiTest {
   private static final Path NEW_API = Release.ROOT.resolve("new-api.txt");
 
   @ParameterizedTest
-  @MethodSource("io.tidelog.released.Release#all")
+  @MethodSource("io.tidelog.released.Release#withApiList")
   void every_public_type_and_member_keeps_its_signature(Release release) throws IOException {
     Set<String> current = new TreeSet<>();
     release.lines("api.txt").stream()
@@ -79,7 +79,7 @@ class ReleasedApiTest {
   @Test
   void every_public_member_is_released_or_internal_or_listed_as_new() throws Exception {
     Set<String> unreleased = PublicApi.offered();
-    for (Release release : Release.all()) {
+    for (Release release : Release.withApiList()) {
       release.lines("api.txt").forEach(unreleased::remove);
     }
     if (Boolean.getBoolean("tidelog.api.write")) {
@@ -94,8 +94,12 @@ class ReleasedApiTest {
         .isEmpty();
   }
 
+  static Stream<Release> apiListsWithConsole() {
+    return Release.withApiList().stream().filter(Release.withConsole()::contains);
+  }
+
   @ParameterizedTest
-  @MethodSource("io.tidelog.released.Release#withConsole")
+  @MethodSource("apiListsWithConsole")
   void nothing_that_is_released_is_annotated_as_internal(Release release) throws Exception {
     release.assertKept("api.txt", PublicApi.offered());
   }

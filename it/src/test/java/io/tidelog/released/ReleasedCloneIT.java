@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** A clone that a release began is continued. */
 class ReleasedCloneIT {
   static List<Release> releases() {
-    return Release.V0_6.andLater();
+    return Release.V0_6.andLatest();
   }
 
   @ParameterizedTest

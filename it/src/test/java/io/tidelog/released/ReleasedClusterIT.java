@@ -29,7 +29,7 @@ class ReleasedClusterIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"bf7be024", "cfa99913", "88343cd8", "c7d0fa0f"})
+  @ValueSource(strings = {"bf7be024", "cfa99913", "88343cd8", "c7d0fa0f", "c0a71152"})
   @Tag("long")
   void a_replica_that_a_later_release_was_healing_ends_whole(String commit) throws Exception {
     assertHeals(new Release(commit));

@@ -4,10 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The stores that a release's {@code backup create} wrote are restored and continued. */
@@ -15,21 +16,20 @@ class ReleasedCopyIT {
   @TempDir Path directory;
 
   static List<Release> releases() {
-    return Release.V0_5.andLater();
+    return Release.V0_5.andLatest();
+  }
+
+  static Stream<Arguments> points() {
+    return releases().stream()
+        .flatMap(release ->
+            Stream.of(
+                Arguments.of(release, "running", 1),
+                Arguments.of(release, "running", 2),
+                Arguments.of(release, "stopped", 1)));
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "88343cd8, running, 1",
-    "88343cd8, running, 2",
-    "88343cd8, stopped, 1",
-    "c7d0fa0f, running, 1",
-    "c7d0fa0f, running, 2",
-    "c7d0fa0f, stopped, 1",
-    "c0a71152, running, 1",
-    "c0a71152, running, 2",
-    "c0a71152, stopped, 1"
-  })
+  @MethodSource("points")
   void a_point_restores_what_the_release_restored(Release release, String store, int point)
       throws Exception {
     CopiedNode files = new CopiedNode(release.extract(CopiedNode.ZIP, directory));

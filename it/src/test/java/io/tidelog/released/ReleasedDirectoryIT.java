@@ -29,7 +29,9 @@ class ReleasedDirectoryIT {
     "c7d0fa0f, clean-shutdown.zip",
     "c7d0fa0f, killed.zip",
     "c0a71152, clean-shutdown.zip",
-    "c0a71152, killed.zip"
+    "c0a71152, killed.zip",
+    "d64b2070, clean-shutdown.zip",
+    "d64b2070, killed.zip"
   })
   void clients_see_what_the_release_served_and_can_append(String commit, String recorded)
       throws Exception {

@@ -27,12 +27,12 @@ class ReleasedLibraryIT {
 
   static Stream<Arguments> directories() {
     return Stream.concat(
-        Release.V0_6.andLater().stream()
+        Release.V0_6.andLatest().stream()
             .flatMap(release ->
                 Stream.of(
                     Arguments.of(release, "library.zip"),
                     Arguments.of(release, "library-killed.zip"))),
-        Release.V0_7.andLater().stream()
+        Release.V0_7.andLatest().stream()
             .map(release -> Arguments.of(release, "library-snapshot.zip")));
   }
 

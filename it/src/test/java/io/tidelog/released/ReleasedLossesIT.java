@@ -17,11 +17,11 @@ class ReleasedLossesIT {
   @TempDir Path directory;
 
   static List<Release> releases() {
-    return Release.CFA99913.andLater();
+    return Release.CFA99913.andLatest();
   }
 
   static List<Release> releasesWithSyncedDecisions() {
-    return Release.V0_5.andLater();
+    return Release.V0_5.andLatest();
   }
 
   static Stream<Arguments> losses() {

@@ -13,7 +13,7 @@ class ReleasedRegistryIT {
   @TempDir Path directory;
 
   static List<Release> releases() {
-    return Release.CFA99913.andLater();
+    return Release.CFA99913.andLatest();
   }
 
   @ParameterizedTest

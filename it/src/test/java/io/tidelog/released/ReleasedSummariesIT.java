@@ -21,7 +21,7 @@ class ReleasedSummariesIT {
   @TempDir Path directory;
 
   static List<Release> releases() {
-    return Release.V0_7.andLater();
+    return Release.V0_7.andLatest();
   }
 
   /** A build that reads them differently would still serve the records, after a scan. */

@@ -15,7 +15,7 @@ class ReleasedTestApiIT {
   @TempDir Path directory;
 
   static List<Release> releases() {
-    return Release.V0_5.andLater();
+    return Release.V0_5.andLatest();
   }
 
   @ParameterizedTest

@@ -45,6 +45,7 @@ public class ProcessCluster extends ClusterHarness implements AutoCloseable {
     RELEASE_0_5,
     RELEASE_0_6,
     RELEASE_0_7,
+    RELEASE_0_8,
     KAFKA;
 
     /** Reads "tidelog", "kafka" or a release such as "0.4". */
@@ -61,6 +62,7 @@ public class ProcessCluster extends ClusterHarness implements AutoCloseable {
         case RELEASE_0_5 -> ReleasedBuild.jar("88343cd8").toString();
         case RELEASE_0_6 -> ReleasedBuild.jar("c7d0fa0f").toString();
         case RELEASE_0_7 -> ReleasedBuild.jar("c0a71152").toString();
+        case RELEASE_0_8 -> ReleasedBuild.jar("d64b2070").toString();
       };
     }
   }

@@ -40,7 +40,7 @@ class ThreeProcessesIT {
   void each_record_is_kept_once_through_an_upgrade_kills_and_a_wiped_disk(
       @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path root) throws Exception {
     try (CrashLoop nodes = new CrashLoop(root, 3, 1)) {
-      nodes.start(Program.RELEASE_0_7, NumberProducer.Plan.CALM);
+      nodes.start(Program.RELEASE_0_8, NumberProducer.Plan.CALM);
       for (int id = 1; id <= 3; id++) {
         nodes.replace(id, Program.TIDELOG);
       }

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class UpgradeIT {
   /** The crash at the end makes this build recover from files that the release wrote. */
   @ParameterizedTest
-  @EnumSource(names = {"RELEASE_0_3", "RELEASE_0_4", "RELEASE_0_5", "RELEASE_0_6"})
+  @EnumSource(names = {"RELEASE_0_3", "RELEASE_0_4", "RELEASE_0_5", "RELEASE_0_6", "RELEASE_0_7"})
   void a_release_is_upgraded_under_all_exactly_once_clients_and_then_survives_a_crash(
       Program release, @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path root) throws Exception {
     try (CrashLoop nodes = new CrashLoop(root, 3, 1)) {
@@ -44,9 +44,9 @@ class UpgradeIT {
   void a_cluster_goes_back_to_the_last_release_under_all_exactly_once_clients(
       @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path root) throws Exception {
     try (CrashLoop nodes = new CrashLoop(root, 3, 1)) {
-      upgrade(nodes, Program.RELEASE_0_7);
+      upgrade(nodes, Program.RELEASE_0_8);
       for (int id = 3; id >= 1; id--) {
-        nodes.replace(id, Program.RELEASE_0_7);
+        nodes.replace(id, Program.RELEASE_0_8);
       }
       nodes.finish();
     }
@@ -59,7 +59,8 @@ class UpgradeIT {
     "RELEASE_0_4, 127.0.0.1 localhost",
     "RELEASE_0_5, 127.0.0.1",
     "RELEASE_0_6, 127.0.0.1",
-    "RELEASE_0_7, 127.0.0.1"
+    "RELEASE_0_7, 127.0.0.1",
+    "RELEASE_0_8, 127.0.0.1"
   })
   void a_release_is_upgraded_with_sasl_ssl_between_the_nodes(
       Program release, String hosts, @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path root)
