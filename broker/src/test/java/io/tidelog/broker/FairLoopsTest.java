@@ -137,7 +137,7 @@ class FairLoopsTest extends WithHeldWork {
   }
 
   @Test
-  void small_requests_use_no_worker() throws IOException {
+  void small_requests_use_no_worker_once_zstd_is_loaded() throws IOException {
     Topic topic = broker.create("small");
     List<Compression> codecs =
         List.of(
@@ -146,6 +146,12 @@ class FairLoopsTest extends WithHeldWork {
             Compression.zstd().build(),
             Compression.snappy().build(),
             Compression.gzip().build());
+    Topic other = broker.create("loads-zstd");
+    client.wire().send(client.produceRequest(other, 0, Batches.of(codecs.get(2), "first")));
+    assertThat(produced(client).errorCode()).isZero();
+    assertThat(workerCalls).isNotEmpty();
+    workerCalls.clear();
+
     for (int round = 0; round < 3; round++) {
       for (Compression codec : codecs) {
         client.wire().send(client.produceRequest(topic, 0, Batches.of(codec, text(16 << 10))));
