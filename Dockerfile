@@ -1,5 +1,5 @@
 # An image that stands in for apache/kafka, confluentinc/cp-kafka and bitnami/kafka; see docs/start/container.md.
-FROM maven:3.9-eclipse-temurin-25 AS build
+FROM maven:3.10-eclipse-temurin-25 AS build
 WORKDIR /src
 COPY . .
 RUN --mount=type=cache,target=/root/.m2 ./dev dist image && mv dist/target/image /image

@@ -27,23 +27,19 @@ jobs:
     steps:
       - run: |
           apt-get update
-          apt-get install -y git procps openjdk-17-jdk-headless maven
+          apt-get install -y ca-certificates curl git libatomic1 procps
           git config --system --add safe.directory '*'
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # Some tests build earlier releases.
           persist-credentials: false
-      - uses: actions/setup-java@v5
-        with:
-          distribution: temurin
-          java-version: 25
+      - uses: ./.github/actions/tools
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
-      # The build uses the oldest supported Java, and finds the newest on the PATH.
-      - run: JAVA_HOME=/usr/lib/jvm/java-17-openjdk-amd64 .ci/run
+      - run: .ci/run
       - if: failure()
-        uses: actions/upload-artifact@v6
+        uses: actions/upload-artifact@v7
         with:
           name: reports-gate
           path: '*/target/*-reports'
@@ -52,7 +48,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: docker build --tag tidelog .
@@ -74,13 +70,11 @@ jobs:
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-java@v5
+      - uses: ./.github/actions/tools
         with:
-          distribution: temurin
-          java-version: 17
           cache: maven
       - run: mvn -B -ntp install -pl junit,storage -am -Dmaven.test.skip
       - run: for pom in examples/*/pom.xml; do mvn -B -ntp -f "$pom" test; done

@@ -25,15 +25,12 @@ jobs:
       RELEASE_MAVEN_URL: ${{ vars.RELEASE_MAVEN_URL }}
       RELEASE_DOWNLOAD_URL: ${{ vars.RELEASE_DOWNLOAD_URL }}
       RELEASE_IMAGE: ${{ vars.RELEASE_IMAGE }}
-    # This job has the key, so it uses no cache and only GitHub's own actions. The runner has Helm and npm.
+    # This job has the key, so it uses no cache and only GitHub's own actions. The runner has Helm.
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-java@v5
-        with:
-          distribution: temurin
-          java-version: 25
+      - uses: ./.github/actions/tools
       - name: Import the signing key
         if: env.RELEASE_KEY != ''
         env:
@@ -43,7 +40,7 @@ jobs:
       - run: ./dev release "$VERSION"
       - run: ./dev release check "dist/target/release-$VERSION"
       - if: ${{ !cancelled() }}
-        uses: actions/upload-artifact@v6
+        uses: actions/upload-artifact@v7
         with:
           name: release-${{ inputs.version }}
           path: dist/target/release-${{ inputs.version }}

@@ -27,26 +27,23 @@ jobs:
     steps:
       - run: |
           apt-get update
-          apt-get install -y git procps openjdk-17-jdk-headless maven
+          apt-get install -y ca-certificates curl git libatomic1 procps
           git config --system --add safe.directory '*'
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # Some tests build earlier releases.
           persist-credentials: false
-      - uses: actions/setup-java@v5
-        with:
-          distribution: temurin
-          java-version: 25
+      - uses: ./.github/actions/tools
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - if: matrix.part == 'tests'
-        run: JAVA_HOME=/usr/lib/jvm/java-17-openjdk-amd64 ./dev test long
+        run: ./dev test long
       # Each run has its own seeds.
       - if: matrix.part == 'seeds'
         run: ./dev sim 20000 "$((1000000000 + GITHUB_RUN_NUMBER * 20000))"
       - if: failure() || cancelled()
-        uses: actions/upload-artifact@v6
+        uses: actions/upload-artifact@v7
         with:
           name: reports-${{ matrix.part }}
           path: |
