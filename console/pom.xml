@@ -21,9 +21,8 @@
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-http</artifactId></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-inspect</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
-    <!-- StaticFiles and src/test/node/package.json name these two versions too. -->
+    <!-- StaticFiles and src/test/node/package.json name this version too. -->
     <dependency><groupId>org.mvnpm</groupId><artifactId>htm</artifactId><version>3.1.1</version></dependency>
-    <dependency><groupId>org.webjars.npm</groupId><artifactId>uplot</artifactId><version>1.6.30</version></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-schemas</artifactId></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-registry</artifactId></dependency>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-testkit</artifactId><scope>test</scope></dependency>

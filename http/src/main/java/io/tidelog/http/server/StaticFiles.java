@@ -20,14 +20,14 @@ final class StaticFiles {
   private static final String PAGE = "index.html";
   private static final String IMPORT_MAP = "<script type=\"importmap\">";
   private static final String PREACT = "META-INF/preact/";
-  private static final String UPLOT = "META-INF/resources/webjars/uplot/1.6.30/";
+  private static final String UPLOT = "META-INF/uplot/";
   private static final Map<String, String> LIBRARIES =
       Map.of(
-          "lib/preact.js", PREACT + "preact.module.js",
-          "lib/hooks.js", PREACT + "hooks.module.js",
+          "lib/preact.js", PREACT + "preact.mjs",
+          "lib/hooks.js", PREACT + "hooks.mjs",
           "lib/htm.js", "META-INF/resources/_static/htm/3.1.1/dist/htm.module.js",
-          "lib/uplot.js", UPLOT + "dist/uPlot.esm.js",
-          "lib/uplot.css", UPLOT + "dist/uPlot.min.css");
+          "lib/uplot.js", UPLOT + "uPlot.esm.js",
+          "lib/uplot.css", UPLOT + "uPlot.min.css");
   private static final Map<String, String> TYPES =
       Map.of(
           "html", "text/html; charset=utf-8",
