@@ -15,7 +15,7 @@ const LOG_BYTES = 8192;
 const RESPONSE_MS = 120_000; // in addition to the timeout of a wait
 const SHUTDOWN_MS = 30_000;
 const IS_WINDOWS = process.platform === 'win32';
-const JAVA_HINT = IS_WINDOWS ? '. It needs Java 17 or later' : ''; // The other launchers say so themselves.
+const JAVA_HINT = IS_WINDOWS ? '. It needs Java 25 or later' : ''; // The other launchers say so themselves.
 
 class NoResponse extends Error {}
 

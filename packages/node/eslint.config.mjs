@@ -6,4 +6,5 @@ import globals from 'globals';
 export default [
   js.configs.recommended,
   { languageOptions: { globals: globals.node }, rules: { eqeqeq: 'error', 'no-shadow': 'error', 'prefer-const': 'error' } },
+  { files: ['packages/node/main.js'], languageOptions: { ecmaVersion: 2015 } },
 ];

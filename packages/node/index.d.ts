@@ -1,42 +1,41 @@
-/**
- * A key, a value or the value of a header. Text is sent as UTF-8.
- */
+export { Faults };
+export { Tidelog };
 export type Data = Uint8Array | string | null;
 export type Settings = Record<string, string | number | boolean>;
 export type Options = {
     /**
      * Broker settings, by their names in Kafka.
      */
-    settings?: Record<string, string | number | boolean> | undefined;
+    settings?: Settings;
     /**
      * Whether to serve a schema registry.
      */
-    schemaRegistry?: boolean | undefined;
+    schemaRegistry?: boolean;
     /**
      * Ten minutes by default, because a checkout builds Tidelog on first use.
      */
-    startTimeoutMs?: number | undefined;
+    startTimeoutMs?: number;
     /**
      * The test API of a running broker, to which the other options do not apply.
      * The default is TIDELOG_TEST_API_URL.
      */
-    url?: string | null | undefined;
+    url?: string | null;
 };
 export type NewRecord = {
     value: Data;
-    key?: Data | undefined;
+    key?: Data;
     headers?: Record<string, Data> | {
         key: string;
         value: Data;
-    }[] | undefined;
+    }[];
     /**
      * By default, the key selects it as in the Java producer.
      */
-    partition?: number | undefined;
+    partition?: number;
     /**
      * By default, the time on the broker's clock.
      */
-    timestampMs?: number | undefined;
+    timestampMs?: number;
 };
 export type TopicRecord = {
     topic: string;
@@ -50,64 +49,9 @@ export type TopicRecord = {
         value: Buffer | null;
     }[];
 };
-/** Injects faults. APIs and errors have the names of Kafka's protocol guide, such as Produce. */
-export class Faults {
-    /**
-     * Use `tidelog.faults`.
-     * @param {(route: string, fields?: Record<string, unknown>) => Promise<any>} request
-     * @param {Record<string, string>} filters
-     */
-    constructor(request: (route: string, fields?: Record<string, unknown>) => Promise<any>, filters: Record<string, string>);
-    /** @param {string} topic The view adds and counts only faults for the requests that include this topic. */
-    forTopic(topic: string): Faults;
-    /** @param {string} group */
-    forGroup(group: string): Faults;
-    /** @param {string} clientId */
-    forClientId(clientId: string): Faults;
-    /**
-     * Rejects the next requests with this error, without executing them.
-     * @param {string} apiName
-     * @param {number} count
-     * @param {string | number} error
-     */
-    failNext(apiName: string, count: number, error: string | number): Promise<void>;
-    /**
-     * Executes the next requests, and delays each response in real time.
-     * @param {string} apiName
-     * @param {number} count
-     * @param {number} delayMs
-     */
-    delayNext(apiName: string, count: number, delayMs: number): Promise<void>;
-    /**
-     * Executes the next requests, and closes the connection in place of each response.
-     * @param {string} apiName
-     * @param {number} count
-     */
-    dropNext(apiName: string, count: number): Promise<void>;
-    closeConnections(): Promise<void>;
-    /** Makes the disk appear full until `freeDisk`. */
-    fillDisk(): Promise<void>;
-    freeDisk(): Promise<void>;
-    /** Removes all faults and their counts, and frees the disk. */
-    clear(): Promise<void>;
-    /** How many of the errors, delays and drops have not met a request yet. */
-    pending(): Promise<number>;
-    /** How many requests have met an error, a delay or a drop. */
-    fired(): Promise<number>;
-    #private;
-}
 /** A broker. A wait lasts up to 60 seconds by default, and then rejects with an AssertionError that says why. */
-export class Tidelog {
-    /**
-     * Starts a broker on free ports, or resets the one that is given by its URL.
-     * @param {Options} [options]
-     */
-    static start({ settings, schemaRegistry, startTimeoutMs, url }?: Options): Promise<Tidelog>;
-    /**
-     * @private
-     * @param {() => Promise<any>} open
-     */
-    private constructor();
+declare class Tidelog {
+    #private;
     /** The address for Kafka clients, as HOST:PORT. */
     bootstrapServers: string;
     /**
@@ -117,6 +61,16 @@ export class Tidelog {
     schemaRegistryUrl: string | null;
     /** @readonly */
     readonly faults: Faults;
+    /**
+     * @private
+     * @param {() => Promise<any>} open
+     */
+    private constructor();
+    /**
+     * Starts a broker on free ports, or resets the one that is given by its URL.
+     * @param {Options} [options]
+     */
+    static start({ settings, schemaRegistry, startTimeoutMs, url }?: Options): Promise<Tidelog>;
     /**
      * Creates a topic, unless it exists with this number of partitions.
      * @param {string} name
@@ -180,5 +134,50 @@ export class Tidelog {
     reset(): Promise<void>;
     /** Shuts the broker down and deletes its data, unless it was given by its URL. Rejects if it has died unnoticed. */
     close(): Promise<void>;
+}
+/** Injects faults. APIs and errors have the names of Kafka's protocol guide, such as Produce. */
+declare class Faults {
     #private;
+    /**
+     * Use `tidelog.faults`.
+     * @param {(route: string, fields?: Record<string, unknown>) => Promise<any>} request
+     * @param {Record<string, string>} filters
+     */
+    constructor(request: (route: string, fields?: Record<string, unknown>) => Promise<any>, filters: Record<string, string>);
+    /** @param {string} topic The view adds and counts only faults for the requests that include this topic. */
+    forTopic(topic: string): Faults;
+    /** @param {string} group */
+    forGroup(group: string): Faults;
+    /** @param {string} clientId */
+    forClientId(clientId: string): Faults;
+    /**
+     * Rejects the next requests with this error, without executing them.
+     * @param {string} apiName
+     * @param {number} count
+     * @param {string | number} error
+     */
+    failNext(apiName: string, count: number, error: string | number): Promise<void>;
+    /**
+     * Executes the next requests, and delays each response in real time.
+     * @param {string} apiName
+     * @param {number} count
+     * @param {number} delayMs
+     */
+    delayNext(apiName: string, count: number, delayMs: number): Promise<void>;
+    /**
+     * Executes the next requests, and closes the connection in place of each response.
+     * @param {string} apiName
+     * @param {number} count
+     */
+    dropNext(apiName: string, count: number): Promise<void>;
+    closeConnections(): Promise<void>;
+    /** Makes the disk appear full until `freeDisk`. */
+    fillDisk(): Promise<void>;
+    freeDisk(): Promise<void>;
+    /** Removes all faults and their counts, and frees the disk. */
+    clear(): Promise<void>;
+    /** How many of the errors, delays and drops have not met a request yet. */
+    pending(): Promise<number>;
+    /** How many requests have met an error, a delay or a drop. */
+    fired(): Promise<number>;
 }

@@ -353,4 +353,6 @@ class Faults {
   }
 }
 
-module.exports = { Faults, Tidelog };
+// From an object literal, tsc would declare two values, which users could not use as types.
+exports.Faults = Faults;
+exports.Tidelog = Tidelog;

@@ -1,6 +1,6 @@
 // TestPackagesIT runs these tests on the installed archive. The example covers CommonJS.
 import assert from 'node:assert/strict';
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import net from 'node:net';
@@ -116,6 +116,23 @@ test('without the program or Java, the error says how to get it', async () => {
   await assert.rejects(Tidelog.start(), /did not start \(exit code 3\).*Install a JRE/s);
   process.env.TIDELOG_BIN = file('output');
   await assert.rejects(Tidelog.start(), /did not start .*EACCES/);
+});
+
+test('an older Node.js gets one sentence and no stack trace, from require and from import', () => {
+  const { engines } = JSON.parse(fs.readFileSync(new URL(import.meta.resolve('tidelog-testing/package.json')), 'utf8'));
+  const needed = Number(engines.node.replace('>=', ''));
+  for (const load of ['require("tidelog-testing")', 'import("tidelog-testing")']) {
+    /** @param {string} version */
+    const loadOn = (version) =>
+      spawnSync(process.execPath, ['-e', `Object.defineProperty(process.versions, 'node', { value: '${version}' }); ${load}`], { encoding: 'utf8' });
+    for (const version of ['8.17.0', `${needed - 1}.9.0`]) {
+      const { status, stderr } = loadOn(version);
+      assert.equal(status, 1);
+      assert.match(stderr, new RegExp(`needs Node.js ${needed} or later, but this is Node.js ${version}; install Node.js ${needed} from https://nodejs.org`));
+      assert.doesNotMatch(stderr, /^\s+at /m);
+    }
+    for (const version of [`${needed}.0.0`, '100.0.0']) assert.equal(loadOn(version).status, 0);
+  }
 });
 
 test('a broker that is never ready fails with the end of a long log', async () => {

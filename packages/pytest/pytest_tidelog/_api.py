@@ -15,7 +15,7 @@ READY = re.compile(rb"^The test API is at (\S+)\r?\n", re.MULTILINE)
 LOG_BYTES = 8192
 RESPONSE_SECONDS = 120  # in addition to the timeout of a wait
 SHUTDOWN_SECONDS = 30
-JAVA_HINT = ". It needs Java 17 or later" if sys.platform == "win32" else ""  # The other launchers say so themselves.
+JAVA_HINT = ". It needs Java 25 or later" if sys.platform == "win32" else ""  # The other launchers say so themselves.
 
 
 class TidelogError(Exception):
