@@ -69,7 +69,7 @@ with_helpers() {
 install_tools_for() {
   local asked
   asked=$(with_helpers "$1" | xargs grep -ohF -f <(awk '!/^#/ { print $3 }' it/debian-packages) \
-    -e S3Server.isInstalled -e site/build -e Prerequisite.HELM -e target/python/ /dev/null | sort -u)
+    -e S3Server.isInstalled -e site/build -e Prerequisite.NODE -e Prerequisite.HELM -e target/python/ /dev/null | sort -u)
   [ -n "$asked" ] || return 0
   install_packages < <(grep -F "$asked" it/debian-packages)
   [[ $asked != *Prerequisite.NODE* ]] || install_node_clients
@@ -79,10 +79,12 @@ install_tools_for() {
   [[ $asked != *target/python/* ]] || install_newest_python_client
 }
 
+# Debian's Node.js is too old, so nothing installs one.
+has_node() { .ci/require-node 2>/dev/null; }
+
 install_node_clients() {
   local pinned=it/src/test/node installed=it/target/node
-  install_packages <<<'npm npm'
-  command -v npm >/dev/null || return 0
+  has_node || return 0
   mkdir -p $installed
   cp $pinned/*.mjs $installed/
   cmp -s $pinned/package-lock.json $installed/installed.json && return 0
@@ -98,8 +100,7 @@ install_node_clients() {
 
 install_site_tools() {
   local installed=site/node_modules/installed.json
-  install_packages <<<'npm npm'
-  if ! command -v npm >/dev/null || cmp -s site/package-lock.json $installed; then return 0; fi
+  if ! has_node || cmp -s site/package-lock.json $installed; then return 0; fi
   say "installing VitePress"
   rm -f $installed
   if npm ci --prefix site --ignore-scripts --no-audit --no-fund --loglevel=error >/dev/null; then
@@ -109,14 +110,14 @@ install_site_tools() {
   fi
 }
 
-# install_programs DIRECTORY PACKAGE...: from conda-forge, onto the PATH.
+# install_programs DIRECTORY PACKAGE...: from conda-forge, onto the PATH. A change of the packages installs them again.
 install_programs() {
   PATH=$PWD/$1/bin:$PATH
-  if [ -e "$1/installed" ] || ! command -v micromamba >/dev/null; then return 0; fi
+  if [ "$(cat "$1/installed" 2>/dev/null)" = "${*:2}" ] || ! command -v micromamba >/dev/null; then return 0; fi
   say "installing ${*:2}"
   rm -rf "$1"
   if micromamba create --yes --quiet --prefix "$PWD/$1" --override-channels --channel conda-forge "${@:2}" >/dev/null; then
-    touch "$1/installed"
+    echo "${*:2}" >"$1/installed"
   else
     say "micromamba could not install them"
   fi
@@ -141,8 +142,8 @@ install_flit() {
   "$PYTHON" -c 'import flit_core' 2>/dev/null
 }
 
-# In a subshell, so that this Python stays off the PATH.
+# In a subshell, so that this Python stays off the PATH. conda-forge has the client for no later Python.
 install_newest_python_client() (
-  install_programs it/target/python python=3.12 python-confluent-kafka=2.14 fastavro protobuf jsonschema httpx \
+  install_programs it/target/python python=3.13 python-confluent-kafka=2.14 fastavro protobuf jsonschema httpx \
     cachetools authlib attrs orjson googleapis-common-protos pyrsistent
 )

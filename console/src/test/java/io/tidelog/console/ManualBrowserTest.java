@@ -43,9 +43,12 @@ class ManualBrowserTest {
   @BeforeAll
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
   static void buildAndServe() throws Exception {
+    Process node = new ProcessBuilder("../.ci/require-node").start();
+    String nodeIsMissing = node.errorReader().readLine();
+    assumeTrue(node.waitFor() == 0, nodeIsMissing);
     assumeTrue(
         Files.exists(CHECKOUT.resolve("site/node_modules/installed.json")),
-        "needs npm and VitePress, which ./dev test installs");
+        "needs VitePress, which ./dev test installs");
     Build build = build(CHECKOUT, directory.resolve("tidelog"));
     assertThat(build.exitCode()).as(build.output()).isZero();
     server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);

@@ -90,11 +90,8 @@ class ImageTrial {
             node.resolve("testcontainers.mjs"),
             node.resolve("image/testcontainers.mjs"),
             StandardCopyOption.REPLACE_EXISTING);
-    String binary =
-        "node_modules/node-linux-%s/bin/node"
-            .formatted(System.getProperty("os.arch").equals("amd64") ? "x64" : "arm64");
 
-    assertThat(containers.shell.start(node.resolve(binary), program).output())
+    assertThat(containers.shell.start("node", program).output())
         .containsExactly("tidelog:7.5.0 orders", "tidelog:8.0.0 orders");
   }
 

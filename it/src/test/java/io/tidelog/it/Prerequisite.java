@@ -1,5 +1,6 @@
 package io.tidelog.it;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidelog.testkit.device.SlowDevice;
@@ -53,11 +54,23 @@ public enum Prerequisite {
               "needs root, loop devices and XFS in the kernel");
       case HELM ->
           assumeTrue(isOnPath("helm"), "needs helm, which ./dev test installs with micromamba");
-      case NODE ->
-          assumeTrue(
-              Files.exists(NodeClients.DIRECTORY.resolve("installed.json")),
-              "needs the Node clients, which ./dev test installs");
+      case NODE -> {
+        requireNodeVersion();
+        assumeTrue(
+            Files.exists(NodeClients.DIRECTORY.resolve("installed.json")),
+            "needs the Node clients, which ./dev test installs");
+      }
       default -> {}
+    }
+  }
+
+  private static void requireNodeVersion() {
+    try {
+      Process check = new ProcessBuilder("../.ci/require-node").start();
+      String reason = new String(check.getErrorStream().readAllBytes(), UTF_8).strip();
+      assumeTrue(check.onExit().join().exitValue() == 0, reason);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

@@ -56,10 +56,9 @@ class TestPackagesIT {
       assertThat(installed.resolve("index.d.ts")).exists();
       copy(shell, "examples/node", "packages/node/test");
 
-      String node = NodeClients.command("").get(0);
-      Shell.Run example = shell.start(node, "--test-reporter=tap", "node/billing.test.js");
+      Shell.Run example = shell.start("node", "--test-reporter=tap", "node/billing.test.js");
       shell.set("TIDELOG_BIN", quickProgram());
-      Shell.Run own = shell.start(node, "--test-reporter=tap", "test/package.test.mjs");
+      Shell.Run own = shell.start("node", "--test-reporter=tap", "test/package.test.mjs");
       assertThat(example.output()).contains("# pass 3");
       assertThat(own.output()).contains("# fail 0", "# skipped 0").doesNotContain("# pass 0");
     }
