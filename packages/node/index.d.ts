@@ -6,36 +6,36 @@ export type Options = {
     /**
      * Broker settings, by their names in Kafka.
      */
-    settings?: Settings;
+    settings?: Settings | undefined;
     /**
      * Whether to serve a schema registry.
      */
-    schemaRegistry?: boolean;
+    schemaRegistry?: boolean | undefined;
     /**
      * Ten minutes by default, because a checkout builds Tidelog on first use.
      */
-    startTimeoutMs?: number;
+    startTimeoutMs?: number | undefined;
     /**
      * The test API of a running broker, to which the other options do not apply.
      * The default is TIDELOG_TEST_API_URL.
      */
-    url?: string | null;
+    url?: string | null | undefined;
 };
 export type NewRecord = {
     value: Data;
-    key?: Data;
+    key?: Data | undefined;
     headers?: Record<string, Data> | {
         key: string;
         value: Data;
-    }[];
+    }[] | undefined;
     /**
      * By default, the key selects it as in the Java producer.
      */
-    partition?: number;
+    partition?: number | undefined;
     /**
      * By default, the time on the broker's clock.
      */
-    timestampMs?: number;
+    timestampMs?: number | undefined;
 };
 export type TopicRecord = {
     topic: string;
@@ -74,11 +74,11 @@ declare class Tidelog {
     /**
      * Creates a topic, unless it exists with this number of partitions.
      * @param {string} name
-     * @param {{ partitions?: number, configs?: Settings }} [options]
+     * @param {{ partitions?: number | undefined, configs?: Settings | undefined }} [options]
      */
     createTopic(name: string, { partitions, configs }?: {
-        partitions?: number;
-        configs?: Settings;
+        partitions?: number | undefined;
+        configs?: Settings | undefined;
     }): Promise<void>;
     /**
      * Resolves when the record is committed.
@@ -96,29 +96,29 @@ declare class Tidelog {
      * Waits for at least this many committed records that match, and returns all that do.
      * @param {string} topic
      * @param {number} count
-     * @param {{ where?: (record: TopicRecord) => boolean | null | undefined, timeoutMs?: number }} [options]
+     * @param {{ where?: ((record: TopicRecord) => boolean | null | undefined) | undefined, timeoutMs?: number | undefined }} [options]
      * @returns {Promise<TopicRecord[]>}
      */
     awaitRecords(topic: string, count: number, { where, timeoutMs }?: {
-        where?: (record: TopicRecord) => boolean | null | undefined;
-        timeoutMs?: number;
+        where?: ((record: TopicRecord) => boolean | null | undefined) | undefined;
+        timeoutMs?: number | undefined;
     }): Promise<TopicRecord[]>;
     /**
      * Waits until a group has committed past every record of the topics that it reads.
      * @param {string} group
-     * @param {{ timeoutMs?: number }} [options]
+     * @param {{ timeoutMs?: number | undefined }} [options]
      */
     awaitCaughtUp(group: string, { timeoutMs }?: {
-        timeoutMs?: number;
+        timeoutMs?: number | undefined;
     }): Promise<void>;
     /**
      * Waits until a group is stable and has positions, so that it gets every later record.
      * @param {string} group
-     * @param {{ members?: number, timeoutMs?: number }} [options]
+     * @param {{ members?: number | undefined, timeoutMs?: number | undefined }} [options]
      */
     awaitAssignment(group: string, { members, timeoutMs }?: {
-        members?: number;
-        timeoutMs?: number;
+        members?: number | undefined;
+        timeoutMs?: number | undefined;
     }): Promise<void>;
     /** The time on the broker's clock, as a record's timestamp. */
     nowMs(): Promise<number>;

@@ -10,20 +10,20 @@ const api = require('./api.js');
 
 /**
  * @typedef {object} Options
- * @property {Settings} [settings] Broker settings, by their names in Kafka.
- * @property {boolean} [schemaRegistry] Whether to serve a schema registry.
- * @property {number} [startTimeoutMs] Ten minutes by default, because a checkout builds Tidelog on first use.
- * @property {string | null} [url] The test API of a running broker, to which the other options do not apply.
+ * @property {Settings | undefined} [settings] Broker settings, by their names in Kafka.
+ * @property {boolean | undefined} [schemaRegistry] Whether to serve a schema registry.
+ * @property {number | undefined} [startTimeoutMs] Ten minutes by default, because a checkout builds Tidelog on first use.
+ * @property {string | null | undefined} [url] The test API of a running broker, to which the other options do not apply.
  *   The default is TIDELOG_TEST_API_URL.
  */
 
 /**
  * @typedef {object} NewRecord
  * @property {Data} value
- * @property {Data} [key]
- * @property {Record<string, Data> | { key: string, value: Data }[]} [headers]
- * @property {number} [partition] By default, the key selects it as in the Java producer.
- * @property {number} [timestampMs] By default, the time on the broker's clock.
+ * @property {Data | undefined} [key]
+ * @property {Record<string, Data> | { key: string, value: Data }[] | undefined} [headers]
+ * @property {number | undefined} [partition] By default, the key selects it as in the Java producer.
+ * @property {number | undefined} [timestampMs] By default, the time on the broker's clock.
  */
 
 /**
@@ -135,7 +135,7 @@ class Tidelog {
   /**
    * Creates a topic, unless it exists with this number of partitions.
    * @param {string} name
-   * @param {{ partitions?: number, configs?: Settings }} [options]
+   * @param {{ partitions?: number | undefined, configs?: Settings | undefined }} [options]
    */
   async createTopic(name, { partitions = 1, configs = {} } = {}) {
     const texts = Object.entries(configs).map(([config, value]) => [config, String(value)]);
@@ -167,7 +167,7 @@ class Tidelog {
    * Waits for at least this many committed records that match, and returns all that do.
    * @param {string} topic
    * @param {number} count
-   * @param {{ where?: (record: TopicRecord) => boolean | null | undefined, timeoutMs?: number }} [options]
+   * @param {{ where?: ((record: TopicRecord) => boolean | null | undefined) | undefined, timeoutMs?: number | undefined }} [options]
    * @returns {Promise<TopicRecord[]>}
    */
   async awaitRecords(topic, count, { where, timeoutMs = 60_000 } = {}) {
@@ -197,7 +197,7 @@ class Tidelog {
   /**
    * Waits until a group has committed past every record of the topics that it reads.
    * @param {string} group
-   * @param {{ timeoutMs?: number }} [options]
+   * @param {{ timeoutMs?: number | undefined }} [options]
    */
   async awaitCaughtUp(group, { timeoutMs } = {}) {
     await this.#request('/groups/await-caught-up', { group, timeoutMs });
@@ -206,7 +206,7 @@ class Tidelog {
   /**
    * Waits until a group is stable and has positions, so that it gets every later record.
    * @param {string} group
-   * @param {{ members?: number, timeoutMs?: number }} [options]
+   * @param {{ members?: number | undefined, timeoutMs?: number | undefined }} [options]
    */
   async awaitAssignment(group, { members, timeoutMs } = {}) {
     await this.#request('/groups/await-assignment', { group, members, timeoutMs });
