@@ -113,7 +113,7 @@ test('without the program or Java, the error says how to get it', async () => {
   process.env.TIDELOG_BIN = 'absent';
   await assert.rejects(Tidelog.start(), /Cannot find the program absent.*dev dist.*TIDELOG_BIN/);
   process.env.TIDELOG_BIN = process.env.LAUNCHER_WITHOUT_JAVA;
-  await assert.rejects(Tidelog.start(), /did not start \(exit code 3\).*Install a JRE/s);
+  await assert.rejects(Tidelog.start(), /did not start \(exit code 3\).*with a Java runtime/s);
   process.env.TIDELOG_BIN = file('output');
   await assert.rejects(Tidelog.start(), /did not start .*EACCES/);
 });

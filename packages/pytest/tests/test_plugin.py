@@ -138,7 +138,7 @@ def test_without_the_program_only_the_tests_that_need_it_fail(pytester, monkeypa
 
 def test_without_java_the_error_says_how_to_get_it(monkeypatch):
     monkeypatch.setenv("TIDELOG_BIN", os.environ["LAUNCHER_WITHOUT_JAVA"])
-    with pytest.raises(TidelogError, match=r"(?s)did not start \(exit code 3\).*Install a JRE"):
+    with pytest.raises(TidelogError, match=r"(?s)did not start \(exit code 3\).*with a Java runtime"):
         Tidelog()
 
 

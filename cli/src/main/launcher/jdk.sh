@@ -75,6 +75,7 @@ require_jdk() {
 }
 
 # java_is_missing [ALTERNATIVE]: the sentence for a find_jdk that has failed.
+# shellcheck disable=SC2120 # only a package has an alternative
 java_is_missing() {
   local found='no Java was found in JAVA_HOME, on the PATH or in the standard install directories'
   [ -z "${too_old_java:-}" ] || found="the newest Java found is Java $too_old_java"
