@@ -10,7 +10,7 @@
   </parent>
   <artifactId>tidelog-junit</artifactId>
   <name>Tidelog JUnit</name>
-  <description>A JUnit 5 extension that runs an embedded broker, also for Spring tests</description>
+  <description>A JUnit extension that runs an embedded broker, also for Spring tests</description>
   <dependencies>
     <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-embedded</artifactId></dependency>
     <!-- The user's build chooses the versions of JUnit, Spring and kafka-clients. Only Spring loads the classes that need Spring. -->

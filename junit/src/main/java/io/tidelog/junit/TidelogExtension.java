@@ -59,6 +59,7 @@ final class TidelogExtension
   }
 
   /** Quarkus loads the test classes of each application with a class loader of its own. */
+  @SuppressWarnings("deprecation") // JUnit 5 lacks computeIfAbsent.
   private static void requireBrokerOfApplication(ExtensionContext context, BrokerRequest request) {
     BrokerRequest first =
         context
@@ -137,6 +138,7 @@ final class TidelogExtension
     throw new IllegalStateException(start.getDisplayName() + " has no @TidelogTest.");
   }
 
+  @SuppressWarnings("deprecation") // JUnit 5 lacks computeIfAbsent.
   private static Binding bind(ExtensionContext context, BrokerRequest request) {
     return context
         .getStore(NAMESPACE)

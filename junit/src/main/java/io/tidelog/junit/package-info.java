@@ -1,5 +1,5 @@
 /**
- * Job: runs an embedded broker for JUnit 5 tests and injects it. If Spring's test framework is
+ * Job: runs an embedded broker for JUnit tests and injects it. If Spring's test framework is
  * present, it also gives the broker to the application context. Quarkus and Micronaut get its
  * address from a system property.
  *
