@@ -6,7 +6,7 @@
   <artifactId>spring-kafka-tests</artifactId>
   <version>1.0</version>
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
   <dependencyManagement>
@@ -30,7 +30,7 @@
     <profile>
       <id>spring-kafka-4</id>
       <!-- Its broker ignores fixed ports. -->
-      <properties><boot.version>4.2.0</boot.version><excludedGroups>fixed-port</excludedGroups></properties>
+      <properties><boot.version>4.2.1</boot.version><excludedGroups>fixed-port</excludedGroups></properties>
       <dependencies>
         <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-kafka</artifactId></dependency>
       </dependencies>
@@ -46,7 +46,7 @@
     <plugins>
       <plugin><artifactId>maven-resources-plugin</artifactId><version>3.5.0</version></plugin>
       <plugin><artifactId>maven-compiler-plugin</artifactId><version>3.16.0</version></plugin>
-      <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.6.1</version></plugin>
+      <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.7.0</version></plugin>
     </plugins>
   </build>
 </project>

@@ -9,6 +9,7 @@ import java.lang.reflect.Method;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -83,18 +84,18 @@ class EmbeddedKafkaTest {
   }
 
   @EmbeddedKafka(brokerProperties = "listeners=PLAINTEXT://${" + GIVEN + "}")
-  static class NeedsPort extends WithContext {}
+  static class NamesPort extends WithContext {}
 
   @EmbeddedKafka(kraft = true, brokerProperties = "listeners=PLAINTEXT://${" + GIVEN + "}")
-  static class PrefersPort extends WithContext {}
+  static class NamesPortAndKraft extends WithContext {}
 
+  /** With Spring Kafka 3 the first class fails, which FixedPortTest of ExamplesIT checks. */
   @Test
-  void a_port_in_use_fails_only_a_test_that_it_would_fail_with_spring() {
+  void a_port_in_use_fails_no_test_with_spring_kafka_4() {
     try (var holder = EmbeddedTidelog.start()) {
       System.setProperty(GIVEN, holder.bootstrapServers());
-      Launch.passing(1, PrefersPort.class);
-      assertThat(Launch.failure(NeedsPort.class))
-          .hasStackTraceContaining("the address in ports or listeners");
+      Launch.passing(1, NamesPort.class);
+      Launch.passing(1, NamesPortAndKraft.class);
     }
   }
 
@@ -154,9 +155,14 @@ class EmbeddedKafkaTest {
 
   @Test
   void the_attributes_and_defaults_are_those_of_spring() {
-    assertThat(defaults(EmbeddedKafka.class))
-        .containsExactlyInAnyOrderEntriesOf(
-            defaults(org.springframework.kafka.test.context.EmbeddedKafka.class));
+    Map<String, Object> springs =
+        new HashMap<>(defaults(org.springframework.kafka.test.context.EmbeddedKafka.class));
+    // Only Spring Kafka 3 has these.
+    springs.put("kraft", false);
+    springs.put("zookeeperPort", 0);
+    springs.put("zkConnectionTimeout", 18_000);
+    springs.put("zkSessionTimeout", 18_000);
+    assertThat(defaults(EmbeddedKafka.class)).containsExactlyInAnyOrderEntriesOf(springs);
   }
 
   private static Map<String, Object> defaults(Class<?> annotation) {

@@ -1,7 +1,9 @@
 package com.example;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.net.BindException;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -9,6 +11,7 @@ import org.springframework.beans.factory.annotation.Value;
 import org.springframework.kafka.test.context.EmbeddedKafka;
 import org.springframework.kafka.test.utils.KafkaTestUtils;
 import org.springframework.test.annotation.DirtiesContext;
+import org.springframework.test.context.TestContextManager;
 import org.springframework.test.context.junit.jupiter.SpringJUnitConfig;
 
 @Tag("fixed-port")
@@ -23,5 +26,15 @@ class FixedPortTest {
     try (var producer = new KafkaProducer<>(KafkaTestUtils.producerProps(address))) {
       assertThat(producer.partitionsFor("events")).hasSize(2);
     }
+  }
+
+  @SpringJUnitConfig(Object.class)
+  @EmbeddedKafka(brokerProperties = "listeners=PLAINTEXT://localhost:${free.port}")
+  static class SamePort {}
+
+  @Test
+  void a_second_broker_on_that_port_fails() {
+    var second = new TestContextManager(SamePort.class).getTestContext();
+    assertThatThrownBy(second::getApplicationContext).hasRootCauseInstanceOf(BindException.class);
   }
 }
