@@ -108,25 +108,25 @@
             <artifactItem><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId><version>1.5.7-17</version><outputDirectory>${clients}/java-${kafka.version}</outputDirectory></artifactItem>
             <artifactItem><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version><outputDirectory>${clients}/java-${kafka.version}</outputDirectory></artifactItem>
             <!-- It holds Confluent's Java client for a schema registry, which Maven Central lacks. -->
-            <artifactItem><groupId>org.apache.flink</groupId><artifactId>flink-sql-avro-confluent-registry</artifactId><version>2.2.0</version><outputDirectory>${project.build.directory}/flink</outputDirectory></artifactItem>
-            <artifactItem><groupId>io.apicurio</groupId><artifactId>apicurio-registry-app</artifactId><version>2.3.1.Final</version><type>tar.gz</type><classifier>all</classifier><outputDirectory>${project.build.directory}/apicurio</outputDirectory></artifactItem>
+            <artifactItem><groupId>org.apache.flink</groupId><artifactId>flink-sql-avro-confluent-registry</artifactId><version>2.3.0</version><outputDirectory>${project.build.directory}/flink</outputDirectory></artifactItem>
+            <artifactItem><groupId>io.apicurio</groupId><artifactId>apicurio-registry-app</artifactId><version>3.3.3</version><type>tar.gz</type><classifier>all</classifier><outputDirectory>${project.build.directory}/apicurio</outputDirectory></artifactItem>
             <!-- Monitoring agents and authorizers that users bring. -->
             <artifactItem><groupId>io.prometheus.jmx</groupId><artifactId>jmx_prometheus_javaagent</artifactId><version>1.0.1</version><outputDirectory>${project.build.directory}/agents</outputDirectory><destFileName>jmx_prometheus_javaagent.jar</destFileName></artifactItem>
             <artifactItem><groupId>io.opentelemetry.javaagent</groupId><artifactId>opentelemetry-javaagent</artifactId><version>2.34.0</version><outputDirectory>${project.build.directory}/agents</outputDirectory><destFileName>opentelemetry-javaagent.jar</destFileName></artifactItem>
             <artifactItem><groupId>org.openpolicyagent.kafka</groupId><artifactId>opa-authorizer</artifactId><version>1.5.1</version><outputDirectory>${project.build.directory}/opa</outputDirectory></artifactItem>
             <artifactItem><groupId>com.fasterxml.jackson.module</groupId><artifactId>jackson-module-scala_2.13</artifactId><version>${jackson.version}</version><outputDirectory>${project.build.directory}/opa</outputDirectory></artifactItem>
             <artifactItem><groupId>com.thoughtworks.paranamer</groupId><artifactId>paranamer</artifactId><version>2.8.3</version><outputDirectory>${project.build.directory}/opa</outputDirectory></artifactItem>
-            <artifactItem><groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>33.5.0-jre</version><outputDirectory>${project.build.directory}/opa</outputDirectory></artifactItem>
+            <artifactItem><groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>33.8.0-jre</version><outputDirectory>${project.build.directory}/opa</outputDirectory></artifactItem>
             <artifactItem><groupId>com.google.guava</groupId><artifactId>failureaccess</artifactId><version>1.0.3</version><outputDirectory>${project.build.directory}/opa</outputDirectory></artifactItem>
             <artifactItem><groupId>io.strimzi</groupId><artifactId>kafka-oauth-common</artifactId><version>0.18.1</version><outputDirectory>${project.build.directory}/keycloak</outputDirectory></artifactItem>
             <artifactItem><groupId>io.strimzi</groupId><artifactId>kafka-oauth-client</artifactId><version>0.18.1</version><outputDirectory>${project.build.directory}/keycloak</outputDirectory></artifactItem>
             <artifactItem><groupId>io.strimzi</groupId><artifactId>kafka-oauth-server</artifactId><version>0.18.1</version><outputDirectory>${project.build.directory}/keycloak</outputDirectory></artifactItem>
             <artifactItem><groupId>io.strimzi</groupId><artifactId>kafka-oauth-server-plain</artifactId><version>0.18.1</version><outputDirectory>${project.build.directory}/keycloak</outputDirectory></artifactItem>
             <artifactItem><groupId>io.strimzi</groupId><artifactId>kafka-oauth-keycloak-authorizer</artifactId><version>0.18.1</version><outputDirectory>${project.build.directory}/keycloak</outputDirectory></artifactItem>
-            <artifactItem><groupId>com.nimbusds</groupId><artifactId>nimbus-jose-jwt</artifactId><version>10.0.2</version><outputDirectory>${project.build.directory}/keycloak</outputDirectory></artifactItem>
-            <artifactItem><groupId>com.jayway.jsonpath</groupId><artifactId>json-path</artifactId><version>2.9.0</version><outputDirectory>${project.build.directory}/keycloak</outputDirectory></artifactItem>
-            <artifactItem><groupId>net.minidev</groupId><artifactId>json-smart</artifactId><version>2.5.2</version><outputDirectory>${project.build.directory}/keycloak</outputDirectory></artifactItem>
-            <artifactItem><groupId>net.minidev</groupId><artifactId>accessors-smart</artifactId><version>2.5.2</version><outputDirectory>${project.build.directory}/keycloak</outputDirectory></artifactItem>
+            <artifactItem><groupId>com.nimbusds</groupId><artifactId>nimbus-jose-jwt</artifactId><version>10.11.1</version><outputDirectory>${project.build.directory}/keycloak</outputDirectory></artifactItem>
+            <artifactItem><groupId>com.jayway.jsonpath</groupId><artifactId>json-path</artifactId><version>3.0.0</version><outputDirectory>${project.build.directory}/keycloak</outputDirectory></artifactItem>
+            <artifactItem><groupId>net.minidev</groupId><artifactId>json-smart</artifactId><version>2.6.1</version><outputDirectory>${project.build.directory}/keycloak</outputDirectory></artifactItem>
+            <artifactItem><groupId>net.minidev</groupId><artifactId>accessors-smart</artifactId><version>2.6.1</version><outputDirectory>${project.build.directory}/keycloak</outputDirectory></artifactItem>
               </artifactItems>
             </configuration>
           </execution>

@@ -23,6 +23,11 @@ const avsc = require('avsc')
 
 const [mode, url, directory] = process.argv.slice(2)
 const client = new SchemaRegistryClient({ baseURLs: [url], createAxiosDefaults: { proxy: false } })
+if (url.includes('/apis/ccompat/')) {
+  // Apicurio 3.3 stores a descriptor as it is, and responds with status 500 when asked to convert it to a descriptor.
+  const send = client.restService.handleRequest.bind(client.restService)
+  client.restService.handleRequest = (path, ...rest) => send(mode === 'read' ? path.replace('&format=serialized', '') : path, ...rest)
+}
 const text = (name) => readFileSync(`${directory}/${name}`, 'utf8')
 const byTopic = { subjectNameStrategyType: SubjectNameStrategyType.TOPIC }
 

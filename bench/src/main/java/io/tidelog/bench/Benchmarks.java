@@ -247,8 +247,8 @@ public final class Benchmarks implements Callable<Integer> {
 
   @Command(description = "The registry's startup, lookups beside Apicurio, and validated produce.")
   int registry() throws Exception {
-    Path archive = files(Path.of("target/dependency"), "apicurio-*.tar.gz").get(0);
-    return RegistryBench.run(files(extracted(archive), "*-runner.jar").get(0));
+    Path archive = files(Path.of("target/dependency"), "apicurio-*-3.*.tar.gz").get(0);
+    return RegistryBench.run(extracted(archive).resolve("quarkus-run.jar"));
   }
 
   @Command(description = "The test API's reset of 20 topics and their groups.")

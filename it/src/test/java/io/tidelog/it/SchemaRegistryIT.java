@@ -42,7 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 class SchemaRegistryIT {
   private static final Path SCHEMAS = Path.of("src/test/resources/schemas").toAbsolutePath();
-  private static final String APICURIO = "apicurio-registry-app-2.3.1.Final";
+  private static final String APICURIO = "apicurio-registry-app-3.3.3";
 
   private static final Map<String, String> VALUES =
       Map.of(
@@ -111,8 +111,10 @@ class SchemaRegistryIT {
                 "-XX:TieredStopAtLevel=1",
                 "-Dquarkus.http.host=127.0.0.1",
                 "-Dquarkus.http.port=0",
+                "-Dquarkus.management.host=127.0.0.1",
+                "-Dquarkus.management.port=0",
                 "-jar",
-                APICURIO + "-runner.jar")
+                "quarkus-run.jar")
             .directory(directory.toFile())
             .redirectErrorStream(true)
             .redirectOutput(log.toFile())
@@ -122,7 +124,7 @@ class SchemaRegistryIT {
         .atMost(Duration.ofMinutes(2))
         .pollInSameThread()
         .until(() -> listening.reset(Files.readString(log)).find());
-    url = listening.group(1) + "/apis/ccompat/v6";
+    url = listening.group(1) + "/apis/ccompat/v7";
     own = RegistryNode.start(directory.resolve("data"));
   }
 

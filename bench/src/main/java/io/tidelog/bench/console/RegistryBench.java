@@ -198,13 +198,15 @@ public final class RegistryBench {
 
   private void measureLookups(String java, String jar) throws Exception {
     int otherPort = Ports.free();
-    String other = "127.0.0.1:" + otherPort + "/apis/ccompat/v6";
+    String other = "127.0.0.1:" + otherPort + "/apis/ccompat/v7";
     Process apicurio =
         new ProcessBuilder(
                 java,
                 "-Xmx512m",
                 "-Dquarkus.http.host=127.0.0.1",
                 "-Dquarkus.http.port=" + otherPort,
+                "-Dquarkus.management.host=127.0.0.1",
+                "-Dquarkus.management.port=0",
                 "-jar",
                 jar)
             .redirectErrorStream(true)
