@@ -27,10 +27,10 @@
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId><version>2.2.2</version></dependency>
     <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId><version>${jmh.version}</version></dependency>
-    <dependency><groupId>tools.profiler</groupId><artifactId>async-profiler</artifactId><version>4.1</version><scope>runtime</scope></dependency>
+    <dependency><groupId>tools.profiler</groupId><artifactId>async-profiler</artifactId><version>4.6</version><scope>runtime</scope></dependency>
     <!-- The peers of the library. Chronicle's analytics would report each run to its makers. -->
-    <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><version>10.1.3</version></dependency>
-    <dependency><groupId>org.xerial</groupId><artifactId>sqlite-jdbc</artifactId><version>3.53.4.0</version><scope>runtime</scope></dependency>
+    <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><version>11.14.0</version></dependency>
+    <dependency><groupId>org.xerial</groupId><artifactId>sqlite-jdbc</artifactId><version>3.55.0.0</version><scope>runtime</scope></dependency>
     <dependency>
       <groupId>net.openhft</groupId><artifactId>chronicle-queue</artifactId><version>2026.4</version>
       <exclusions><exclusion><groupId>net.openhft</groupId><artifactId>chronicle-analytics</artifactId></exclusion></exclusions>
