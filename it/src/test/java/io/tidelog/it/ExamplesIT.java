@@ -3,6 +3,7 @@ package io.tidelog.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.config.Build;
+import io.tidelog.it.cluster.ReleasedBuild;
 import io.tidelog.testkit.ChildJvm;
 import io.tidelog.testkit.Ports;
 import java.io.IOException;
@@ -90,6 +91,23 @@ class ExamplesIT {
     assertPasses(ROOT.resolve("examples").resolve(example), tests, work);
   }
 
+  /** They use JUnit 5.12 and 5.14, Spring Boot 3.5, Quarkus 3.33 and kafka-clients 3.9. */
+  @ParameterizedTest
+  @CsvSource({
+    "library, 3",
+    "outbox, 1",
+    "junit, 3",
+    "spring-boot, 8",
+    "spring-queue, 2",
+    "quarkus, 2"
+  })
+  @Timeout(value = 15, unit = TimeUnit.MINUTES)
+  void an_example_of_release_0_8_passes_unchanged(String example, int tests, @TempDir Path work)
+      throws Exception {
+    ReleasedBuild.extract("d64b2070:examples/" + example, work);
+    assertMavenPasses(work, tests);
+  }
+
   @Test
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
   void a_pom_for_release_0_4_still_gets_the_backup_and_the_registry(@TempDir Path work)
@@ -98,7 +116,7 @@ class ExamplesIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"spring-kafka-3, 11", "spring-kafka-4, 10"})
+  @CsvSource({"spring-kafka-3, 12", "spring-kafka-4, 10"})
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
   void tests_that_pass_on_springs_broker_pass_with_one_changed_import(
       String profile, int tests, @TempDir Path springs, @TempDir Path ours) throws Exception {

@@ -70,23 +70,30 @@ public final class ReleasedBuild {
     return checkout;
   }
 
-  private static void build(String commit, Path checkout) throws IOException {
+  /** Writes the files of {@code COMMIT} or {@code COMMIT:DIRECTORY} into a directory. */
+  public static void extract(String tree, Path checkout) throws IOException {
     String archive = checkout.resolve("sources.tar").toString();
     assumeTrue(
-        succeeds(Path.of(".."), checkout, "git", "archive", "--output", archive, commit),
-        "needs git and a clone whose history has commit " + commit + ": git fetch --unshallow");
-    if (!succeeds(checkout, checkout, "tar", "-xf", archive)
-        || !succeeds(
-            checkout,
-            checkout,
-            "mvn",
-            "-B",
-            "-q",
-            "-pl",
-            "cli",
-            "-am",
-            "package",
-            "-Dmaven.test.skip")) {
+        succeeds(Path.of(".."), checkout, "git", "archive", "--output", archive, tree),
+        "needs git and a clone whose history has " + tree + ": git fetch --unshallow");
+    if (!succeeds(checkout, checkout, "tar", "-xf", archive)) {
+      throw new IOException("Could not extract " + tree + ":\n" + Files.readString(log(checkout)));
+    }
+  }
+
+  private static void build(String commit, Path checkout) throws IOException {
+    extract(commit, checkout);
+    if (!succeeds(
+        checkout,
+        checkout,
+        "mvn",
+        "-B",
+        "-q",
+        "-pl",
+        "cli",
+        "-am",
+        "package",
+        "-Dmaven.test.skip")) {
       throw new IOException("Could not build " + commit + ":\n" + Files.readString(log(checkout)));
     }
   }
