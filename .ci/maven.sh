@@ -7,7 +7,7 @@ maven_wrapper=()
 maven() {
   # Maven ends before the optimizing compiler pays off, and the tests need the other core.
   MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms512m ${MAVEN_OPTS:-}" \
-    ${maven_wrapper[@]+"${maven_wrapper[@]}"} mvn -B -ntp "$@"
+    ${maven_wrapper[@]+"${maven_wrapper[@]}"} mvn -B -ntp --ignore-transitive-repositories "$@"
 }
 
 # What a run of tests asks of Maven, and a pattern for the directories of its reports.
