@@ -140,7 +140,9 @@ class LauncherIT {
             .isEmpty();
         assertThat(Files.readAllLines(loaded))
             .as(run)
-            .filteredOn(line -> line.contains("com.fasterxml.jackson.databind.ObjectMapper "))
+            .filteredOn(line ->
+                line.contains("com.fasterxml.jackson.databind.ObjectMapper ")
+                    || line.contains(" tools.jackson."))
             .isEmpty();
 
         try (KafkaProducer<String, String> producer = TestClients.producer(address)) {

@@ -48,6 +48,10 @@ class JsonSchemaTest {
           'properties':{'a':{'items':{'minimum':1}}}         | {'a':[1]} | {'a':[1,0]} | a[1] is invalid
           'patternProperties':{'^x':{}},'additionalProperties':false | {'x1':1} | {'y':1} | not allow additional properties
           'maximum':5,'exclusiveMaximum':true                | 4         | 5          | maximum value of 5
+          'type':['integer','number'],'exclusiveMinimum':0   | 0.5       | 0.0        | minimum value of 0
+          'type':['integer','number'],'maximum':5            | 5.0       | 5.5        | maximum value of 5
+          'type':'integer','maximum':5                       | 5         | 1e30       | maximum value of 5
+          'maximum':0.10000000000000000001                   | 0.10000000000000000001 | 0.10000000000000000002 | maximum value
           'multipleOf':0.01                                  | 0.07      | 0.075      | multiple of 0.01
           'maxLength':1                                      | '🌊'      | 'ab'       | at most 1
           'pattern':'^(a+)+$'                                | 'aa'      | 'aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaab' | regex pattern
@@ -64,6 +68,17 @@ class JsonSchemaTest {
     assertThat(roundTrip(schemas, valid)).isEqualTo(json(valid));
     assertThatThrownBy(() -> encode(schemas, invalid)).hasMessageContaining(json(message));
     assertThat(schemas.decode(prefixed(invalid), null).error()).contains(json(message));
+  }
+
+  @Test
+  void the_bounds_of_an_import_apply_to_fractions() throws SchemaException {
+    Schemas schemas =
+        new Known()
+            .add("{'$ref':'price.json'}", new Registered.Reference("price.json", "s2", 1))
+            .add("{'$schema':'','type':['integer','number'],'exclusiveMinimum':0,'maximum':5}")
+            .schemas();
+    assertThat(roundTrip(schemas, "0.5")).isEqualTo("0.5");
+    assertThatThrownBy(() -> encode(schemas, "5.5")).hasMessageContaining("maximum value of 5");
   }
 
   @Test

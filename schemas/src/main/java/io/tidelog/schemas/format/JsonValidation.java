@@ -6,6 +6,7 @@ import com.networknt.schema.AbsoluteIri;
 import com.networknt.schema.Error;
 import com.networknt.schema.ExecutionConfig;
 import com.networknt.schema.ExecutionContext;
+import com.networknt.schema.InputFormat;
 import com.networknt.schema.OutputFormat;
 import com.networknt.schema.SchemaLocation;
 import com.networknt.schema.SchemaRegistry;
@@ -14,12 +15,17 @@ import com.networknt.schema.SpecificationVersion;
 import com.networknt.schema.path.NodePath;
 import com.networknt.schema.resource.InputStreamSource;
 import com.networknt.schema.resource.SchemaLoader;
+import com.networknt.schema.serialization.NodeReader;
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import tools.jackson.databind.node.JsonNodeFactory;
 
 /**
  * Validates values with networknt's library, within a limit on its work. If the result depends on
@@ -75,7 +81,12 @@ final class JsonValidation {
             .build();
     this.library =
         SchemaRegistry.withDefaultDialect(
-            draft, builder -> builder.schemaRegistryConfig(config).schemaLoader(new Imports()));
+            draft,
+            builder ->
+                builder
+                    .schemaRegistryConfig(config)
+                    .schemaLoader(new Imports())
+                    .nodeReader(new Documents()));
   }
 
   /** Without a known $schema, the keywords decide. */
@@ -117,6 +128,24 @@ final class JsonValidation {
       return address.matches("https?://json-schema\\.org/draft[\\w/-]+")
           ? super.getSchemaResource(iri)
           : null;
+    }
+  }
+
+  /** Parses what {@link Imports} has, so that its numbers are like those of the schema itself. */
+  @NullMarked
+  private static final class Documents implements NodeReader {
+    @Override
+    public tools.jackson.databind.JsonNode readTree(String text, InputFormat format) {
+      return readTree(new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)), format);
+    }
+
+    @Override
+    public tools.jackson.databind.JsonNode readTree(InputStream text, InputFormat format) {
+      try {
+        return toJackson3(JsonValue.parse(text.readAllBytes()).node);
+      } catch (IOException | SchemaException e) {
+        throw new IllegalArgumentException(e.getMessage(), e);
+      }
     }
   }
 
@@ -165,9 +194,37 @@ final class JsonValidation {
         throw new IllegalArgumentException(
             "a number has more than " + JsonValue.MAX_DIGITS + " digits");
       }
-      root = library.getSchema(SchemaLocation.of(IMPORTED + 0), documents.get(0));
+      root = library.getSchema(SchemaLocation.of(IMPORTED + 0), toJackson3(documents.get(0)));
     }
     return root;
+  }
+
+  /** Only the library uses Jackson 3. Parsing and its limits stay in {@link JsonValue}. */
+  private static tools.jackson.databind.JsonNode toJackson3(JsonNode node) {
+    JsonNodeFactory nodes = JsonNodeFactory.instance;
+    return switch (node.getNodeType()) {
+      case OBJECT -> {
+        var object = nodes.objectNode();
+        node.forEachEntry((name, field) -> object.set(name, toJackson3(field)));
+        yield object;
+      }
+      case ARRAY -> {
+        var array = nodes.arrayNode(node.size());
+        node.forEach(element -> array.add(toJackson3(element)));
+        yield array;
+      }
+      case NUMBER ->
+          switch (node.numberType()) {
+            // With an int or a long as its bound, the library compares 0.5 as 0, and fails on 1e30.
+            case INT, LONG, BIG_INTEGER -> nodes.numberNode(node.bigIntegerValue());
+            case BIG_DECIMAL -> nodes.numberNode(node.decimalValue());
+            case FLOAT, DOUBLE -> nodes.numberNode(node.doubleValue());
+          };
+      case STRING -> nodes.stringNode(node.textValue());
+      case BOOLEAN -> nodes.booleanNode(node.booleanValue());
+      case NULL -> nodes.nullNode();
+      case BINARY, MISSING, POJO -> throw new AssertionError("not JSON: " + node.getNodeType());
+    };
   }
 
   /** Dividing one would take hours. */
@@ -228,7 +285,7 @@ final class JsonValidation {
             super.addError(error);
           }
         };
-    return schema.validate(counting, value, OutputFormat.DEFAULT);
+    return schema.validate(counting, toJackson3(value), OutputFormat.DEFAULT);
   }
 
   private static SchemaException problemOf(List<Error> errors, JsonValue whole) {
