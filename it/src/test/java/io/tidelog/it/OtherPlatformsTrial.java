@@ -2,10 +2,12 @@ package io.tidelog.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidelog.it.embedded.UserProgram;
 import io.tidelog.testkit.Ports;
 import java.io.File;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,6 +18,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -30,10 +33,27 @@ class OtherPlatformsTrial {
       return this == WINDOWS ? "Z:" + path.toString().replace('/', '\\') : path.toString();
     }
 
-    Path jdk() {
-      return Path.of(System.getenv("TIDELOG_" + this + "_JDK"));
+    /** Skips the test if this Java cannot run Tidelog. */
+    Path jdk() throws IOException {
+      Jdk jdk = Jdk.of(name());
+      assumeTrue(jdk.version() >= NEEDED_JAVA, this + " has only Java " + jdk.version());
+      return jdk.home();
     }
   }
+
+  /** A Java that dist/platforms has installed. */
+  private record Jdk(Path home, int version) {
+    static Jdk of(String name) throws IOException {
+      Path home = Path.of(System.getenv("TIDELOG_" + name + "_JDK"));
+      String release = Files.readString(home.resolve("release"));
+      return new Jdk(
+          home, Integer.parseInt(release.replaceFirst("(?s).*JAVA_VERSION=\"(\\d+).*", "$1")));
+    }
+  }
+
+  private static final int NEEDED_JAVA = 25;
+  private static final Path WINDOWS_LAUNCHER =
+      PackageTree.PROJECT.resolve("dist/package/bin/tidelog.cmd");
 
   @TempDir Path root;
   private Path home;
@@ -119,6 +139,50 @@ class OtherPlatformsTrial {
         .containsExactly("done");
 
     await().untilAsserted(() -> assertThat(temporary).isEmptyDirectory());
+  }
+
+  /** Runs the text of a launcher with these Java homes. Wine's "call" would lose the exit code. */
+  private Shell.Run launch(String launcher, Path javaHome, Path onPath) throws IOException {
+    Files.writeString(home.resolve("launcher.cmd"), launcher);
+    return shell
+        .set("JAVA_HOME", Platform.WINDOWS.name(javaHome))
+        .set("WINEPATH", Platform.WINDOWS.name(onPath.resolve("bin")))
+        .start("wine", "cmd", "/c", "launcher.cmd");
+  }
+
+  @Test
+  void the_windows_launcher_explains_an_old_or_missing_java_in_one_sentence() throws Exception {
+    String launcher = Files.readString(WINDOWS_LAUNCHER);
+    Path old = Jdk.of("OLD_WINDOWS").home();
+    Path none = home.resolve("none");
+
+    assertNeedsJava(launch(launcher, old, none), "the newest Java found is Java 17");
+    assertNeedsJava(launch(launcher, none, old), "the newest Java found is Java 17");
+    assertNeedsJava(launch(launcher, none, none), "no Java was found in JAVA_HOME or on the PATH");
+  }
+
+  private static void assertNeedsJava(Shell.Run run, String found) throws Exception {
+    assertThat(run.process().waitFor()).isEqualTo(3);
+    assertThat(run.errors().lines())
+        .containsExactly(
+            "tidelog: Tidelog needs Java %d or later, but %s; get a JDK from https://adoptium.net and set JAVA_HOME to it."
+                .formatted(NEEDED_JAVA, found));
+  }
+
+  /** The launcher requires the version at hand here, so that this also runs without Java 25. */
+  @Test
+  void the_windows_launcher_takes_the_java_that_is_new_enough() throws Exception {
+    Jdk newer = Jdk.of("WINDOWS");
+    String launcher =
+        Files.readString(WINDOWS_LAUNCHER)
+            .replace("oldest_java=" + NEEDED_JAVA, "oldest_java=" + newer.version());
+    Path good = Files.createSymbolicLink(home.resolve("Java (x64)"), newer.home());
+    Path old = Jdk.of("OLD_WINDOWS").home();
+    shell.set("TIDELOG_JAVA_OPTS", "--version");
+
+    String version = "openjdk " + newer.version();
+    assertThat(launch(launcher, good, old).output()).anyMatch(line -> line.startsWith(version));
+    assertThat(launch(launcher, old, good).output()).anyMatch(line -> line.startsWith(version));
   }
 
   private Shell.Run tidelog(Platform platform, Object... arguments) throws Exception {
