@@ -3,9 +3,10 @@ rem The launcher for Windows. It takes the Java of JAVA_HOME, or else that on th
 setlocal
 set "oldest_java=25"
 set "too_old_java=0"
-set "java=%JAVA_HOME%\bin\java.exe"
-if defined JAVA_HOME call :consider
-if defined JAVA_HOME if defined java goto run
+set "java="
+if defined JAVA_HOME if exist "%JAVA_HOME%\bin\java.exe" set "java=%JAVA_HOME%\bin\java.exe"
+if defined java call :consider
+if defined java goto run
 set "java=java"
 call :consider
 if defined java goto run
