@@ -128,7 +128,7 @@ class OtherPlatformsTrial {
   void the_embedded_broker_has_transactions_all_codecs_and_groups(Platform platform)
       throws Exception {
     assertThat(java(platform, UserProgram.class))
-        .contains("read [none, gzip, snappy, lz4, zstd]", "committed: true");
+        .contains("read [none, gzip, snappy, lz4, zstd, sent]", "committed: true");
   }
 
   @ParameterizedTest
