@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 final class MeteredCodecs implements Codecs, Unpacker {
   private final Codecs codecs;
-  private final AtomicBoolean isZstdLoaded;
+  private final AtomicBoolean isZstdQuick;
   private WorkBudget budget;
   private DecompressionLimit limit;
   private Compression codec;
@@ -24,11 +24,11 @@ final class MeteredCodecs implements Codecs, Unpacker {
   private int largestBufferBytes;
 
   /**
-   * @param isZstdLoaded shared by all validators of a pool
+   * @param isZstdQuick false until a thread without a budget has loaded zstd, if that takes long
    */
-  MeteredCodecs(Codecs codecs, AtomicBoolean isZstdLoaded) {
+  MeteredCodecs(Codecs codecs, AtomicBoolean isZstdQuick) {
     this.codecs = codecs;
-    this.isZstdLoaded = isZstdLoaded;
+    this.isZstdQuick = isZstdQuick;
   }
 
   /** Starts to count for another batch. Either argument may be null. */
@@ -61,14 +61,13 @@ final class MeteredCodecs implements Codecs, Unpacker {
     if (limit != null) {
       limit.check(1);
     }
-    // Without the launcher's options, zstd-jni links its functions for a quarter of a second.
-    boolean loadsZstd = compression == Compression.ZSTD && !isZstdLoaded.get();
+    boolean loadsZstd = compression == Compression.ZSTD && !isZstdQuick.get();
     if (loadsZstd && budget != null) {
       throw new WouldBlockException();
     }
     unpacker = codecs.unpacker(compression);
     if (loadsZstd) {
-      isZstdLoaded.set(true);
+      isZstdQuick.set(true);
     }
     codec = compression;
     return this;

@@ -25,9 +25,9 @@ final class Validation implements AutoCloseable {
   private final BatchTimes times;
   private boolean hadLargeBatch;
 
-  Validation(Consumer<Validation> home, Codecs codecs, AtomicBoolean isZstdLoaded) {
+  Validation(Consumer<Validation> home, Codecs codecs, AtomicBoolean isZstdQuick) {
     this.home = home;
-    this.codecs = new MeteredCodecs(codecs, isZstdLoaded);
+    this.codecs = new MeteredCodecs(codecs, isZstdQuick);
     this.validator = new BatchValidator(this.codecs);
     this.times = new BatchTimes(this.codecs);
   }

@@ -4,6 +4,7 @@ import io.tidelog.record.Codecs;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Supplier;
+import java.util.jar.JarFile;
 
 /**
  * A pool of batch validators. Each holds buffers and native codec state, so the pool grows only to
@@ -18,7 +19,10 @@ public final class Validations implements AutoCloseable {
   private final AtomicReferenceArray<Validation> idle =
       new AtomicReferenceArray<>(slots * SLOT_DISTANCE);
   private final Supplier<Codecs> codecs;
-  private final AtomicBoolean isZstdLoaded = new AtomicBoolean();
+
+  /** zstd-jni's classes for Java 22 link their functions for a quarter of a second. */
+  private final AtomicBoolean isZstdQuick =
+      new AtomicBoolean(JarFile.runtimeVersion().feature() < 22);
 
   /**
    * @param codecs makes the codecs of one validator
@@ -32,7 +36,7 @@ public final class Validations implements AutoCloseable {
     Validation validation = poll();
     return validation != null
         ? validation
-        : new Validation(this::giveBack, codecs.get(), isZstdLoaded);
+        : new Validation(this::giveBack, codecs.get(), isZstdQuick);
   }
 
   private Validation poll() {
