@@ -38,20 +38,15 @@ class KafkaInternalsAreListedTest {
   /** These reflect only on the JDK, on Tidelog, or on a user's plugin or test. */
   private static final Set<String> NOT_ON_KAFKA =
       Set.of(
-          "ArenaMap",
           "ConfiguredAuthorizer",
           "FeatureSpecs",
           "IsolatedLoader",
           "JmxPort",
           "KeyHash",
-          "Libc",
-          "PageCache",
-          "PasswordOptions",
           "PolicyLoader",
           "StorageManagers",
           "TidelogExtension",
-          "UnresolvedZstd",
-          "WalkWindow");
+          "UnresolvedZstd");
 
   private static final Pattern KAFKA_PACKAGE =
       Pattern.compile("package (org\\.apache\\.)?kafka[.;]");
