@@ -54,7 +54,7 @@ use_cache() {
 fill_cache() {
   umask 077
   # Each version and each Java adds archives, so old ones are removed.
-  find "$cache" -maxdepth 1 -type f -name '*.aot' -mtime +30 -exec rm -f {} +
+  find "$cache" -maxdepth 1 -type f \( -name '*.aot' -o -name '*.jsa' \) -mtime +30 -exec rm -f {} +
   create_archives "$cache"
 }
 

@@ -63,9 +63,11 @@ find_jdk() {
     /usr/local/opt/openjdk*/libexec/openjdk.jdk/Contents/Home "${HOME:-}"/.sdkman/candidates/java/*; do
     if [ -d "$home" ] && [ ! -L "$home" ]; then consider "$home"; fi
   done
-  if [ -z "$java" ] && [ -n "$on_path" ]; then
-    # A version manager's shim is a script, so only the JVM knows its home.
-    consider "$("$on_path" -XshowSettings:properties -version 2>&1 | sed -n 's/^ *java\.home = //p')"
+  if [ -z "$java" ]; then
+    # Also those later on the PATH. A version manager's shim is a script, so only the JVM knows its home.
+    while IFS= read -r on_path; do
+      consider "$("$on_path" -XshowSettings:properties -version 2>&1 </dev/null | sed -n 's/^ *java\.home = //p')"
+    done < <(type -ap java)
   fi
   [ -n "$java" ]
 }
@@ -97,7 +99,7 @@ how_to_get_java() {
 
 # Ends the script unless mvn is on the PATH and new enough. Needs jdk.
 require_maven() {
-  local found='mvn is not on the PATH' version='Apache Maven (([0-9]+)[.]([0-9]+)[^ ]*)'
+  local found='mvn is not on the PATH' version='Apache Maven (([0-9]+)[.]([0-9]+)[^[:space:]]*)'
   if command -v mvn >/dev/null; then
     # If Maven cannot even print its version, the build shows why.
     [[ $(JAVA_HOME=$jdk mvn -B --version 2>&1) =~ $version ]] || return 0

@@ -46,7 +46,7 @@ choose_collector() {
       '') mib=$((mib >> 20)) ;;
     esac
   fi
-  if [ "$mib" -eq 256 ]; then
+  if [ "$mib" -le 256 ]; then
     # It wastes least of a small heap, and collects all of that in a fraction of a second.
     collector='-XX:+UseSerialGC -XX:NewRatio=9' sizes='' young=''
     return
@@ -62,7 +62,7 @@ choose_collector() {
   collector=-XX:+UseG1GC young=-XX:MaxNewSize=${young_mib}m
   sizes="-Xms$((young_mib + 64))m -XX:MinHeapFreeRatio=20 -XX:MaxHeapFreeRatio=50 -XX:GCTimeRatio=1"
   # A later Java may drop an experimental option, and would not start with it.
-  if [ "$java_version" -le 25 ]; then sizes+=' -XX:+UnlockExperimentalVMOptions -XX:G1ExpandByPercentOfAvailable=0'; fi
+  if [ "$java_version" -eq 25 ]; then sizes+=' -XX:+UnlockExperimentalVMOptions -XX:G1ExpandByPercentOfAvailable=0'; fi
 }
 
 # Sets processors to the number that this process may run on.

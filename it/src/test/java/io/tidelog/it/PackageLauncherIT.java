@@ -170,6 +170,15 @@ class PackageLauncherIT {
   }
 
   @Test
+  void a_small_heap_starts_with_the_serial_collector() throws Exception {
+    shell.set("JAVA_HOME", System.getProperty("java.home")).set("TIDELOG_CLASS_ARCHIVES", "off");
+    shell.set("TIDELOG_HEAP", "64m").set("TIDELOG_JAVA_OPTS", "-XX:+PrintFlagsFinal --dry-run");
+
+    assertThat(shell.start(launcher, "serve").output())
+        .anyMatch(line -> line.matches(".* UseSerialGC += true .*"));
+  }
+
+  @Test
   void two_first_starts_share_one_training_run() throws Exception {
     List<Shell.Run> runs = List.of(shell.start(launcher, "serve"), shell.start(launcher, "serve"));
 

@@ -39,7 +39,7 @@ class RequiredVersionsIT {
     }
     Path bin = Files.createDirectory(directory.resolve("bin"));
     for (String command :
-        List.of("bash", "cat", "dirname", "getconf", "mkdir", "readlink", "flock")) {
+        List.of("bash", "cat", "dirname", "getconf", "mkdir", "readlink", "sed", "flock")) {
       Files.createSymbolicLink(bin.resolve(command), Path.of("/usr/bin", command));
     }
     shell =
@@ -75,6 +75,16 @@ class RequiredVersionsIT {
         .containsExactly("this is 25");
   }
 
+  @Test
+  void so_does_one_that_is_only_later_on_the_path() throws Exception {
+    Path later = jdk("opt/new", "25.0.1");
+    script(later.resolve("bin/java"), "echo '    java.home = " + later + "'");
+    shell.set("PATH", "%s/bin:%s/bin:%s/bin".formatted(jdk("opt/old", "17.0.9"), later, directory));
+
+    assertThat(shell.start(directory.resolve("package/bin/tidelog").toString()).output())
+        .containsExactly("    java.home = " + later);
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"tidelog", "dev"})
   void a_missing_or_older_maven_is_named(String script) throws Exception {
@@ -82,9 +92,9 @@ class RequiredVersionsIT {
     assertThat(onlyErrorOf(script))
         .contains("needs Maven 3.10 or later", "not on the PATH", "https://maven.apache.org");
 
-    script(directory.resolve("bin/mvn"), "echo 'Apache Maven 3.9.11 (3e54c93a)'");
+    script(directory.resolve("bin/mvn"), "echo Apache Maven 3.8.7; echo Maven home: /usr");
     assertThat(onlyErrorOf(script))
-        .contains("needs Maven 3.10 or later", "this is Maven 3.9.11;", "https://maven.apache.org");
+        .contains("needs Maven 3.10 or later", "this is Maven 3.8.7;", "https://maven.apache.org");
   }
 
   private String onlyErrorOf(String script) throws Exception {
