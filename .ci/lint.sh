@@ -51,7 +51,7 @@ check_null_marks() {
 # The files of this commit are exempt from the checks in lint/newer-checks.txt.
 last_exempt_commit=d64b2070
 
-# Reads Maven's output, and prints the warnings that count. Without the history, every file counts as old.
+# Reads Maven's output, and prints the warnings that count.
 new_warnings() {
   NEW_FILES=$(files_added_since $last_exempt_commit 2>/dev/null) awk '
     BEGIN { split(ENVIRON["NEW_FILES"], files, "\n"); for (i in files) is_new[files[i]] = 1 }
@@ -74,6 +74,7 @@ run_error_prone() {
   # The heap holds the syntax trees of all sources. Growing it would take many full collections.
   MAVEN_OPTS="-Xms3g ${MAVEN_OPTS:-}" maven -f lint/pom.xml compiler:testCompile -Dlint.files="$(files_to_check "$1")" >$log ||
     { grep '^\[ERROR\]' $log >&2; return 1; }
+  git cat-file -e $last_exempt_commit 2>/dev/null || note_skipped "Error Prone's newer checks: need commit $last_exempt_commit; run git fetch --unshallow"
   warnings=$(new_warnings <$log)
   [ -z "$warnings" ] || { echo "$warnings" >&2; say "Error Prone has findings; $log has its suggestions"; return 1; }
 }
