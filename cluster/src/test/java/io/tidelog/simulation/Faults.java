@@ -442,6 +442,12 @@ final class Faults {
     if (fault == Fault.FULL_DISK) {
       machine.note("FAULT: has no free space in " + directory);
       machine.fillDisk(directory, events.random.nextInt(300));
+    } else if (events.percent(35)) {
+      // The pages stay readable, also after a restart, but no later sync writes them.
+      machine.note("FAULT: cannot sync the segments in " + directory);
+      machine.failDisk(
+          directory,
+          call -> call.kind() == DiskCall.Kind.SYNC && call.path().toString().endsWith(".log"));
     } else if (events.percent(50)) {
       machine.note("FAULT: cannot write to " + directory);
       Set<DiskCall.Kind> writes =

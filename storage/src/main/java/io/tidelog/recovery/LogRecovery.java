@@ -183,6 +183,10 @@ final class LogRecovery {
         walk -> {
           visit(walk.batch());
           replay.take(segment, walk);
+          if (!isClean()
+              && RecoveryRules.isUnflushed(known.recoveryPoint(), walk.batch().lastOffset())) {
+            segment.inheritUnsynced(walk.position());
+          }
         });
   }
 

@@ -2,7 +2,6 @@ package io.tidelog.repair;
 
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
 import io.tidelog.producer.OffsetRange;
-import io.tidelog.segment.Segment;
 import io.tidelog.verify.Finding;
 import io.tidelog.verify.FindingKind;
 import java.io.IOException;
@@ -59,9 +58,13 @@ final class RecoveryPointRepair {
   }
 
   private void moveTo(long end, Quarantine quarantine) throws IOException {
+    long recoveryPoint = checkpoints.offset(Kind.RECOVERY_POINT, target.partition());
     target.withSegments(segments -> {
-      for (Segment segment : segments) {
-        segment.syncLog();
+      for (int i = 0; i < segments.size(); i++) {
+        if (i == segments.size() - 1 || segments.get(i + 1).baseOffset() > recoveryPoint) {
+          segments.get(i).inheritUnsynced(0);
+        }
+        segments.get(i).syncLog();
       }
     });
     target.disk().syncDirectory(target.folder());

@@ -25,8 +25,14 @@ import java.util.concurrent.atomic.AtomicInteger;
  * descriptor. Linux reports a writeback error to a later descriptor too, unless it has dropped the
  * inode meanwhile. In that case it has dropped the pages as well, so {@link #syncBatches} finds the
  * loss by reading the batches back.
+ *
+ * <p>After a failed writeback, Linux keeps the pages as clean: reads return their bytes, and no
+ * later fsync writes them. The next process cannot see that. So bytes that an earlier process has
+ * left unsynced count as durable only after this process has written them again.
  */
 final class LogFile implements DiskFile {
+  private static final int REWRITE_BYTES = 256 << 10;
+
   private final FileLocation location;
   private final AtomicInteger pins = new AtomicInteger(1);
   private volatile Descriptor descriptor;
@@ -46,6 +52,11 @@ final class LogFile implements DiskFile {
 
   /** Unsynced bytes below this position were written through a descriptor that is closed. */
   private volatile int unconfirmedTo;
+
+  /** The bytes that an earlier process has left unsynced, if the range is not empty. */
+  private volatile int inheritedFrom = Integer.MAX_VALUE;
+
+  private volatile int inheritedTo;
 
   /** Of a sync, or of closing the descriptor, where some file systems report a failed write. */
   private volatile IOException writeBackFailure;
@@ -163,6 +174,8 @@ final class LogFile implements DiskFile {
 
   void handOverFrom(int position, LogFile successor) {
     handOver = Optional.of(new HandOver(position, successor));
+    successor.inheritedFrom = inheritedFrom;
+    successor.inheritedTo = inheritedTo;
   }
 
   /** How many bytes of a range have survived all truncations, also those of the successors. */
@@ -234,28 +247,55 @@ final class LogFile implements DiskFile {
     return isWatched ? 0 : Math.max(0, writtenTo - syncedTo);
   }
 
+  /** Call it before the first write. The next sync writes the bytes from a position on again. */
+  void inheritUnsynced(int from) {
+    inheritedFrom = Math.min(inheritedFrom, from);
+    inheritedTo = writtenTo;
+  }
+
   /**
    * Makes the batches below a position durable.
    *
    * @throws SyncFailedException if it is unknown what is on disk
-   * @throws IOException if the file could not be opened; a later call may succeed
+   * @throws IOException if the file could not be opened or written; a later call may succeed
    */
   void syncBatches(int to) throws IOException {
     // Linux reports a write-back error to only one of the syncs of a descriptor.
     synchronized (syncing) {
-      syncAlone(to);
+      Descriptor open = acquire();
+      try {
+        rewriteInherited(open.file());
+        syncAlone(open.file(), to);
+        inheritedTo = 0;
+      } finally {
+        open.release();
+      }
     }
   }
 
-  private void syncAlone(int to) throws IOException {
-    Descriptor open = acquire();
+  /** Appends are beyond these bytes, and no truncation runs beside a sync. */
+  private void rewriteInherited(DiskFile file) throws IOException {
+    int to = inheritedTo;
+    if (inheritedFrom >= to) {
+      return;
+    }
+    ByteBuffer bytes = ByteBuffer.allocate(Math.min(REWRITE_BYTES, to - inheritedFrom));
+    for (int at = inheritedFrom; at < to; at += bytes.limit()) {
+      if (file.read(bytes.clear().limit(Math.min(bytes.capacity(), to - at)), at) <= 0) {
+        return; // Another program has truncated the file, which its readers report.
+      }
+      file.write(bytes.flip(), at);
+    }
+  }
+
+  private void syncAlone(DiskFile file, int to) throws IOException {
     try {
       if (writeBackFailure != null) {
         throw writeBackFailure;
       }
-      open.file().sync();
+      file.sync();
       if (unconfirmedTo > syncedTo) {
-        readBack(open.file(), syncedTo, to);
+        readBack(file, syncedTo, to);
       }
       syncedTo = to;
     } catch (IOException e) {
@@ -263,8 +303,6 @@ final class LogFile implements DiskFile {
       SyncFailedException failed = new SyncFailedException(e.getMessage());
       failed.initCause(e);
       throw failed;
-    } finally {
-      open.release();
     }
   }
 
@@ -372,6 +410,7 @@ final class LogFile implements DiskFile {
     try {
       open.file().truncate(sizeBytes);
       writtenTo = (int) Math.min(writtenTo, sizeBytes);
+      inheritedTo = (int) Math.min(inheritedTo, sizeBytes);
       if (syncedTo > sizeBytes) {
         syncedTo = (int) sizeBytes;
       }

@@ -414,6 +414,15 @@ public final class Segment implements TimedSegment {
   }
 
   /**
+   * An earlier process has left the bytes from a position on unsynced, and their writeback may have
+   * failed. {@link #syncLog} writes them again. Call it before the first append.
+   */
+  @Internal
+  public void inheritUnsynced(int position) {
+    log.inheritUnsynced(position);
+  }
+
+  /**
    * How many bytes the next {@link #syncLog} has to read back, because the descriptor was evicted
    * before they were synced.
    */
