@@ -231,9 +231,10 @@ public final class Follower {
     return run(() -> {
       boolean isAtEnd = hasFoundEnd;
       hasFoundEnd = false;
-      if (log.awaitsSync() || log.isFlushDue()) {
-        log.flush();
+      if (log.awaitsSync()) {
+        log.syncs().syncRecordsHere();
       }
+      log.flushIfDue();
       if (isAtEnd) {
         log.healing().endIsKnown();
       }

@@ -138,6 +138,30 @@ final class Flusher {
     }
   }
 
+  /** Whether a flush must also sync files that recovery can rebuild, as after a roll. */
+  boolean hasDerivedFilesToSync(LogView view) {
+    return indexesSyncedTo != view.active().baseOffset() || !epochs.isSaved();
+  }
+
+  /**
+   * Makes the records of a view durable, which is all that an acknowledgement needs. The recovery
+   * point stays, so that recovery rebuilds the other files.
+   */
+  void syncRecords(LogView view) throws IOException {
+    for (int i = view.floor(syncedEnd); i < view.segmentCount(); i++) {
+      syncRecords(view, i);
+    }
+    syncNames(view);
+    syncedEnd = view.end();
+  }
+
+  /** No pin is needed: the flush lock keeps the segments in the log. */
+  private void syncRecords(LogView view, int index) throws IOException {
+    if (view.endOf(index) > syncedEnd) {
+      syncLog(view.segment(index));
+    }
+  }
+
   /**
    * Returns the failure, if any. It is not fatal, because a retry writes a whole new file. The
    * segments are synced all the same, so that a broken disk closes the log.
@@ -226,10 +250,7 @@ final class Flusher {
 
   private void sync(LogView view, int index) throws IOException {
     Segment segment = view.segment(index);
-    // No pin is needed: the flush lock keeps the segments in the log.
-    if (view.endOf(index) > recoveryPoint) {
-      syncLog(segment);
-    }
+    syncRecords(view, index);
     if (index < view.segmentCount() - 1 && segment.baseOffset() >= indexesSyncedTo) {
       unlessFull(segment::syncIndexes);
     }

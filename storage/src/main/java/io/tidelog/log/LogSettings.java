@@ -241,14 +241,14 @@ public final class LogSettings {
     return retentionMs;
   }
 
-  /** The log is flushed after this many records. */
+  /** The log is flushed after this many records. With fsync, every append is flushed anyway. */
   public long flushMessages() {
-    return flushMessages;
+    return durability == Durability.FSYNC ? Long.MAX_VALUE : flushMessages;
   }
 
-  /** The log is flushed after this much time. */
+  /** The log is flushed after this much time, unless it uses fsync. */
   public long flushMs() {
-    return flushMs;
+    return durability == Durability.FSYNC ? Long.MAX_VALUE : flushMs;
   }
 
   /** How long the renamed files of a deleted segment stay on disk. */

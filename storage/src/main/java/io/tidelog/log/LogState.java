@@ -301,15 +301,41 @@ final class LogState {
         lost.hasSegments(flushed);
       }
       flushFailure = Optional.empty();
-    } catch (SyncFailedException e) {
-      fail(e);
-      throw e;
     } catch (IOException e) {
-      flushFailure = Optional.of(e);
-      throw e;
+      throw flushFailed(e);
     } finally {
       flushLock.unlock();
     }
+  }
+
+  /**
+   * If a flush has more to sync than the records that somebody waits for, syncs and commits only
+   * those. The caller then notifies, and completes the flush.
+   */
+  boolean syncRecordsAhead() throws IOException {
+    flushLock.lock();
+    try {
+      LogView synced = openView();
+      if (durableEnd() >= synced.end() || !flusher.hasDerivedFilesToSync(synced)) {
+        return false;
+      }
+      syncs.trackFlush(() -> flusher.syncRecords(synced));
+    } catch (IOException e) {
+      throw flushFailed(e);
+    } finally {
+      flushLock.unlock();
+    }
+    commitSynced();
+    return true;
+  }
+
+  private IOException flushFailed(IOException failure) {
+    if (failure instanceof SyncFailedException) {
+      fail(failure);
+    } else {
+      flushFailure = Optional.of(failure);
+    }
+    return failure;
   }
 
   /** Flushes, and on a single node advances the high watermark. The caller notifies. */

@@ -16,13 +16,15 @@ import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * The work of one log that waits for syncs. Its jobs run in order, one at a time, on the threads of
- * the {@link SyncService}. Only {@link #flushHere} and {@link #flushAppend} wait for the disk.
- * Thread-safe. The invariants:
+ * the {@link SyncService}. Only {@link #flushHere}, {@link #syncRecordsHere} and {@link
+ * #flushAppend} wait for the disk. Thread-safe. The invariants:
  *
  * <ul>
  *   <li>A flush covers what was appended before it was requested. So requests share a flush only
  *       until it begins.
  *   <li>A flush that fails is repeated until one succeeds or the log is closed.
+ *   <li>An acknowledgement waits for the records and their file's name. Leader epochs, indexes and
+ *       snapshots follow, and only then the recovery point.
  *   <li>Only the end of a sync completes a job, however long that takes.
  * </ul>
  *
@@ -121,6 +123,21 @@ public final class LogSyncs {
       retryAfter(e);
     }
     log.notifyListeners();
+  }
+
+  /** For a job: syncs the records that must be durable, and leaves the rest to the next job. */
+  public void syncRecordsHere() throws IOException {
+    try {
+      if (log.state().syncRecordsAhead()) {
+        flushSoon();
+      } else {
+        log.state().sync();
+      }
+    } finally {
+      if (log.isClosed()) {
+        log.notifyListeners();
+      }
+    }
   }
 
   /** Like {@link #flushSoon}, for one append that waits for it. */
@@ -289,6 +306,9 @@ public final class LogSyncs {
     Round round = gather();
     long begunNs = service.nanoTime();
     try {
+      if (log.state().syncRecordsAhead()) {
+        log.notifyListeners();
+      }
       log.syncAndCommit();
       flushed(round, begunNs);
       done.complete(null);

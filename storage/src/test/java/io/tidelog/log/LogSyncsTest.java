@@ -93,15 +93,48 @@ class LogSyncsTest {
     }
   }
 
-  @Test
-  void the_first_one_makes_the_new_files_names_durable_too() throws IOException {
-    append(lab.orders(), 1);
+  /** The names of the files that are synced before the next record is committed. */
+  private List<String> syncsBeforeCommitOf(PartitionLog log, String value) throws IOException {
+    List<String> names = new ArrayList<>();
+    disk.watch((call, bytes) -> {
+      boolean isSync = call.kind() == Kind.SYNC || call.kind() == Kind.SYNC_DIRECTORY;
+      if (isSync && log.view().highWatermark() < log.view().end()) {
+        names.add(call.path().getFileName().toString());
+      }
+    });
+    Lab.append(log, SimClock.START_MS, value);
     lab.scheduler.runDue();
-    assertThat(syncs)
-        .contains(new DiskCall(Kind.SYNC_DIRECTORY, lab.orders().directory()))
-        .last()
-        .extracting(DiskCall::kind)
-        .isEqualTo(Kind.SYNC_DIRECTORY);
+    assertThat(log.recoveryPoint()).isEqualTo(log.view().end());
+    return names;
+  }
+
+  @Test
+  void the_first_record_of_a_segment_waits_only_for_its_file_and_that_files_name()
+      throws IOException {
+    String overHalfASegment = "x".repeat(60_000);
+
+    assertThat(syncsBeforeCommitOf(lab.orders(), overHalfASegment))
+        .containsExactly("00000000000000000000.log", "orders-0");
+    assertThat(syncsBeforeCommitOf(lab.orders(), overHalfASegment))
+        .containsExactly("00000000000000000001.log", "orders-0");
+  }
+
+  @Test
+  void flush_messages_adds_no_sync() throws IOException {
+    PartitionLog log =
+        lab.store.create(
+            new TopicPartition("eager", 0),
+            Lab.ORDERS_ID,
+            LogSettings.of(Map.of("tidelog.durability", "fsync", "flush.messages", "1")));
+    append(log, 1);
+    lab.scheduler.runDue();
+    syncs.clear();
+
+    append(log, 10);
+    lab.scheduler.runDue();
+
+    assertThat(syncs).hasSize(1);
+    assertThat(log.view().highWatermark()).isEqualTo(11);
   }
 
   @Test
@@ -144,12 +177,14 @@ class LogSyncsTest {
   @Test
   void listeners_hear_of_it_when_it_is_done() throws IOException {
     PartitionLog log = lab.orders();
+    append(log, 1);
+    lab.scheduler.runDue();
     List<Long> heard = new ArrayList<>();
     log.addListener(moved -> heard.add(moved.view().highWatermark()));
     append(log, 2);
-    assertThat(heard).containsExactly(0L, 0L);
+    assertThat(heard).containsExactly(1L, 1L);
     lab.scheduler.runDue();
-    assertThat(heard).containsExactly(0L, 0L, 2L);
+    assertThat(heard).containsExactly(1L, 1L, 3L);
   }
 
   @Test

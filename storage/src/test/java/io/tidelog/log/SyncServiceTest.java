@@ -319,11 +319,13 @@ class SyncServiceTest {
     log.apply(FSYNC);
     Lab.append(log, SimClock.START_MS, "b");
     underWay.remove(0).run();
-    disk.heal();
-    delayed.remove(1000L).run();
-    underWay.remove(0).run();
-
     assertThat(log.view().highWatermark()).isEqualTo(2);
+    assertThat(log.recoveryPoint()).isZero();
+
+    disk.heal();
+    delayed.remove(2000L).run();
+    underWay.remove(0).run();
+    assertThat(log.recoveryPoint()).isEqualTo(2);
   }
 
   @Test
