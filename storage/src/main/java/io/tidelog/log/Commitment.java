@@ -30,6 +30,8 @@ public interface Commitment {
 
   /**
    * Called outside the log's lock after batches were appended, so that a later commit can follow.
+   *
+   * @param batches how many of them wait for their acknowledgement; may be 0
    */
   void written(PartitionLog log, int batches);
 }

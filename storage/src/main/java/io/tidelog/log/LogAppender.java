@@ -226,8 +226,10 @@ final class LogAppender {
   /** Commits, flushes and notifies, outside the lock. */
   private void afterAppend(Offer[] offers, boolean mayBlock) {
     int written = 0;
+    int awaited = 0;
     for (Offer offer : offers) {
       written += offer.isWritten() ? 1 : 0;
+      awaited += offer.isWritten() && offer.isAwaited() ? 1 : 0;
     }
     if (written == 0) {
       if (state.isClosed()) {
@@ -236,7 +238,7 @@ final class LogAppender {
       return;
     }
     try {
-      state.callbacks.written(commitment(), written);
+      state.callbacks.written(commitment(), awaited);
       if (mayBlock) { // Otherwise write() has found that these offers need no flush.
         state.flushIfDue();
       }

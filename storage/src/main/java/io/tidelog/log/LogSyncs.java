@@ -2,6 +2,7 @@ package io.tidelog.log;
 
 import io.tidelog.disk.GuardedBy;
 import io.tidelog.disk.Internal;
+import io.tidelog.log.SyncService.Urgency;
 import io.tidelog.pace.Backoff;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -45,7 +46,7 @@ public final class LogSyncs {
 
         @Override
         public void written(PartitionLog log, int batches) {
-          CompletableFuture<Void> unused = log.syncs().requestFlush(batches, 0);
+          CompletableFuture<Void> _ = log.syncs().requestFlush(batches, 0, batches > 0);
         }
       };
 
@@ -62,9 +63,15 @@ public final class LogSyncs {
   /** Appended since the last flush began. */
   private final AtomicLong unflushedBytes = new AtomicLong();
 
+  /** Whether the only job that has not begun is a flush that no acknowledgement waits for. */
+  private volatile boolean isUnawaited;
+
   /** The first one is running, or waits for a place. */
   @GuardedBy("lock")
   private final Queue<Runnable> jobs = new ArrayDeque<>(1);
+
+  @GuardedBy("lock")
+  private boolean isRunning;
 
   /** The flush that has not begun. */
   @GuardedBy("lock")
@@ -107,12 +114,12 @@ public final class LogSyncs {
    * The future fails with the first attempt that fails.
    */
   public CompletableFuture<Void> flush() {
-    return requestFlush(0, 0).copy();
+    return requestFlush(0, 0, true).copy();
   }
 
   /** Like {@link #flush}, for a caller that does not wait. */
   public void flushSoon() {
-    CompletableFuture<Void> unused = requestFlush(0, 0);
+    CompletableFuture<Void> unused = requestFlush(0, 0, true);
   }
 
   /** Flushes and commits on the caller's thread. The service repeats a flush that has failed. */
@@ -142,7 +149,7 @@ public final class LogSyncs {
 
   /** Like {@link #flushSoon}, for one append that waits for it. */
   public void flushAppendSoon() {
-    CompletableFuture<Void> unused = requestFlush(1, 0);
+    CompletableFuture<Void> unused = requestFlush(1, 0, true);
   }
 
   /**
@@ -179,14 +186,14 @@ public final class LogSyncs {
 
   /** Flushes after a roll, so that recovery need not read the sealed segment. */
   void rolled(int segmentBytes) {
-    CompletableFuture<Void> unused = requestFlush(0, segmentBytes);
+    CompletableFuture<Void> unused = requestFlush(0, segmentBytes, true);
   }
 
   /** Counts a published batch for the {@link WriteBack}. */
   void appended(int bytes) {
     long before = unflushedBytes.getAndAdd(bytes);
     long mib = (before + bytes) / WriteBack.MIB - before / WriteBack.MIB;
-    if (mib > 0 && !isFrequent()) {
+    if (mib > 0 && !log.syncsFrequently()) {
       service.appended(this, mib);
     }
   }
@@ -220,8 +227,10 @@ public final class LogSyncs {
     }
   }
 
-  private CompletableFuture<Void> requestFlush(int appends, int segmentBytes) {
+  private CompletableFuture<Void> requestFlush(int appends, int segmentBytes, boolean isAwaited) {
     CompletableFuture<Void> done;
+    boolean needsTurn = false;
+    boolean wasUnawaited;
     lock.lock();
     try {
       waitingAppends += appends;
@@ -229,30 +238,51 @@ public final class LogSyncs {
       if (waitingAppends >= expectedAppends) {
         gathered.signal();
       }
-      if (nextFlush.isPresent()) {
-        return nextFlush.get();
+      wasUnawaited = isUnawaited;
+      if (nextFlush.isEmpty()) {
+        CompletableFuture<Void> next = new CompletableFuture<>();
+        nextFlush = Optional.of(next);
+        isUnawaited = !isAwaited && jobs.size() == (isRunning ? 1 : 0);
+        needsTurn = jobs.isEmpty();
+        jobs.add(() -> runFlush(next));
+      } else if (isAwaited) {
+        isUnawaited = false;
       }
-      done = new CompletableFuture<>();
-      nextFlush = Optional.of(done);
+      done = nextFlush.get();
     } finally {
       lock.unlock();
     }
-    add(() -> runFlush(done));
+    schedule(needsTurn, wasUnawaited && isAwaited);
     return done;
   }
 
   /** Like {@link #submit}, for a job that handles its own failures. */
   public void add(Runnable job) {
+    boolean needsTurn;
+    boolean wasUnawaited;
     lock.lock();
     try {
+      needsTurn = jobs.isEmpty();
+      wasUnawaited = isUnawaited;
+      isUnawaited = false;
       jobs.add(job);
-      if (jobs.size() > 1) {
-        return;
-      }
     } finally {
       lock.unlock();
     }
-    service.add(this);
+    schedule(needsTurn, wasUnawaited);
+  }
+
+  private void schedule(boolean needsTurn, boolean isNewlyAwaited) {
+    if (needsTurn) {
+      service.add(this);
+    } else if (isNewlyAwaited) {
+      service.hurry(this);
+    }
+  }
+
+  /** Call it after a listener was added, which may be a reader that waits for the next flush. */
+  void listened() {
+    schedule(false, isUnawaited);
   }
 
   // ---- For the service
@@ -261,8 +291,12 @@ public final class LogSyncs {
     return log.directory().getParent();
   }
 
-  boolean isFrequent() {
-    return log.syncsFrequently();
+  Urgency urgency() {
+    if (isUnawaited) {
+      boolean hasReaders = !log.state().callbacks.listeners().snapshot().isEmpty();
+      return hasReaders ? Urgency.OCCASIONAL : Urgency.UNAWAITED;
+    }
+    return log.syncsFrequently() ? Urgency.FREQUENT : Urgency.OCCASIONAL;
   }
 
   void runLater(Runnable attempt) {
@@ -278,6 +312,7 @@ public final class LogSyncs {
     lock.lock();
     try {
       job = jobs.element();
+      isRunning = true;
     } finally {
       lock.unlock();
     }
@@ -288,6 +323,7 @@ public final class LogSyncs {
     lock.lock();
     try {
       jobs.remove();
+      isRunning = false;
       if (jobs.isEmpty()) {
         return;
       }
@@ -332,6 +368,7 @@ public final class LogSyncs {
       }
       Round round = new Round(waitingAppends, sealedBytes);
       nextFlush = Optional.empty();
+      isUnawaited = false;
       waitingAppends = 0;
       return round;
     } finally {

@@ -23,6 +23,7 @@ public final class Offer {
   private WorkBudget budget;
   private DecompressionLimit decompressionLimit;
   private boolean isOverBudget;
+  private boolean isAwaited = true;
   private String client;
   private RecordRule rule;
   private Pipeline pipeline = Pipeline.NONE;
@@ -76,6 +77,16 @@ public final class Offer {
   @Internal
   public void setBudget(WorkBudget budget) {
     this.budget = budget;
+  }
+
+  /** Whether the producer waits for an acknowledgement. If not, the batch's flush may wait. */
+  @Internal
+  public void setAwaited(boolean isAwaited) {
+    this.isAwaited = isAwaited;
+  }
+
+  boolean isAwaited() {
+    return isAwaited;
   }
 
   /** Names the client that the state of the batch's producer is charged to. */

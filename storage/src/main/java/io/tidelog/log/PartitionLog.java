@@ -181,6 +181,7 @@ public final class PartitionLog implements Appender {
   /** Notifies the listener of every later change of the offsets. Adding it again has no effect. */
   public void addListener(LogListener listener) {
     state.callbacks.listeners().add(listener);
+    state.syncs.listened();
   }
 
   /** Removes the listener, if present. A change in progress may still notify it. */

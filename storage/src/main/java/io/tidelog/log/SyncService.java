@@ -4,12 +4,12 @@ import io.tidelog.disk.GuardedBy;
 import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Queue;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
@@ -20,8 +20,7 @@ import java.util.function.LongSupplier;
  * Each {@link LogSyncs} takes one place at most, and goes to the end of its queue after each job.
  * Thread-safe.
  *
- * <p>A data directory has two queues. Logs that sync all the time have little to write, and get
- * their own. They would otherwise wait behind the flushes after an abort or a roll.
+ * <p>A data directory has a queue for each {@link Urgency}.
  */
 @Internal
 public final class SyncService {
@@ -30,6 +29,22 @@ public final class SyncService {
 
   /** A job that is pending for this long is reported. */
   public static final long STALLED_MS = 10_000;
+
+  /** The queue of a log's next job. */
+  enum Urgency {
+    /** An acknowledgement waits for a log that syncs all the time, and so has little to write. */
+    FREQUENT(PLACES),
+    /** The flush may be large, as after an abort or a roll, or only readers wait for it. */
+    OCCASIONAL(PLACES),
+    /** Nobody waits. With few places, more records share a sync, and the disk stays free. */
+    UNAWAITED(4);
+
+    final int places;
+
+    Urgency(int places) {
+      this.places = places;
+    }
+  }
 
   private final Executor threads;
   private final LongSupplier elapsedMs;
@@ -43,7 +58,7 @@ public final class SyncService {
 
   private record Directory(AwaitedSyncs awaited, WriteBack writeBack) {}
 
-  private record Key(Path dataDirectory, boolean isFrequent) {}
+  private record Key(Path dataDirectory, Urgency urgency) {}
 
   private record Turn(LogSyncs log, long sinceMs) {}
 
@@ -51,8 +66,13 @@ public final class SyncService {
    * Both collections are in the order of arrival, and a turn waits only if all places are taken.
    */
   private static final class Places {
+    final Urgency urgency;
     final Set<Turn> running = new LinkedHashSet<>();
-    final Queue<Turn> waiting = new ArrayDeque<>();
+    final SequencedMap<LogSyncs, Turn> waiting = new LinkedHashMap<>();
+
+    Places(Urgency urgency) {
+      this.urgency = urgency;
+    }
   }
 
   /**
@@ -105,18 +125,32 @@ public final class SyncService {
 
   /** Runs the next job of a log that has no turn. */
   void add(LogSyncs log) {
-    Key key = new Key(log.dataDirectory(), log.isFrequent());
     Turn turn = new Turn(log, elapsedMs.getAsLong());
     Places places;
     synchronized (this) {
-      places = queues.computeIfAbsent(key, unused -> new Places());
-      if (places.running.size() == PLACES) {
-        places.waiting.add(turn);
+      Urgency urgency = log.urgency(); // Under the lock, or hurry could miss the turn.
+      places = placesOf(log, urgency);
+      if (places.running.size() == urgency.places) {
+        places.waiting.put(log, turn);
         return;
       }
       places.running.add(turn);
     }
     start(places, turn);
+  }
+
+  /** Moves a turn that nobody waited for to the queue that it needs now. */
+  void hurry(LogSyncs log) {
+    synchronized (this) {
+      if (placesOf(log, Urgency.UNAWAITED).waiting.remove(log) == null) {
+        return;
+      }
+    }
+    add(log);
+  }
+
+  private synchronized Places placesOf(LogSyncs log, Urgency urgency) {
+    return queues.computeIfAbsent(new Key(log.dataDirectory(), urgency), _ -> new Places(urgency));
   }
 
   private void start(Places places, Turn turn) {
@@ -142,7 +176,11 @@ public final class SyncService {
 
   private synchronized Optional<Turn> passOn(Places places, Turn ended) {
     places.running.remove(ended);
-    Optional<Turn> next = Optional.ofNullable(places.waiting.poll());
+    Optional<Turn> next =
+        Optional.ofNullable(places.waiting.pollFirstEntry()).map(Map.Entry::getValue);
+    if (places.urgency == Urgency.UNAWAITED) { // A long wait in this queue is no stall.
+      next = next.map(turn -> new Turn(turn.log, elapsedMs.getAsLong()));
+    }
     next.ifPresent(places.running::add);
     return next;
   }

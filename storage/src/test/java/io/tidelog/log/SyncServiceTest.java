@@ -3,6 +3,7 @@ package io.tidelog.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.record.Compression;
 import io.tidelog.store.Lab;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.Scheduler;
@@ -152,6 +153,53 @@ class SyncServiceTest {
     underWay.remove(SyncService.PLACES).run();
 
     assertThat(waiting.view().highWatermark()).isOne();
+  }
+
+  /** New logs with a record that no producer waits for. */
+  private List<PartitionLog> unawaited(int count) throws IOException {
+    List<PartitionLog> logs = new ArrayList<>();
+    while (logs.size() < count) {
+      TopicPartition name = new TopicPartition("t", store.partitions().size());
+      store.place(name, ONE);
+      logs.add(store.create(name, Lab.ORDERS_ID, FSYNC));
+      Offer offer = new Offer(Lab.batch(Compression.NONE, SimClock.START_MS, "a"), 0);
+      offer.setAwaited(false);
+      logs.getLast().appendAll(List.of(offer));
+    }
+    return logs;
+  }
+
+  @Test
+  void flushes_that_nobody_waits_for_take_few_places_and_their_wait_is_no_stall()
+      throws IOException {
+    List<PartitionLog> clicks = unawaited(2 * SyncService.PLACES);
+    assertThat(underWay).hasSize(4);
+
+    PartitionLog payments = written(ONE, FSYNC);
+    underWay.removeLast().run();
+    assertThat(payments.view().highWatermark()).isOne();
+
+    while (!underWay.isEmpty()) {
+      clock.advanceMs(1000);
+      underWay.removeFirst().run();
+    }
+    assertThat(clicks).allMatch(log -> log.view().highWatermark() == 1);
+    assertThat(events).isEmpty();
+  }
+
+  @Test
+  void a_producer_or_a_reader_that_begins_to_wait_takes_a_log_out_of_that_queue()
+      throws IOException {
+    List<PartitionLog> logs = unawaited(10);
+    underWay.clear();
+
+    Lab.append(logs.get(9), SimClock.START_MS, "awaited");
+    logs.get(8).addListener(_ -> {});
+    runSyncs();
+
+    assertThat(logs)
+        .extracting(log -> log.view().highWatermark())
+        .containsExactly(0L, 0L, 0L, 0L, 0L, 0L, 0L, 0L, 1L, 2L);
   }
 
   @Test

@@ -206,6 +206,7 @@ final class PartitionAppend implements Pipeline {
     offer = new Offer(batch.bytes(), partition().leaderEpoch(), verifiedGuard);
     offer.setDecompressionLimit(decompressionLimit);
     offer.setClient(client);
+    offer.setAwaited(promise != Promise.NOTHING);
     offer.setPipeline(this);
     LogSettings.SchemaValidation parts = partition().settings().schemaValidation();
     if (parts != LogSettings.SchemaValidation.NONE) {
