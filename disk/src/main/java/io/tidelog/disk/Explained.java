@@ -32,6 +32,18 @@ final class Explained {
     }
   }
 
+  /** The JDK reports a failed fsync with only the system's words, such as "Invalid argument". */
+  static IOException ofSync(Path path, IOException failure) {
+    IOException explained = orSame(path, failure);
+    if (!explained.getClass().equals(IOException.class)) {
+      return explained;
+    }
+    return new IOException(
+        "%s cannot be synced (%s). Either its disk has failed, or its file system does not support fsync, like some network shares. In that case, use a directory on a local file system"
+            .formatted(path, failure.getMessage()),
+        failure);
+  }
+
   /** The failure itself, or one that wraps it and says what it means. */
   static IOException orSame(Path file, IOException failure) {
     if (failure instanceof AccessDeniedException denied && denied.getReason() == null) {

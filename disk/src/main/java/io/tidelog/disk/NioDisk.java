@@ -226,7 +226,7 @@ public final class NioDisk implements Disk {
         AsynchronousFileChannel.open(directory, StandardOpenOption.READ)) {
       opened.force(true);
     } catch (IOException e) {
-      throw Explained.orSame(directory, e);
+      throw Explained.ofSync(directory, e);
     }
   }
 

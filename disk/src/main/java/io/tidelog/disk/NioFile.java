@@ -243,7 +243,7 @@ final class NioFile implements DiskFile {
         spare.force(true);
       }
     } catch (IOException e) {
-      throw Explained.orSame(path, e);
+      throw Explained.ofSync(path, e);
     }
   }
 

@@ -19,6 +19,8 @@ import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class NioDiskTest {
@@ -39,6 +41,14 @@ class NioDiskTest {
     assertThat(disk.isCached(path, last, 10_001)).as("past the end").isFalse();
     assertThat(disk.isCached(root.resolve("missing"), 0, 1)).isFalse();
     assertThat(disk.sizeBytes(path)).isEqualTo(last + 10_000L);
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void a_directory_that_cannot_be_synced_is_named_with_the_cause() {
+    assertThatThrownBy(() -> disk.syncDirectory(Path.of("/proc/sys")))
+        .isExactlyInstanceOf(IOException.class)
+        .hasMessageContainingAll("/proc/sys cannot be synced", "does not support fsync");
   }
 
   @Test
