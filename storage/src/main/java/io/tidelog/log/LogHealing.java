@@ -248,12 +248,15 @@ public final class LogHealing {
   }
 
   /**
-   * Whether other replicas may have committed records after the end. With fsync, a lost tail had
-   * none.
+   * Whether other replicas may have committed records after the end. If the run that crashed was in
+   * fsync mode, a lost tail had none.
    */
   public boolean mayLackLastRecords() {
-    return isEndUnknown()
-        || (end() == End.TAIL_LOST && log.settings().durability() != Durability.FSYNC);
+    return isEndUnknown() || (end() == End.TAIL_LOST && !ranInFsyncMode());
+  }
+
+  private boolean ranInFsyncMode() {
+    return log.state().host().replicaHost().filter(host -> host.ranInFsyncMode(log)).isPresent();
   }
 
   /** Records that the log may lack committed records after its end. */

@@ -10,6 +10,9 @@ public interface ReplicaHost {
   /** Whether every log uses fsync durability, whatever its own settings say. */
   boolean forcesFsync();
 
+  /** Whether the previous run in a log's directory did, whatever the settings are now. */
+  boolean ranInFsyncMode(PartitionLog log);
+
   /** Durably records that a log may have gaps, before it copies one from its leader. */
   void allowGaps(PartitionLog log) throws IOException;
 

@@ -107,15 +107,13 @@ final class MissingRanges {
    * Records that the end of a log is unknown, if it has lost flushed records there and a crash or a
    * lost epoch file hides which.
    *
-   * @param flushesCommits whether the records below the high watermark were flushed
+   * <p>A high watermark beyond the end is no evidence. The run that crashed may have committed from
+   * the page cache, and with fsync the recovery point is checkpointed together with it.
    */
-  static void checkEnd(
-      LostRanges lost, OffsetRange log, KnownState known, boolean flushesCommits, boolean hasEpochs)
+  static void checkEnd(LostRanges lost, OffsetRange log, KnownState known, boolean hasEpochs)
       throws IOException {
-    boolean lacksTail = lacksTail(lost, log);
     boolean hasCrashed = known.stop() != KnownState.Stop.CLEAN;
-    boolean isBelowFlushed = known.highWatermark() > log.end() && flushesCommits;
-    if (hasCrashed ? lacksTail || isBelowFlushed : lacksTail && !hasEpochs) {
+    if (lacksTail(lost, log) && (hasCrashed || !hasEpochs)) {
       lost.doubtEnd(log.end());
     }
   }

@@ -44,6 +44,7 @@ final class DataDirectory implements Closeable {
   private final DiskLock lock;
   private final CleanShutdownMarker marker;
   private final CleanShutdownMarker fsyncMarker;
+  private final boolean ranInFsyncMode;
   private final SyncedDecisions syncedDecisions;
   private final boolean hadSyncedDecisions;
   private final CachedCheckpoint recoveryPoints;
@@ -88,6 +89,7 @@ final class DataDirectory implements Closeable {
     this.served = served;
     this.marker = new CleanShutdownMarker(disk, path);
     this.fsyncMarker = CleanShutdownMarker.ofFsyncMode(disk, path);
+    this.ranInFsyncMode = fsyncMarker.exists();
     this.syncedDecisions = new SyncedDecisions(disk, path);
     this.hadSyncedDecisions = syncedDecisions.exists();
     this.recoveryPoints = checkpoint(Kind.RECOVERY_POINT, PartitionLog::recoveryPoint);
@@ -391,6 +393,11 @@ final class DataDirectory implements Closeable {
     } else if (fsyncMarker.brokerEpoch().orElse(-1) != epoch) {
       fsyncMarker.write(epoch);
     }
+  }
+
+  /** Whether the marker of fsync mode existed at startup. */
+  boolean ranInFsyncMode() {
+    return ranInFsyncMode;
   }
 
   /** Whether {@link SyncedDecisions} existed at startup. */

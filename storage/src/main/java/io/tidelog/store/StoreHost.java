@@ -204,6 +204,11 @@ final class StoreHost implements LogHost {
       return settings.isFsync();
     }
 
+    @Override
+    public boolean ranInFsyncMode(PartitionLog log) {
+      return placing.of(log).ranInFsyncMode();
+    }
+
     /** Recovery and the tools accept gaps in a log that has an entry in the cleaner checkpoint. */
     @Override
     public void allowGaps(PartitionLog log) throws IOException {

@@ -11,6 +11,7 @@ import io.tidelog.log.Decisions;
 import io.tidelog.log.EpochEnd;
 import io.tidelog.log.FencedLogException;
 import io.tidelog.log.NoRoomException;
+import io.tidelog.log.LossState;
 import io.tidelog.log.Offer;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
@@ -366,6 +367,30 @@ class ReplicaLogTest {
       leader.scheduler.runDue();
       Lab.append(leader.log, START_MS, "b");
       assertThat(leader.log.durableEnd()).isEqualTo(3);
+    }
+  }
+
+  @Test
+  void a_lost_tail_is_judged_by_the_mode_of_the_run_that_crashed() throws IOException {
+    Replica cached = Replica.open(disk, ONE, Map.of());
+    Replica synced = Replica.inFsyncMode(disk, TWO);
+    for (Replica each : List.of(cached, synced)) {
+      each.store.registeredAs(7);
+      each.log.replica().becomeLeader(0);
+      Lab.append(each.log, START_MS, "never synced");
+      each.commitAll(0);
+      each.store.saveCheckpoints();
+    }
+
+    SimDisk after = disk.worstCrashImage();
+    disk.cutPower();
+
+    try (Replica upgraded = Replica.inFsyncMode(after, ONE);
+        Replica steppedBack = Replica.open(after, TWO, Map.of())) {
+      assertThat(List.of(upgraded, steppedBack))
+          .allMatch(each -> each.log.healing().end() == LossState.End.TAIL_LOST);
+      assertThat(upgraded.log.healing().mayLackLastRecords()).isTrue();
+      assertThat(steppedBack.log.healing().mayLackLastRecords()).isFalse();
     }
   }
 
