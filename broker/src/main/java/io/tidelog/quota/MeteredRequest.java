@@ -275,6 +275,11 @@ final class MeteredRequest implements Responder, RequestQuota {
   }
 
   @Override
+  public void admitNext() {
+    responder.admitNext();
+  }
+
+  @Override
   public void setWaitingForOthers(boolean isWaiting) {
     responder.setWaitingForOthers(isWaiting);
   }

@@ -11,6 +11,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetCommitResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.MetadataRequest;
@@ -88,6 +90,30 @@ class ResponseOrderTest {
       client.receive();
       assertThat(TestServer.echoed(client.receive())).isEqualTo("later");
       client.receive();
+    }
+  }
+
+  @Test
+  void a_commit_starts_once_the_one_before_it_is_queued_and_up_to_a_limit() throws Exception {
+    HeldRequests commits = new HeldRequests();
+    try (TestServer server = TestServer.start(Map.of(ApiKeys.OFFSET_COMMIT, commits));
+        RawClient client = server.connect()) {
+      for (int i = 0; i <= Connection.MAX_UNSENT_COMMITS; i++) {
+        client.send(new OffsetCommitRequestData(), 8);
+      }
+      Held first = commits.take();
+      server.goRound(10);
+      assertThat(commits.size()).isZero();
+
+      first.answer().admitNext();
+      for (int i = 1; i < Connection.MAX_UNSENT_COMMITS; i++) {
+        commits.take().answer().admitNext();
+      }
+      server.goRound(10);
+      assertThat(commits.size()).isZero();
+
+      first.answer().complete(new OffsetCommitResponseData());
+      commits.take();
     }
   }
 

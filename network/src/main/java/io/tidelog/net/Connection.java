@@ -26,6 +26,12 @@ final class Connection implements Loop.Selectable {
   /** The limit for requests that have started but whose responses are not yet written. */
   static final int MAX_UNSENT = 128;
 
+  /**
+   * The same for offset commits, which no client batches. With syncs of 20 ms, it lets a consumer
+   * commit after each of 25,000 records a second before its heartbeats queue behind the commits.
+   */
+  static final int MAX_UNSENT_COMMITS = 1024;
+
   private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
 
   /** How the system says that the other end has gone, which is no news. */
@@ -165,6 +171,11 @@ final class Connection implements Loop.Selectable {
   /** A handler has responded. */
   void completed(InFlightRequest inFlight) {
     responses.completed(inFlight);
+    advance();
+  }
+
+  /** A response may be ready to send, or a request to start. */
+  void advance() {
     if (!inTurn) {
       queueTurn();
     }

@@ -53,6 +53,7 @@ final class InFlightRequest implements Responder, Runnable {
   private int throttleMs;
   private ByteBuffer encoded;
   private boolean completed;
+  private boolean isOrdered;
 
   /** Null once it has closed, so that a handler which keeps this does not keep its buffers. */
   private Connection connection;
@@ -104,13 +105,9 @@ final class InFlightRequest implements Responder, Runnable {
     return request;
   }
 
-  boolean isProduce() {
-    return request.apiKey() == ApiKeys.PRODUCE;
-  }
-
-  /** Whether the produce request after this one may start. */
+  /** Whether the next request of the same {@link Pipeline} may start. */
   boolean admitsNext() {
-    return completed || request.admitsNext();
+    return completed || isOrdered || (request.apiKey() == ApiKeys.PRODUCE && request.admitsNext());
   }
 
   long startedNanos() {
@@ -193,6 +190,22 @@ final class InFlightRequest implements Responder, Runnable {
   private void muteOnLoop(long millis) {
     if (connection != null) {
       connection.mute(millis);
+    }
+  }
+
+  @Override
+  public void admitNext() {
+    if (request.loop().isCurrent()) {
+      isOrdered = true;
+      if (connection != null) {
+        connection.advance();
+      }
+      return;
+    }
+    try {
+      request.loop().execute(this::admitNext);
+    } catch (RejectedExecutionException _) {
+      LOG.debug("No request follows {} because its listener has stopped", request);
     }
   }
 

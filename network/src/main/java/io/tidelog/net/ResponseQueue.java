@@ -26,7 +26,10 @@ final class ResponseQueue {
 
   private long requestBytes;
   private int incomplete;
-  private int incompleteProduces;
+
+  /** The kind of all incomplete requests, if there are any. */
+  private Pipeline pipeline = Pipeline.NONE;
+
   private Progress progress = Progress.DONE;
   private boolean endsHere;
   private boolean sendsClientAway;
@@ -39,35 +42,40 @@ final class ResponseQueue {
 
   /** Whether a request of this API may be started now; see the package's documentation. */
   boolean admits(short apiKey) {
-    if (endsHere || !outbox.isEmpty() || requests.size() >= Connection.MAX_UNSENT) {
+    Pipeline next = Pipeline.of(apiKey);
+    if (endsHere || !outbox.isEmpty() || requests.size() >= next.maxUnsent) {
       return false;
     }
-    boolean onlyProducesWait = incomplete == incompleteProduces;
     return incomplete == 0
-        || (onlyProducesWait && apiKey == ApiKeys.PRODUCE.id && requests.getLast().admitsNext());
+        || (next == pipeline && next != Pipeline.NONE && requests.getLast().admitsNext());
   }
 
   void add(InFlightRequest inFlight) {
     if (events.timesPhases()) {
       inFlight.timePhases();
     }
+    ApiKeys api = inFlight.request().apiKey();
+    if (api == ApiKeys.OFFSET_COMMIT && incomplete > 0) {
+      inFlight.request().peer().setPipelinesCommits();
+    }
     requests.add(inFlight);
     requestBytes += inFlight.heapBytes();
     incomplete++;
-    incompleteProduces += inFlight.isProduce() ? 1 : 0;
+    pipeline = Pipeline.of(api.id);
   }
 
   /** A handler has responded. */
   void completed(InFlightRequest inFlight) {
     incomplete--;
-    incompleteProduces -= inFlight.isProduce() ? 1 : 0;
     sendsClientAway |= inFlight.request().closesAfterResponse();
     endsHere |= inFlight.outcome() == Outcome.CLOSE || sendsClientAway;
   }
 
   /** Whether responses are outstanding, and wait only for appends. */
   boolean awaitsOnlyAppends() {
-    return !requests.isEmpty() && outbox.isEmpty() && incomplete == incompleteProduces;
+    return !requests.isEmpty()
+        && outbox.isEmpty()
+        && (incomplete == 0 || pipeline == Pipeline.PRODUCE);
   }
 
   /** Whether a request that began before this time still has no response. */

@@ -31,6 +31,10 @@
  * for the same with {@link io.tidelog.protocol.Request#holdBackNext} where clients could observe
  * the difference.
  *
+ * <p>Offset commits and heartbeats are a second {@link io.tidelog.net.Pipeline}. Such a request
+ * also starts while only offset commits are in flight, once the coordinator has queued them ({@link
+ * io.tidelog.protocol.Responder#admitNext}).
+ *
  * <h2>Turns</h2>
  *
  * A connection reads and starts requests for a millisecond per round at most. Handlers pass work
@@ -46,12 +50,13 @@
  * <h2>Backpressure</h2>
  *
  * No request starts while responses wait for a full socket, or while {@value
- * io.tidelog.net.Connection#MAX_UNSENT} requests are in flight. A connection is not read while it
- * holds a complete frame that cannot start, or while the receive memory is exhausted. A client can
- * therefore occupy one receive buffer, the buffers of its produce requests until the end of the
- * round or of their work on a worker, which some may wait for, and its responses as objects and
- * pinned slices. An eighth of the receive memory is reserved for small frames. While connections
- * wait for memory, a connection whose frame arrives too slowly is closed.
+ * io.tidelog.net.Connection#MAX_UNSENT} requests are in flight ({@value
+ * io.tidelog.net.Connection#MAX_UNSENT_COMMITS} for commits and heartbeats). A connection is not
+ * read while it holds a complete frame that cannot start, or while the receive memory is exhausted.
+ * A client can therefore occupy one receive buffer, the buffers of its produce requests until the
+ * end of the round or of their work on a worker, which some may wait for, and its responses as
+ * objects and pinned slices. An eighth of the receive memory is reserved for small frames. While
+ * connections wait for memory, a connection whose frame arrives too slowly is closed.
  */
 @Internal
 package io.tidelog.net;

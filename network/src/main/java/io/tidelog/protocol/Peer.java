@@ -19,6 +19,7 @@ public final class Peer {
   private volatile SecurityProtocol securityProtocol = SecurityProtocol.PLAINTEXT;
   private volatile KafkaPrincipal principal = KafkaPrincipal.ANONYMOUS;
   private volatile boolean knowsApiVersions;
+  private volatile boolean pipelinesCommits;
   private volatile String clientName;
   private volatile ClientInformation software = ClientInformation.EMPTY;
 
@@ -96,6 +97,15 @@ public final class Peer {
 
   public void setKnowsApiVersions() {
     knowsApiVersions = true;
+  }
+
+  /** Whether the client has ever sent an offset commit while an earlier one had no response. */
+  public boolean pipelinesCommits() {
+    return pipelinesCommits;
+  }
+
+  public void setPipelinesCommits() {
+    pipelinesCommits = true;
   }
 
   /** The client's library and its version, as its ApiVersions request has named them. */

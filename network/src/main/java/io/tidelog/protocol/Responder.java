@@ -63,6 +63,12 @@ public interface Responder {
   void mute(long millis);
 
   /**
+   * Promises that no later request can overtake this offset commit, so that the connection may
+   * start the next commit or heartbeat before this one has its response. From any thread.
+   */
+  default void admitNext() {}
+
+  /**
    * Marks the start or end of a wait for replicas, new records, a coordinator or remote storage,
    * which Kafka's metrics call remote time. A wait for this node's disk is not one. Responding ends
    * the wait. Call this on the event loop, before responding.

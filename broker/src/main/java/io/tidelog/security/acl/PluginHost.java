@@ -25,7 +25,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps an authorizer that may block off the event loops. Requests keep their order, because a
- * connection starts no further request while one is here. Thread-safe.
+ * connection starts no further request while one is here, unless its handler admits that.
+ * Thread-safe.
  *
  * <p>The invariant: <b>a decision that comes after its timeout allows nothing.</b>
  *
@@ -243,6 +244,11 @@ final class PluginHost {
     @Override
     public void mute(long millis) {
       responder.mute(millis);
+    }
+
+    @Override
+    public void admitNext() {
+      responder.admitNext();
     }
 
     @Override
