@@ -68,7 +68,7 @@ public final class StateWriter implements PartitionWriter {
   private final Map<VerificationGuard, TransactionGuard> guards =
       Collections.synchronizedMap(new WeakHashMap<>());
 
-  /** Decides which thread applies a new high watermark. */
+  /** Follows the writes to their commit, and decides which thread applies a new high watermark. */
   public interface Commits {
     Commits ON_POOL = (partition, report) -> report.run();
 
@@ -76,6 +76,9 @@ public final class StateWriter implements PartitionWriter {
      * @param report adds the coordinator's event; it must be run at once
      */
     void report(int partition, Runnable report);
+
+    /** Called before and after each append, which may block. */
+    default void setAppending(int partition, boolean isAppending) {}
   }
 
   /**
@@ -176,6 +179,7 @@ public final class StateWriter implements PartitionWriter {
           "%s accepts batches of up to %d bytes, but this one has %d. Increase the topic's max.message.bytes."
               .formatted(partition, limitBytes, records.sizeInBytes()));
     }
+    commits.setAppending(target.index(), true);
     try {
       long end = append(target, records, guard, transactionVersion);
       unwritable.remove(partition);
@@ -195,6 +199,8 @@ public final class StateWriter implements PartitionWriter {
         LOG.error("The coordinator cannot append to {}: {}", partition, e.getMessage());
       }
       throw new NotLeaderOrFollowerException(e.getMessage(), e);
+    } finally {
+      commits.setAppending(target.index(), false);
     }
   }
 

@@ -5,7 +5,10 @@ import io.tidelog.coordinator.share.GroupSide;
 import java.lang.reflect.Constructor;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.function.IntFunction;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.internals.Plugin;
 import org.apache.kafka.common.utils.Time;
@@ -15,6 +18,7 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorEventProcessor;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorLoader;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRuntime;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorTimer;
 import org.apache.kafka.coordinator.common.runtime.PartitionWriter;
 import org.apache.kafka.coordinator.group.GroupConfigManager;
 import org.apache.kafka.coordinator.group.GroupCoordinator;
@@ -43,10 +47,16 @@ record GroupServices(
     GroupCoordinatorMetrics metrics,
     Optional<Plugin<Authorizer>> authorizer) {
 
-  GroupCoordinator build(
+  /** Kafka's coordinator, and the runtime on which it runs. */
+  record Built(
+      GroupCoordinator coordinator,
+      CoordinatorRuntime<GroupCoordinatorShard, CoordinatorRecord> runtime) {}
+
+  Built build(
       CoordinatorEventProcessor events,
       PartitionWriter writer,
-      CoordinatorLoader<CoordinatorRecord> loader) {
+      CoordinatorLoader<CoordinatorRecord> loader,
+      IntFunction<Stalls> stalls) {
     String name = "GroupCoordinator id=" + nodeId;
     LogContext logging = new LogContext("[" + name + "] ");
     GroupConfigManager groupConfigs = new GroupConfigManager(config, settings.shares().groups());
@@ -62,8 +72,7 @@ record GroupServices(
                 new CoordinatorBackgroundThreadPoolExecutor(
                     "group-coordinator-background-", config.numBackgroundThreads(), time, dropped))
             .withCoordinatorShardBuilderSupplier(() ->
-                new GroupCoordinatorShard.Builder(config, groupConfigs)
-                    .withAuthorizerPlugin(authorizer))
+                new ShardBuilder(config, groupConfigs, stalls).withAuthorizerPlugin(authorizer))
             .withLoader(loader)
             .withPartitionWriter(writer)
             .withSerializer(new GroupCoordinatorRecordSerde())
@@ -75,20 +84,49 @@ record GroupServices(
             .withCoordinatorRuntimeMetrics(dropped)
             .build();
     try {
-      return constructor()
-          .newInstance(
-              logging,
-              config,
-              runtime,
-              metrics,
-              groupConfigs,
-              shares,
-              timer,
-              shares,
-              Optional.ofNullable(config.streamsGroupTopologyDescriptionPlugin(pluginSettings)),
-              time);
+      GroupCoordinator coordinator =
+          constructor()
+              .newInstance(
+                  logging,
+                  config,
+                  runtime,
+                  metrics,
+                  groupConfigs,
+                  shares,
+                  timer,
+                  shares,
+                  Optional.ofNullable(config.streamsGroupTopologyDescriptionPlugin(pluginSettings)),
+                  time);
+      return new Built(coordinator, runtime);
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException("Cannot create Kafka's group coordinator: " + e, e);
+    }
+  }
+
+  /** Gives each shard a {@link PatientTimer}. */
+  private static final class ShardBuilder extends GroupCoordinatorShard.Builder {
+    private final IntFunction<Stalls> stalls;
+    private CoordinatorTimer<CoordinatorRecord> timer;
+
+    ShardBuilder(
+        GroupCoordinatorConfig config, GroupConfigManager configs, IntFunction<Stalls> stalls) {
+      super(config, configs);
+      this.stalls = stalls;
+    }
+
+    @Override
+    public ShardBuilder withTimer(CoordinatorTimer<CoordinatorRecord> timer) {
+      this.timer = timer;
+      return this;
+    }
+
+    /** The runtime passes the partition after the timer. */
+    @Override
+    public ShardBuilder withTopicPartition(TopicPartition partition) {
+      super.withTimer(
+          new PatientTimer(Objects.requireNonNull(timer), stalls.apply(partition.partition())));
+      super.withTopicPartition(partition);
+      return this;
     }
   }
 

@@ -10,6 +10,7 @@ import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
 import io.tidelog.producer.TransactionProtocol;
 import io.tidelog.protocol.ClientName;
+import io.tidelog.protocol.Request;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Topic;
@@ -81,7 +82,7 @@ import org.apache.kafka.server.common.TransactionVersion;
  * is still loading get COORDINATOR_LOAD_IN_PROGRESS.
  */
 public final class Groups implements TopicsListener, Closeable {
-  private static final String OFFSETS_TOPIC =
+  static final String OFFSETS_TOPIC =
       org.apache.kafka.common.internals.Topic.GROUP_METADATA_TOPIC_NAME;
 
   private final MetadataCache topics;
@@ -170,10 +171,11 @@ public final class Groups implements TopicsListener, Closeable {
   /** Runs on the caller's thread: it writes nothing, and is as quick in a group of any size. */
   public CompletableFuture<HeartbeatResponseData> heartbeat(
       AuthorizableRequestContext from, HeartbeatRequestData request) {
-    return limited((groups, limits) -> {
-      limits.classicMembers().seen(request.groupId(), request.memberId());
-      return readOnCaller(request.groupId(), () -> groups.heartbeat(from, request));
-    });
+    return host.started()
+        .thenCompose(groups -> {
+          groups.limits().classicMembers().seen(request.groupId(), request.memberId());
+          return groups.readOnCaller(request.groupId(), () -> groups.heartbeat(from, request));
+        });
   }
 
   public CompletableFuture<LeaveGroupResponseData> leave(
@@ -289,18 +291,17 @@ public final class Groups implements TopicsListener, Closeable {
     return call(groups -> groups.deleteGroups(from, groupIds, BufferSupplier.NO_CACHING));
   }
 
-  /** Commits offsets; each topic of the request carries both its name and its id. */
+  /**
+   * Commits offsets; each topic of the request carries both its name and its id, and a partition.
+   *
+   * @param queued runs when no later request can overtake the commit, unless it is rejected first
+   */
   public CompletableFuture<OffsetCommitResponseData> commitOffsets(
-      AuthorizableRequestContext from, OffsetCommitRequestData request) {
+      Request from, OffsetCommitRequestData request, Runnable queued) {
     return host.started()
         .thenCompose(groups -> {
           groups.limits().check(request, ClientName.of(from));
-          GroupCoordinator coordinator = groups.coordinator();
-          return groups
-              .commits()
-              .run(
-                  request,
-                  () -> coordinator.commitOffsets(from, request, BufferSupplier.NO_CACHING));
+          return groups.commit(from, request, queued);
         });
   }
 

@@ -13,6 +13,8 @@ import io.tidelog.coordinator.StateWriter;
 import io.tidelog.coordinator.TransactionAdmission;
 import io.tidelog.coordinator.share.GroupSide;
 import io.tidelog.metrics.GroupGauges;
+import io.tidelog.protocol.Peer;
+import io.tidelog.protocol.Request;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
@@ -25,19 +27,31 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.HeartbeatRequestData;
+import org.apache.kafka.common.message.HeartbeatResponseData;
 import org.apache.kafka.common.message.ListGroupsRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetCommitResponseData;
 import org.apache.kafka.common.metrics.Metrics;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.OffsetCommitRequest;
+import org.apache.kafka.common.utils.internals.BufferSupplier;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorRuntime;
 import org.apache.kafka.coordinator.common.runtime.Deserializer;
 import org.apache.kafka.coordinator.group.GroupCoordinator;
 import org.apache.kafka.coordinator.group.GroupCoordinatorConfig;
 import org.apache.kafka.coordinator.group.GroupCoordinatorRecordSerde;
+import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
 import org.apache.kafka.coordinator.group.metrics.GroupCoordinatorMetrics;
 import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
 import org.apache.kafka.server.util.timer.TimerTask;
 
 /** Assembles and runs Kafka's group coordinator for one {@code __consumer_offsets} topic. */
@@ -59,7 +73,10 @@ final class RunningGroups implements GroupGauges, LazyCoordinator.Hosted {
   private final ClockTimer timer;
   private final GroupLimits limits;
   private final GroupCoordinator coordinator;
+  private final CoordinatorRuntime<GroupCoordinatorShard, CoordinatorRecord> runtime;
   private final int partitionCount;
+  private final int commitTimeoutMs;
+  private final Map<Integer, Stalls> stalls = new ConcurrentHashMap<>();
   private final EventQueues events;
   private final QuickCommits commits;
   private final MetadataFeed feed;
@@ -87,7 +104,8 @@ final class RunningGroups implements GroupGauges, LazyCoordinator.Hosted {
     limits = new GroupLimits(topics.limits(), led, partitionCount, timer::nowMs);
     events = new EventQueues(led, around.platform(), "tidelog-group-events-", config.numThreads());
     commits = new QuickCommits(events, led, partitionCount, config);
-    coordinator =
+    commitTimeoutMs = config.offsetCommitTimeoutMs();
+    GroupServices.Built built =
         new GroupServices(
                 topics.node().nodeId(),
                 settings,
@@ -102,18 +120,30 @@ final class RunningGroups implements GroupGauges, LazyCoordinator.Hosted {
                     : Optional.empty())
             .build(
                 events,
-                new StateWriter(led, admission, limits::written, this::reportCommit),
+                new StateWriter(led, admission, limits::written, new Writes()),
                 new GroupLoader(
                     new StateLoader<GroupLoader.Stored>(
                         led, executor, time, config.offsetsLoadBufferSize(), deserializer()),
                     limits,
-                    partition -> led.find(partition).flatMap(this::pastTheEnd)));
+                    partition -> led.find(partition).flatMap(this::pastTheEnd)),
+                this::stallsOf);
+    coordinator = built.coordinator();
+    runtime = built.runtime();
     feed = new MetadataFeed("group coordinator", this::apply, executor);
   }
 
-  /** A response may ask the authorizer, and a plugin may block. */
-  private void reportCommit(int partition, Runnable report) {
-    events.commitOnCaller(partition, () -> !node.access().isPlugin(), report);
+  private final class Writes implements StateWriter.Commits {
+    @Override
+    public void setAppending(int partition, boolean isAppending) {
+      stallsOf(partition).setAppending(isAppending);
+    }
+
+    /** A response may ask the authorizer, and a plugin may block. */
+    @Override
+    public void report(int partition, Runnable report) {
+      stallsOf(partition).update();
+      events.commitOnCaller(partition, () -> !node.access().isPlugin(), report);
+    }
   }
 
   /** Starts a coordinator that leads no partition yet and knows no topic. */
@@ -231,8 +261,92 @@ final class RunningGroups implements GroupGauges, LazyCoordinator.Hosted {
     return limits;
   }
 
-  QuickCommits commits() {
-    return commits;
+  /**
+   * Commits offsets. A client that pipelines its commits gets COORDINATOR_LOAD_IN_PROGRESS from a
+   * stalled partition, and after a whole timeout at once. Otherwise its heartbeats would wait one
+   * timeout for each window of commits, and the runtime would keep every commit until the stall
+   * ends. Kafka's error for a timeout makes clients disconnect, which drops those heartbeats.
+   *
+   * @param queued runs when no later request can overtake the commit
+   */
+  CompletableFuture<OffsetCommitResponseData> commit(
+      Request from, OffsetCommitRequestData request, Runnable queued) {
+    Stalls waits = stallsOf(request.groupId());
+    Peer client = from.peer();
+    if (client.pipelinesCommits()
+        && leadsForSure(waits.partition())
+        && waits.exceeds(commitTimeoutMs)) {
+      return CompletableFuture.completedFuture(retryLater(request));
+    }
+    CompletableFuture<OffsetCommitResponseData> result =
+        commits.run(
+            request, () -> coordinator.commitOffsets(from, request, BufferSupplier.NO_CACHING));
+    queued.run();
+    return result.thenApply(response ->
+        client.pipelinesCommits()
+                && isUnavailable(response)
+                && waits.isStalled()
+                && leadsForSure(waits.partition())
+            ? retryLater(request)
+            : response);
+  }
+
+  private static boolean isUnavailable(OffsetCommitResponseData response) {
+    // This error applies to all partitions of a request.
+    short error = response.topics().getFirst().partitions().getFirst().errorCode();
+    return error == Errors.COORDINATOR_NOT_AVAILABLE.code();
+  }
+
+  private static OffsetCommitResponseData retryLater(OffsetCommitRequestData request) {
+    return OffsetCommitRequest.getErrorResponse(request, Errors.COORDINATOR_LOAD_IN_PROGRESS);
+  }
+
+  /**
+   * A classic heartbeat writes nothing and returns no assignment, so it does not wait for the
+   * partition's pending writes as in Kafka. librdkafka gives up its partitions after a session
+   * timeout without a response. Kafka's own path chooses the error for a heartbeat that fails.
+   */
+  CompletableFuture<HeartbeatResponseData> heartbeat(
+      AuthorizableRequestContext from, HeartbeatRequestData request) {
+    TopicPartition partition = stallsOf(request.groupId()).partition();
+    if (!leadsForSure(partition)) {
+      return coordinator.heartbeat(from, request);
+    }
+    return runtime
+        .scheduleReadOperation(
+            "classic-group-heartbeat",
+            partition,
+            (shard, _) -> {
+              var result = shard.classicGroupHeartbeat(from, request);
+              assert result.records().isEmpty() : "A classic heartbeat has records: " + result;
+              return result.response();
+            })
+        .exceptionallyCompose(_ -> coordinator.heartbeat(from, request));
+  }
+
+  /**
+   * Writes also stall on a leader that is cut off or has missed an election. Its clients need
+   * Kafka's errors, which make them look for the new coordinator.
+   */
+  private boolean leadsForSure(TopicPartition partition) {
+    return led.find(partition).filter(found -> found.partition().hasStayedLeader()).isPresent()
+        && node.cluster()
+            .map(cluster -> !cluster.isMetadataStalled() && cluster.whyNotReady().isEmpty())
+            .orElse(true);
+  }
+
+  private Stalls stallsOf(String groupId) {
+    return stallsOf(LazyCoordinator.partitionFor(groupId, partitionCount));
+  }
+
+  private Stalls stallsOf(int partition) {
+    Stalls known = stalls.get(partition);
+    return known != null
+        ? known
+        : stalls.computeIfAbsent(
+            partition,
+            _ ->
+                new Stalls(new TopicPartition(Groups.OFFSETS_TOPIC, partition), led, timer::nowMs));
   }
 
   /** Runs a call that writes nothing on this thread, if the group's partition is idle. */
@@ -255,6 +369,7 @@ final class RunningGroups implements GroupGauges, LazyCoordinator.Hosted {
   @Override
   public void resign(int partition) {
     led.remove(partition);
+    stallsOf(partition).update();
     limits.unloaded(partition);
     coordinator.onResignation(partition, OptionalInt.empty());
   }

@@ -6,7 +6,7 @@
  *
  * <p>Start reading at: {@link io.tidelog.coordinator.group.Groups}, then {@code RunningGroups}.
  *
- * <p>Uses: limit, config, controller, coordinator, coordinator.share, coordinator.txn, log,
+ * <p>Uses: limit, config, controller, coordinator, coordinator.share, coordinator.txn, disk, log,
  * metadata, metrics, producer, protocol, replica, security.acl, store, Kafka's group classes,
  * slf4j.
  *

@@ -66,7 +66,7 @@ final class OffsetCommitHandler implements RequestHandler {
       return;
     }
     responder.completeWhenDone(
-        groups.commitOffsets(request, requested.duplicate().setTopics(known)),
+        groups.commitOffsets(request, requested.duplicate().setTopics(known), responder::admitNext),
         committed -> response.merge(committed).build().data());
   }
 
