@@ -31,7 +31,12 @@ public record ConfiguredTidelog(Path launcher, UnaryOperator<KafkaNode> configur
   @Override
   public ProcessBuilder command(Path directory, int port) {
     return new ProcessBuilder(
-        launcher.toString(), "serve", "--config", settings(directory).toString());
+        launcher.toString(),
+        "serve",
+        "--config",
+        settings(directory).toString(),
+        "--set",
+        TidelogServer.PAGE_CACHE);
   }
 
   @Override

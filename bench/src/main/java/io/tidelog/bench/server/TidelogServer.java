@@ -10,6 +10,8 @@ import java.util.Map;
  * @param launcher the {@code tidelog} script
  */
 public record TidelogServer(Path launcher) implements Server {
+  /** Kafka does not sync either. A load that needs syncs uses {@link #durableTopic}. */
+  public static final String PAGE_CACHE = "tidelog.durability=page-cache";
 
   @Override
   public String name() {
@@ -30,7 +32,9 @@ public record TidelogServer(Path launcher) implements Server {
             "--data",
             directory.resolve("data").toString(),
             "--listen",
-            "127.0.0.1:" + port));
+            "127.0.0.1:" + port,
+            "--set",
+            PAGE_CACHE));
   }
 
   @Override
