@@ -247,7 +247,7 @@ abstract class NodeStartup {
               .inCluster(
                   new ReplicaSettings(
                       settings.server().number("replica.high.watermark.checkpoint.interval.ms"),
-                      settings.server().text("tidelog.durability").equalsIgnoreCase("fsync"),
+                      settings.server().isFsyncMode(),
                       unusable,
                       clocks));
 

@@ -725,21 +725,22 @@ public final class BrokerConfigDef {
         LONG,
         "How long the files of a deleted segment or a moved partition stay on disk.");
     topic(
-        "tidelog.durability",
-        "tidelog.durability",
+        ServerSettings.DURABILITY,
+        ServerSettings.DURABILITY,
         STRING,
-        "What an acknowledgement means, for acks=1 and acks=all: with `page-cache` the record survives a broker crash; with `fsync` it also survives a power failure, and the high watermark waits for the fsync too.");
+        "fsync",
+        "What an acknowledgement means, for acks=1 and acks=all. With `fsync` the record is on disk, and consumers wait for that too. With `page-cache` it survives a broker crash, but not a power cut. A cluster's node that starts with `fsync` [uses it for all topics](../operate/durability.md#in-a-cluster).");
     topic(
         "log.flush.interval.messages",
         "flush.messages",
         LONG,
-        "The log is synced to disk after this many records.");
+        "With `page-cache` durability, the log is synced to disk after this many records. It has no effect with `fsync`.");
     topic(
         "log.flush.interval.ms",
         "flush.ms",
         LONG,
         null,
-        "The log is synced to disk after this time.");
+        "With `page-cache` durability, the log is synced to disk after this time. It has no effect with `fsync`.");
     add(
         new Setting(
             Section.STORAGE,
@@ -1257,7 +1258,7 @@ public final class BrokerConfigDef {
         "tidelog.transaction.sync.enable",
         BOOLEAN,
         "true",
-        "Whether the records of `__transaction_state` and ABORT markers are synced to disk before they commit. Without that, a power cut can leave a transaction open or expose aborted records, as in Kafka.");
+        "Whether the records of `__transaction_state` and ABORT markers are synced to disk before they commit. Without that, a power cut can leave a transaction open or expose aborted records, as in Kafka. `false` takes effect only if the broker starts with `tidelog.durability=page-cache`.");
     define(
         "add.partitions.to.txn.retry.backoff.ms",
         INT,
@@ -1357,7 +1358,7 @@ public final class BrokerConfigDef {
             Effect.STATIC,
             "min.insync.replicas",
             1,
-            "The fewest in-sync replicas with which a produce with `acks=all` is accepted."));
+            "The fewest in-sync replicas with which a produce with `acks=all` is accepted. With `tidelog.durability=fsync`, the default, `acks=1` also waits for the commit and can get NOT_ENOUGH_REPLICAS. With `page-cache` it waits only for the leader."));
   }
 
   private void cluster() {

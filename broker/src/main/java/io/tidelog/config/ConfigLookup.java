@@ -34,6 +34,13 @@ public final class ConfigLookup {
           "retention.ms", "-1",
           "tidelog.durability", "fsync");
 
+  /** The broker's defaults that differ from the engine's. */
+  private static final Map<String, String> DEFAULT_VALUES =
+      Map.of(ServerSettings.DURABILITY, BrokerConfigDef.defaultOf(ServerSettings.DURABILITY));
+
+  /** Shared by all topics for which nothing is set. */
+  private static final LogSettings DEFAULTS = LogSettings.of(DEFAULT_VALUES);
+
   private final Map<String, String> serverSettings;
   private final ConfigResource thisBroker;
 
@@ -249,6 +256,11 @@ public final class ConfigLookup {
     if (inheritsCompaction(altered(image), own)) {
       problems.add("it is tiered, so the broker's default of compaction does not apply.");
     }
+    if (own.getOrDefault(ServerSettings.DURABILITY, "").trim().equals("page-cache")
+        && new ServerSettings(serverSettings).isFsyncMode()) {
+      problems.add(
+          "its tidelog.durability=page-cache has no effect on this node, which is in fsync mode. Start the node with tidelog.durability=page-cache to let each topic choose.");
+    }
     if (isTiered(own) && !TierSettings.isEnabled(serverSettings)) {
       problems.add(
           "this node has no remote store, so only local records are served. Set %s."
@@ -278,7 +290,7 @@ public final class ConfigLookup {
 
   private static LogSettings logSettings(Map<String, String> values, List<String> problems) {
     try {
-      return values.isEmpty() ? LogSettings.DEFAULTS : LogSettings.of(values);
+      return values.equals(DEFAULT_VALUES) ? DEFAULTS : LogSettings.of(values);
     } catch (IllegalArgumentException someAreInvalid) {
       values.replaceAll((name, value) -> validValue(name, value, problems));
       return LogSettings.of(values);
@@ -297,7 +309,7 @@ public final class ConfigLookup {
   }
 
   private Map<String, String> logValues(Altered altered, Map<String, String> own) {
-    Map<String, String> values = new TreeMap<>();
+    Map<String, String> values = new TreeMap<>(DEFAULT_VALUES);
     for (String config : LogSettings.NAMES.keySet()) {
       List<ConfigValue> set = ofTopic(altered, own, config);
       try {

@@ -12,6 +12,8 @@ import java.util.Optional;
  * @param explicit the settings that were given, by name
  */
 public record ServerSettings(Map<String, String> explicit) {
+  /** The name of the broker setting, and of the topic config. */
+  public static final String DURABILITY = "tidelog.durability";
 
   public ServerSettings {
     explicit = Map.copyOf(explicit);
@@ -114,8 +116,19 @@ public record ServerSettings(Map<String, String> explicit) {
 
   /** Whether the decisions of transactions are on disk before anybody acts on them. */
   public boolean syncsDecisions() {
-    return flag("tidelog.transaction.sync.enable")
-        || text("tidelog.durability").equalsIgnoreCase("fsync");
+    return flag("tidelog.transaction.sync.enable") || startsWithFsync();
+  }
+
+  /**
+   * Whether this is a cluster's node that syncs all replicas, whatever topic configs and dynamic
+   * broker configs say. The controller can trust only a whole node after a crash.
+   */
+  public boolean isFsyncMode() {
+    return startsWithFsync() && ClusterSettings.isCluster(explicit);
+  }
+
+  private boolean startsWithFsync() {
+    return text(DURABILITY).equalsIgnoreCase("fsync");
   }
 
   public int offsetsTopicPartitions() {

@@ -149,7 +149,7 @@ public record Finding(
     public static final Kind SYNC_SLOW =
         Check.DISK.warning(
             "SYNC_SLOW",
-            "Transactions and topics with fsync wait for this disk, also where the broker only follows. Check the disk's latency, the kernel's log and the limits of the volume.");
+            "Producers and transactions wait for this disk, also where the broker only follows. Check the disk's latency, the kernel's log and the limits of the volume. A producer that waits for each record should send several at once. For records that a power cut may lose, set tidelog.durability=page-cache.");
     public static final Kind DISK_NEARLY_FULL = Check.DISK.warning("DISK_NEARLY_FULL");
     public static final Kind RETENTION_WAITS = Check.DISK.warning("RETENTION_WAITS");
     public static final Kind LOOP_BLOCKED =

@@ -34,6 +34,7 @@ import io.tidelog.store.StoreSettings;
 import io.tidelog.store.Surroundings;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
+import io.tidelog.testkit.TestDurability;
 import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -147,7 +148,7 @@ final class ScriptedCluster implements AutoCloseable {
         new StoreSettings(partition -> LogSettings.DEFAULTS, 3_000, 300_000, 60_000, 1);
     LogStore store = parts.add(LogStore.open(List.of(DATA), oneThread.inCluster(), around));
     periodic.clear(); // The store's own tasks never run.
-    ServerSettings values = new ServerSettings(settings);
+    ServerSettings values = new ServerSettings(TestDurability.applyTo(settings));
     NodeIdentity identity = new NodeIdentity("cluster", 1, Map.of(DATA, new Uuid(2, 1)));
     MetadataCache cache = new MetadataCache(identity, values, Limits.of(values, Platform.SYSTEM));
     AccessControl access = access();

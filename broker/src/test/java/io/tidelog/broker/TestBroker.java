@@ -14,6 +14,7 @@ import io.tidelog.replica.Topic;
 import io.tidelog.store.Surroundings;
 import io.tidelog.store.ThreadScheduler;
 import io.tidelog.testkit.LiveThreads;
+import io.tidelog.testkit.TestDurability;
 import io.tidelog.testkit.kafka.RawClient;
 import io.tidelog.verify.FindingKind;
 import java.io.Closeable;
@@ -88,6 +89,13 @@ final class TestBroker implements Closeable {
 
   static TestBroker start(BrokerSettings settings, Surroundings around, BrokerHooks hooks)
       throws IOException {
+    return startWithoutTestDurability(
+        BrokerSettings.of(TestDurability.applyTo(settings.explicit())), around, hooks);
+  }
+
+  /** For the tests of guarantees, which run on the broker's own default. */
+  static TestBroker startWithoutTestDurability(
+      BrokerSettings settings, Surroundings around, BrokerHooks hooks) throws IOException {
     LoopGuard guard = new LoopGuard();
     return new TestBroker(
         Broker.start(

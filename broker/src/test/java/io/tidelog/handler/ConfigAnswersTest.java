@@ -3,9 +3,11 @@ package io.tidelog.handler;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.controller.NewTopic;
+import io.tidelog.log.Durability;
 import io.tidelog.log.LogSettings;
 import io.tidelog.replica.Topic;
 import io.tidelog.testkit.SimDisk;
+import io.tidelog.testkit.TestDurability;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -113,8 +115,28 @@ class ConfigAnswersTest {
     assertThat(row.isSensitive()).isFalse();
     assertThat(row.readOnly()).isFalse();
     assertThat(row.documentation()).isNotBlank();
-    assertThat(configs.row(TOPIC, "orders", "tidelog.durability").value()).isEqualTo("page-cache");
     assertThat(configs.row(TOPIC, "orders", "tidelog.batch.validation").value()).isEqualTo("full");
+  }
+
+  @Test
+  void fsync_is_in_effect_and_described_as_the_default() throws Exception {
+    try (TopicServer plain =
+        TopicServer.start(new SimDisk(5), Map.of(TestDurability.NAME, TestDurability.UNSET))) {
+      ConfigClient client = new ConfigClient(plain);
+      var log = plain.topics().create(NewTopic.named("t")).partition(0).orElseThrow().log();
+      assertThat(log.settings().durability()).isEqualTo(Durability.FSYNC);
+      for (DescribeConfigsResourceResult row :
+          List.of(
+              client.row(TOPIC, "t", "tidelog.durability"),
+              client.row(BROKER, "1", "tidelog.durability"))) {
+        assertThat(row.value()).isEqualTo("fsync");
+        assertThat(row.configSource()).isEqualTo(ConfigSource.DEFAULT_CONFIG.id());
+      }
+
+      var step = ConfigClient.step("tidelog.durability", OpType.SET, "page-cache");
+      assertThat(client.alter(BROKER, "", step)).isEqualTo(Errors.NONE);
+      assertThat(log.settings().durability()).isEqualTo(Durability.PAGE_CACHE);
+    }
   }
 
   @Test

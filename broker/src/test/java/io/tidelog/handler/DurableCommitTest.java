@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.log.LogView;
 import io.tidelog.replica.Topic;
+import io.tidelog.testkit.TestDurability;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -22,7 +23,8 @@ class DurableCommitTest {
     try (GroupServer server =
         GroupServer.start(
             directory,
-            Map.of("tidelog.durability", "fsync", "offsets.topic.num.partitions", "1"))) {
+            Map.of(
+                TestDurability.NAME, TestDurability.UNSET, "offsets.topic.num.partitions", "1"))) {
       Topic topic = server.createTopic("topic", 1);
       server.join(server.groups.ready());
       Topic offsets = server.topics.find("__consumer_offsets").orElseThrow();

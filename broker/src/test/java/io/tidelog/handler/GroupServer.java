@@ -34,6 +34,7 @@ import io.tidelog.store.LogStore;
 import io.tidelog.store.StoreEvents;
 import io.tidelog.store.StoreSettings;
 import io.tidelog.store.Surroundings;
+import io.tidelog.testkit.TestDurability;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -93,6 +94,7 @@ final class GroupServer implements AutoCloseable {
     this.disk = disk;
     this.directory = directory;
     this.settings = settings;
+    Map<String, String> values = TestDurability.applyTo(settings);
     this.time = time;
     Surroundings around =
         new Surroundings(disk, time, new SplittableRandom(7), time, StoreEvents.SILENT);
@@ -102,10 +104,10 @@ final class GroupServer implements AutoCloseable {
             store,
             new IdentityFiles(around.disk(), List.of(directory), around.random())
                 .readOrCreate(OptionalInt.empty()),
-            new ServerSettings(settings),
+            new ServerSettings(values),
             around);
     topics = node.cache();
-    transactions = Transactions.over(node, TransactionSettings.of(settings), around);
+    transactions = Transactions.over(node, TransactionSettings.of(values), around);
     groups = Groups.over(node, GroupSettings.of(settings), transactions, around);
     ResponseBudget responses = new ResponseBudget(topics.limits().requestMemoryBytes());
     dispatcher =

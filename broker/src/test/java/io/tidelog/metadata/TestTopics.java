@@ -17,6 +17,7 @@ import io.tidelog.store.StoreEvents;
 import io.tidelog.store.StoreSettings;
 import io.tidelog.store.Surroundings;
 import io.tidelog.testkit.SimClock;
+import io.tidelog.testkit.TestDurability;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -74,7 +75,9 @@ public final class TestTopics implements AutoCloseable {
       NodeIdentity node =
           new IdentityFiles(disk, List.of(DATA), around.random()).readOrCreate(OptionalInt.empty());
       return new TestTopics(
-          store, CombinedNode.open(store, node, new ServerSettings(settings), around));
+          store,
+          CombinedNode.open(
+              store, node, new ServerSettings(TestDurability.applyTo(settings)), around));
     } catch (IOException | RuntimeException | Error e) {
       closeQuietly(store, e);
       throw e;

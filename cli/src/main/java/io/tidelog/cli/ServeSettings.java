@@ -7,6 +7,7 @@ import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.config.GivenSettings;
 import io.tidelog.config.ImageEnvironment;
 import io.tidelog.config.Printable;
+import io.tidelog.config.ServerSettings;
 import io.tidelog.config.SettingsFile;
 import io.tidelog.console.ConsoleSettings;
 import io.tidelog.feature.TestApiSpec;
@@ -80,6 +81,7 @@ final class ServeSettings {
     if (options.env()) {
       container.complete(given, options.config() != null);
     }
+    keepPageCacheForTests(given);
     for (String warning : given.warnings()) {
       LOG.warn(warning);
     }
@@ -87,6 +89,15 @@ final class ServeSettings {
       LOG.warn(warning);
     }
     return validated(given);
+  }
+
+  /** Data that is thrown away need not survive a power cut. */
+  private void keepPageCacheForTests(GivenSettings given) {
+    boolean hasTestApi = !given.values().getOrDefault(TestApiSpec.ADDRESS, "").isBlank();
+    if ((options.isTemporary() || hasTestApi)
+        && !given.values().containsKey(ServerSettings.DURABILITY)) {
+      given.put(ServerSettings.DURABILITY, "page-cache", hasTestApi ? "--test-api" : "--temporary");
+    }
   }
 
   /** The validated settings of a file alone. */

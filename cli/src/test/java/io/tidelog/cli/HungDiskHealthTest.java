@@ -20,6 +20,7 @@ import io.tidelog.store.Surroundings;
 import io.tidelog.store.ThreadScheduler;
 import io.tidelog.testkit.CapturedLog;
 import io.tidelog.testkit.Ports;
+import io.tidelog.testkit.TestDurability;
 import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
@@ -240,7 +241,7 @@ class HungDiskHealthTest {
     all.put("log.dirs", root.resolve(id + "a") + "," + root.resolve(id + "b"));
     all.put("num.network.threads", "1");
     all.putAll(more);
-    return BrokerSettings.of(all);
+    return BrokerSettings.of(TestDurability.applyTo(all));
   }
 
   private Broker startSick(BrokerSettings settings) throws IOException {

@@ -49,6 +49,16 @@ class ServeSettingsTest {
   }
 
   @Test
+  void data_that_is_thrown_away_keeps_the_page_cache_unless_the_user_chooses() throws IOException {
+    String name = "tidelog.durability";
+    assertThat(resolve("", Map.of())).doesNotContainKey(name);
+    for (String flag : List.of("--temporary", "--test-api")) {
+      assertThat(resolve("", Map.of(), flag)).containsEntry(name, "page-cache");
+      assertThat(resolve(name + "=fsync", Map.of(), flag)).containsEntry(name, "fsync");
+    }
+  }
+
+  @Test
   void a_higher_source_replaces_the_directory_and_node_id_but_no_other_unit() throws IOException {
     assertThat(
             resolve(

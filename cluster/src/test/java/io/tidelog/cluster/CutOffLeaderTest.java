@@ -4,6 +4,7 @@ import static io.tidelog.cluster.Clients.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.broker.Parts;
+import io.tidelog.testkit.TestDurability;
 import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -48,7 +49,11 @@ class CutOffLeaderTest {
 
   /** Returns a client of the leader. */
   private RawClient start(int sessionMs) throws Exception {
-    cluster = TestCluster.start(root, 1, Map.of());
+    return start(sessionMs, Map.of());
+  }
+
+  private RawClient start(int sessionMs, Map<String, String> common) throws Exception {
+    cluster = TestCluster.start(root, 1, common);
     parts.add(cluster::close);
     Map<String, String> settings = cluster.settingsOf(2);
     settings.put("broker.session.timeout.ms", String.valueOf(sessionMs));
@@ -62,6 +67,17 @@ class CutOffLeaderTest {
 
   private RawClient connect() throws IOException {
     return parts.add(RawClient.connect(cluster.address(2)));
+  }
+
+  @Test
+  void by_default_a_leader_that_is_cut_off_acknowledges_nothing_with_acks_1() throws Exception {
+    RawClient client = start(1000, Map.of(TestDurability.NAME, TestDurability.UNSET));
+    assertThat(client.errorOf(produce(1, 10_000), VERSION)).isEqualTo(Errors.NONE);
+
+    cluster.stopAbruptly(1);
+    cluster.stopAbruptly(3);
+
+    assertThat(client.errorOf(produce(1, 500), VERSION)).isEqualTo(Errors.REQUEST_TIMED_OUT);
   }
 
   @Test

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.replica.Partition;
+import io.tidelog.testkit.TestDurability;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -46,12 +47,12 @@ class PowerLossTest {
   void in_fsync_mode_any_two_nodes_have_all_that_was_acknowledged(int absent, long seed)
       throws Exception {
     int[] returning = NODES.stream().mapToInt(id -> id).filter(id -> id != absent).toArray();
-    losePowerAndCheck("fsync", seed, returning);
+    losePowerAndCheck(TestDurability.UNSET, seed, returning);
   }
 
   @Test
   void in_fsync_mode_the_nodes_return_with_all_that_was_acknowledged() throws Exception {
-    losePowerAndCheck("fsync", SplitDisk.LOSES_ALL, 1, 2, 3);
+    losePowerAndCheck(TestDurability.UNSET, SplitDisk.LOSES_ALL, 1, 2, 3);
   }
 
   @Tag("long")

@@ -10,7 +10,7 @@ import java.util.TreeSet;
 import org.apache.kafka.common.internals.Topic;
 
 /**
- * Restarts, kills and power cuts at the default durability, of one broker or of all, at any time.
+ * Restarts, kills and power cuts with page-cache durability, of one broker or of all, at any time.
  * No file is damaged, so there is no {@link Operator}, and every client must continue by itself.
  * The only commands are the forced election while a broker stays down, and the commit of a
  * transaction that {@linkplain Tail#mayHang may hang}.

@@ -177,7 +177,7 @@ record Scenario(
     return new Scenario(seed, 3, isFsync, 200, false, false, -1, 500, faults, Set.of(Extra.GROWTH));
   }
 
-  /** Transactions at the default durability, under the faults of an {@link OrdinaryDay}. */
+  /** Transactions with page-cache durability, under the faults of an {@link OrdinaryDay}. */
   static Scenario ordinaryDay(long seed) {
     SplittableRandom random = new SplittableRandom(~seed);
     Set<Fault> faults = EnumSet.of(Fault.POWER_CUT);
@@ -360,7 +360,9 @@ record Scenario(
     values.put("metadata.log.dir", NodeDisks.METADATA.toString());
     values.put("log.dirs", NodeDisks.DATA.get(0) + "," + NodeDisks.DATA.get(1));
     values.put("num.recovery.threads.per.data.dir", "1");
-    values.put("tidelog.durability", isFsync ? "fsync" : "page-cache");
+    if (!isFsync) {
+      values.put("tidelog.durability", "page-cache");
+    }
     values.put("tidelog.reserved.disk.bytes", "0");
     values.put("broker.heartbeat.interval.ms", "250");
     values.put("broker.session.timeout.ms", Long.toString(SESSION_MS));

@@ -50,6 +50,8 @@ final class NodeSettings {
     if (values.containsKey("remote.log.storage.manager.class.name")) {
       adaptTiering(values);
     }
+    // The tests expect that acks=1 waits for no follower, and that an append commits at once.
+    values.putIfAbsent("tidelog.durability", "page-cache");
     if (Nodes.mode() == Mode.CLUSTER) {
       values.put("tidelog.cluster.enable", "true");
     } else {

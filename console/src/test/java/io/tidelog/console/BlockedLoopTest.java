@@ -66,6 +66,7 @@ class BlockedLoopTest {
     BrokerSettings settings =
         BrokerSettings.embedded(data)
             .with("num.network.threads", "1")
+            .with("tidelog.durability", "page-cache")
             .with(ConsoleSettings.ADDRESS, "127.0.0.1:0");
     tasks = ClockScheduler.start(clock);
     broker =

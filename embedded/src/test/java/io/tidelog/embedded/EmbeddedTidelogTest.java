@@ -127,6 +127,23 @@ class EmbeddedTidelogTest {
   }
 
   @Test
+  void only_a_directory_of_its_own_keeps_the_page_cache(@TempDir Path directory) throws Exception {
+    try (var own = EmbeddedTidelog.builder().topic("t").start();
+        var given = EmbeddedTidelog.builder().dataDirectory(directory).topic("t").start()) {
+      assertThat(durabilityOf(own)).isEqualTo("page-cache");
+      assertThat(durabilityOf(given)).isEqualTo("fsync");
+    }
+  }
+
+  private static String durabilityOf(EmbeddedTidelog broker) throws Exception {
+    ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, "t");
+    try (Admin admin = Admin.create(Map.of("bootstrap.servers", broker.bootstrapServers()))) {
+      var configs = admin.describeConfigs(List.of(topic)).all().get();
+      return configs.get(topic).get("tidelog.durability").value();
+    }
+  }
+
+  @Test
   void a_producer_continues_across_a_restart_and_a_crash() throws Exception {
     try (var broker = EmbeddedTidelog.builder().topic("t").start();
         var producer = Clients.producer(broker)) {

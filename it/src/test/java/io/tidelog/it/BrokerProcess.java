@@ -2,13 +2,16 @@ package io.tidelog.it;
 
 import io.tidelog.testkit.ChildJvm;
 import io.tidelog.testkit.Sample;
+import io.tidelog.testkit.TestDurability;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -77,9 +80,13 @@ public final class BrokerProcess implements AutoCloseable {
     command.add("io.tidelog.cli.Tidelog");
     command.addAll(List.of(arguments));
     command.addAll(List.of("--data", options.data().toString()));
+    Map<String, String> settings = new HashMap<>();
     for (String setting : options.settings()) {
-      command.addAll(List.of("--set", setting));
+      String[] nameAndValue = setting.split("=", 2);
+      settings.put(nameAndValue[0], nameAndValue[1]);
     }
+    TestDurability.applyTo(settings)
+        .forEach((name, value) -> command.addAll(List.of("--set", name + "=" + value)));
     Process process = ChildJvm.startLogged(command);
     BufferedReader output =
         new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));

@@ -20,6 +20,7 @@ import io.tidelog.store.StoreEvents;
 import io.tidelog.store.Surroundings;
 import io.tidelog.store.ThreadScheduler;
 import io.tidelog.testkit.CountingDisk;
+import io.tidelog.testkit.TestDurability;
 import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -63,7 +64,7 @@ final class CountedNode implements AutoCloseable {
     disk = new CountingDisk(on);
     broker =
         Broker.start(
-            settings,
+            BrokerSettings.of(TestDurability.applyTo(settings.explicit())),
             new Surroundings(
                 disk,
                 () -> clock.instant(),

@@ -12,6 +12,7 @@ import io.tidelog.store.Scheduler;
 import io.tidelog.store.Surroundings;
 import io.tidelog.store.ThreadScheduler;
 import io.tidelog.testkit.LiveThreads;
+import io.tidelog.testkit.TestDurability;
 import io.tidelog.testkit.kafka.RawClient;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -91,9 +92,10 @@ final class CountedRequests {
       Runtime.getRuntime().halt(1);
     });
     Path directory = Path.of(args[0]);
+    BrokerSettings settings = BrokerSettings.embedded(directory).with("num.network.threads", "1");
     Broker broker =
         Broker.start(
-            BrokerSettings.embedded(directory).with("num.network.threads", "1"), surroundings());
+            BrokerSettings.of(TestDurability.applyTo(settings.explicit())), surroundings());
     new CountedRequests(directory, RawClient.connect("127.0.0.1:" + broker.address().getPort()))
         .run();
     Runtime.getRuntime().halt(0);

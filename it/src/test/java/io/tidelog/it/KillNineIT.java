@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.testkit.Ports;
 import io.tidelog.testkit.Sample;
+import io.tidelog.testkit.TestDurability;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class KillNineIT {
   private static final int ROUNDS = Sample.isLongRun() ? 20 : 2;
-  private static final List<String> TOPICS = List.of("page-cache", "fsync");
+  private static final List<String> TOPICS = List.of("page-cache", "default");
 
   @TempDir Path directory;
 
@@ -37,8 +39,7 @@ class KillNineIT {
   void every_acknowledged_record_is_there_once_and_in_order_after_repeated_kills()
       throws Exception {
     SplittableRandom random = new SplittableRandom(20);
-    BrokerProcess.Options options =
-        BrokerProcess.Options.of(directory.resolve("data")).onPort(Ports.free());
+    BrokerProcess.Options options = withoutSettings();
     BrokerProcess broker = BrokerProcess.start(options);
     try {
       createTopics(broker.bootstrap());
@@ -63,8 +64,7 @@ class KillNineIT {
 
   @Test
   void what_was_deleted_stays_deleted() throws Exception {
-    BrokerProcess.Options options =
-        BrokerProcess.Options.of(directory.resolve("data")).onPort(Ports.free());
+    BrokerProcess.Options options = withoutSettings();
     TopicPartition partition = new TopicPartition("page-cache", 0);
     BrokerProcess broker = BrokerProcess.start(options);
     try {
@@ -87,11 +87,19 @@ class KillNineIT {
     }
   }
 
+  private BrokerProcess.Options withoutSettings() throws IOException {
+    return BrokerProcess.Options.of(directory.resolve("data"))
+        .onPort(Ports.free())
+        .with(TestDurability.NAME + "=" + TestDurability.UNSET);
+  }
+
   private static void createTopics(String bootstrap) throws Exception {
     try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
       List<NewTopic> topics = new ArrayList<>();
       for (String topic : TOPICS) {
-        topics.add(new NewTopic(topic, 1, (short) 1).configs(Map.of("tidelog.durability", topic)));
+        Map<String, String> configs =
+            topic.equals("default") ? Map.of() : Map.of("tidelog.durability", topic);
+        topics.add(new NewTopic(topic, 1, (short) 1).configs(configs));
       }
       admin.createTopics(topics).all().get();
     }

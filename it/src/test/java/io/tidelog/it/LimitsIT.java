@@ -110,6 +110,7 @@ class LimitsIT {
     command.add(PackageTree.PROJECT.resolve("tidelog").toString());
     command.addAll(List.of("serve", "--data", directory.resolve("data").toString()));
     command.addAll(List.of("--listen", "127.0.0.1:0", "--set", "socket.listen.backlog.size=2000"));
+    command.addAll(List.of("--set", "tidelog.durability=page-cache"));
     command.addAll(List.of("--set", "group.initial.rebalance.delay.ms=0"));
     command.addAll(List.of("--set", "tidelog.max.request.decompressed.bytes=" + (4 << 20)));
     command.addAll(List.of("--set", "tidelog.max.segments=" + MAX_SEGMENTS));

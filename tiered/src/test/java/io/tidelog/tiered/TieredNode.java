@@ -21,6 +21,7 @@ import io.tidelog.replica.Partition;
 import io.tidelog.store.Compactor;
 import io.tidelog.store.Surroundings;
 import io.tidelog.store.ThreadScheduler;
+import io.tidelog.testkit.TestDurability;
 import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -101,7 +102,7 @@ final class TieredNode implements AutoCloseable {
   void start() throws Exception {
     broker =
         Broker.start(
-            settings,
+            BrokerSettings.of(TestDurability.applyTo(settings.explicit())),
             new Surroundings(
                 new NioDisk(),
                 clock,

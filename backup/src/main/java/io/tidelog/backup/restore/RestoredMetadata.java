@@ -203,6 +203,7 @@ public final class RestoredMetadata {
     configs.keySet().removeIf(name -> !name.contains("segment."));
     configs.putAll(PendingTopics.KEEP_ALL);
     configs.put("file.delete.delay.ms", "0");
+    configs.put("tidelog.durability", "page-cache");
     return new ConfigLookup(Map.of(), 0).logSettings(ConfigurationsImage.EMPTY, configs);
   }
 

@@ -22,6 +22,7 @@ import io.tidelog.store.LogStore;
 import io.tidelog.store.StoreEvents;
 import io.tidelog.store.StoreSettings;
 import io.tidelog.store.Surroundings;
+import io.tidelog.testkit.TestDurability;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -78,7 +79,7 @@ class RunningGroupsTest {
             store,
             new IdentityFiles(around.disk(), List.of(directory), around.random())
                 .readOrCreate(OptionalInt.empty()),
-            new ServerSettings(Map.of("offsets.topic.num.partitions", "1")),
+            new ServerSettings(TestDurability.applyTo(Map.of("offsets.topic.num.partitions", "1"))),
             around);
     topics
         .controller()

@@ -20,8 +20,8 @@ final class InitFiles {
       """
       num.partitions=1
       log.retention.hours=168
-      # Acknowledge a record only when it is on disk:
-      #tidelog.durability=fsync
+      # A record is acknowledged when it is on disk. This is faster, but a power cut can lose records:
+      #tidelog.durability=page-cache
       """;
 
   private static final int SECRET_BYTES = 24;

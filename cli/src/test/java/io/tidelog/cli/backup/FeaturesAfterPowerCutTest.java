@@ -27,7 +27,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** A single node with tiering, a backup and the registry, at the default durability. */
+/**
+ * A single node with tiering, a backup and the registry, with the page cache, so that a cut loses
+ * records.
+ */
 class FeaturesAfterPowerCutTest {
   private Broker broker;
 
@@ -40,6 +43,7 @@ class FeaturesAfterPowerCutTest {
     broker =
         Broker.start(
             BrokerSettings.embedded(Path.of("/data"))
+                .with("tidelog.durability", "page-cache")
                 .with("tidelog.remote.location", "file:///tier")
                 .with("tidelog.backup.location", "file:///backup")
                 .with("tidelog.registry.address", "127.0.0.1:0")

@@ -19,6 +19,7 @@ import io.tidelog.store.StoreSettings;
 import io.tidelog.store.Surroundings;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
+import io.tidelog.testkit.TestDurability;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -98,7 +99,8 @@ final class ScriptedBroker implements DirectoryHost, AutoCloseable {
             .inCluster(new ReplicaSettings(5000, false, unusable, ClockCheck.NONE));
     disk.limitSpace(2 << 20); // With little space, the store checks it on every run of its timer.
     store = LogStore.open(directories, storeSettings, around);
-    ServerSettings settings = new ServerSettings(Map.of("tidelog.cluster.enable", "true"));
+    ServerSettings settings =
+        new ServerSettings(TestDurability.applyTo(Map.of("tidelog.cluster.enable", "true")));
     NodeIdentity identity = new NodeIdentity("cluster", 1, Map.of(DATA, directoryOf(1)));
     MetadataCache cache =
         new MetadataCache(identity, settings, Limits.of(settings, Platform.SYSTEM));

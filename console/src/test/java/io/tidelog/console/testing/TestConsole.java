@@ -6,6 +6,7 @@ import io.tidelog.console.Console;
 import io.tidelog.console.ConsoleSettings;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.registry.RegistryServer;
+import io.tidelog.testkit.TestDurability;
 import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -74,7 +75,7 @@ public final class TestConsole implements AutoCloseable {
     all.put("transaction.state.log.num.partitions", "1");
     all.put(ConsoleSettings.ADDRESS, "127.0.0.1:0");
     all.putAll(given);
-    BrokerSettings settings = BrokerSettings.of(all);
+    BrokerSettings settings = BrokerSettings.of(TestDurability.applyTo(all));
     ConsoleSettings consoleSettings = new ConsoleSettings(settings);
     Broker broker = Broker.start(settings);
     try {

@@ -277,6 +277,7 @@ public final class IsolatedNode implements Node {
       values.putAll(QUICK_SHARE_GROUPS);
     }
     if (spec.isTemporary()) {
+      values.put("tidelog.durability", "page-cache");
       values.put("tidelog.transaction.sync.enable", "false");
     }
     values.putAll(addNodeLogin.apply(given));

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.tidelog.testkit.ChildJvm;
 import io.tidelog.testkit.Ports;
 import io.tidelog.testkit.Sample;
+import io.tidelog.testkit.TestDurability;
 import io.tidelog.testkit.kafka.ClusterHarness;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -64,7 +65,7 @@ final class Nodes extends ClusterHarness implements AutoCloseable {
   /** Starts all nodes under this {@code ulimit -n}, with these further settings. */
   void start(int descriptors, Map<String, String> more) throws IOException {
     for (Node node : nodes) {
-      Map<String, String> settings = securedSettingsOf(node);
+      Map<String, String> settings = TestDurability.applyTo(securedSettingsOf(node));
       settings.putAll(more);
       Path file = fileOf(node.id(), "properties");
       Files.write(file, settings.entrySet().stream().map(Object::toString).toList());

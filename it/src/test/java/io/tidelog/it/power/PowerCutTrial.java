@@ -20,8 +20,8 @@ import org.junit.jupiter.api.TestFactory;
 
 /** Spreads real power cuts over the {@link Setup}s. {@code ./dev power} sets the properties. */
 class PowerCutTrial {
-  private static final int CUTS = Integer.parseInt(System.getProperty("power.cuts", "30"));
-  private static final int FSYNC_CUTS = Integer.parseInt(System.getProperty("power.fsync", "10"));
+  private static final int CUTS = Integer.parseInt(System.getProperty("power.cuts", "10"));
+  private static final int FSYNC_CUTS = Integer.parseInt(System.getProperty("power.fsync", "30"));
   private static final long SEED =
       Long.parseLong(System.getProperty("power.seed", "" + new Random().nextInt(100_000)));
   private static final String PROGRAM = System.getProperty("power.program", "tidelog");
@@ -30,7 +30,7 @@ class PowerCutTrial {
   private static final Map<String, Program> PROGRAMS =
       Map.of("tidelog", Program.TIDELOG, "kafka", Program.KAFKA, "0.4", Program.RELEASE_0_4);
 
-  private static final int MAX_FSYNC_SETUPS = 4;
+  private static final int MAX_PAGE_CACHE_SETUPS = 4;
 
   @TestFactory
   List<DynamicTest> all_clients_continue_after_each_cut_and_read_no_aborted_record() {
@@ -41,9 +41,9 @@ class PowerCutTrial {
             .filter(setup -> setup.runsOn(PROGRAMS.get(PROGRAM)))
             .toList();
     assertThat(setups).withFailMessage("Kafka has no backup and no registry").isNotEmpty();
-    List<DynamicTest> tests = spread(CUTS, setups, /* hasFsync= */ false);
+    List<DynamicTest> tests = spread(FSYNC_CUTS, setups, /* hasFsync= */ true);
     tests.addAll(
-        spread(FSYNC_CUTS, setups.stream().limit(MAX_FSYNC_SETUPS).toList(), /* hasFsync= */ true));
+        spread(CUTS, setups.stream().limit(MAX_PAGE_CACHE_SETUPS).toList(), /* hasFsync= */ false));
     assertThat(tests).withFailMessage("The arguments ask for no cut").isNotEmpty();
     return tests;
   }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tidelog.it.cluster.ProcessCluster;
 import io.tidelog.it.cluster.ProcessCluster.Program;
 import io.tidelog.testkit.Ports;
+import io.tidelog.testkit.TestDurability;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,13 +42,22 @@ final class Site implements AutoCloseable {
             root,
             setup.nodes(),
             Map.of(
-                "tidelog.cluster.enable", Boolean.toString(setup.nodes() > 1),
-                "auto.create.topics.enable", "false",
-                "default.replication.factor", replicas,
-                "min.insync.replicas", minIsr,
-                "share.coordinator.state.topic.num.partitions", "1",
-                "share.coordinator.state.topic.replication.factor", replicas,
-                "share.coordinator.state.topic.min.isr", minIsr));
+                "tidelog.cluster.enable",
+                Boolean.toString(setup.nodes() > 1),
+                TestDurability.NAME,
+                hasFsync ? TestDurability.UNSET : "page-cache",
+                "auto.create.topics.enable",
+                "false",
+                "default.replication.factor",
+                replicas,
+                "min.insync.replicas",
+                minIsr,
+                "share.coordinator.state.topic.num.partitions",
+                "1",
+                "share.coordinator.state.topic.replication.factor",
+                replicas,
+                "share.coordinator.state.topic.min.isr",
+                minIsr));
   }
 
   /** Creates the volumes and starts all nodes. */
@@ -88,7 +98,7 @@ final class Site implements AutoCloseable {
           "controller.quorum.bootstrap.servers",
           ids.stream().map(cluster::controllerAddress).collect(Collectors.joining(",")));
     }
-    if (hasFsync) {
+    if (hasFsync && program != Program.TIDELOG) {
       settings.putAll(
           program == Program.KAFKA
               ? Map.of("log.flush.interval.messages", "1")

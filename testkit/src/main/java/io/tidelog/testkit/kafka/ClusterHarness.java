@@ -1,6 +1,7 @@
 package io.tidelog.testkit.kafka;
 
 import io.tidelog.testkit.Ports;
+import io.tidelog.testkit.TestDurability;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -70,7 +71,7 @@ public abstract class ClusterHarness {
     settings.put("group.initial.rebalance.delay.ms", "0");
     settings.put("num.network.threads", "4"); // The default with eight processors.
     settings.putAll(common);
-    return settings;
+    return TestDurability.applyTo(settings);
   }
 
   /** The data directory of a node. */
