@@ -2,6 +2,7 @@ package io.tidelog.metrics.snapshot;
 
 import io.tidelog.controller.ClusterControl;
 import io.tidelog.coordinator.txn.Transactions;
+import io.tidelog.log.Durability;
 import io.tidelog.metrics.ApiStats;
 import io.tidelog.metrics.BrokerMetrics;
 import io.tidelog.metrics.Distribution;
@@ -147,6 +148,14 @@ public final class BrokerMonitor {
 
   public List<ListenerStats> listeners() {
     return metrics.listeners();
+  }
+
+  /** How many of this broker's replicas have this durability in effect. */
+  public long replicasWith(Durability durability) {
+    return cache.all().stream()
+        .flatMap(topic -> topic.localPartitions().stream())
+        .filter(partition -> partition.log().settings().durability() == durability)
+        .count();
   }
 
   public Distribution fsyncs() {

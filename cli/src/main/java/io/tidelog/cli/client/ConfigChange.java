@@ -79,6 +79,7 @@ public record ConfigChange(ConfigResource resource, Map<String, String> set, Lis
       output.result(
           row(resource, name).with("status", "unset"), "Unset " + name + " for " + label(resource));
     }
+    new Durabilities(admin).warnIfOverridden(set, output);
   }
 
   private void send(BrokerAdmin admin, boolean validateOnly) {

@@ -2,6 +2,7 @@ package io.tidelog.cli.topics;
 
 import io.tidelog.cli.client.BrokerAdmin;
 import io.tidelog.cli.client.BrokerOptions;
+import io.tidelog.cli.client.Durabilities;
 import io.tidelog.cli.client.OutputOptions;
 import io.tidelog.cli.client.Quantities;
 import io.tidelog.cli.terminal.ExitCode;
@@ -101,6 +102,7 @@ final class TopicsCreateCommand implements Callable<Integer> {
         return ExitCode.OK;
       }
       admin.await(what, result.all());
+      new Durabilities(admin).warnIfOverridden(settings, output);
       // A user who may create a topic but not describe its configs gets no details in the response.
       Optional<Integer> created = admin.awaitIfAuthorized(what, result.numPartitions(name));
       if (created.isEmpty()) {

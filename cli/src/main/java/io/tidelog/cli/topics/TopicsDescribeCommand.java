@@ -2,6 +2,7 @@ package io.tidelog.cli.topics;
 
 import io.tidelog.cli.client.BrokerAdmin;
 import io.tidelog.cli.client.BrokerOptions;
+import io.tidelog.cli.client.Durabilities;
 import io.tidelog.cli.client.OutputOptions;
 import io.tidelog.cli.client.Partitions;
 import io.tidelog.cli.terminal.ExitCode;
@@ -55,18 +56,21 @@ final class TopicsDescribeCommand implements Callable<Integer> {
     try (BrokerAdmin admin = BrokerAdmin.open(broker)) {
       Collection<String> wanted =
           names == null ? admin.await(WHAT, admin.admin().listTopics().names()) : names;
+      Durabilities durabilities = new Durabilities(admin);
       for (String name : new TreeSet<>(wanted)) {
         if (!ifExists.skips(admin, name, output)) {
-          describe(admin, name, output);
+          describe(admin, durabilities, name, output);
         }
       }
     }
     return ExitCode.OK;
   }
 
-  private static void describe(BrokerAdmin admin, String name, Output output) {
+  private static void describe(
+      BrokerAdmin admin, Durabilities durabilities, String name, Output output) {
     Partitions lookup = new Partitions(admin);
     TopicDescription topic = lookup.describe(name);
+    List<ConfigEntry> settings = settings(admin, name);
     output.table(
         List.of(
             Row.of("topic")
@@ -74,7 +78,8 @@ final class TopicsDescribeCommand implements Callable<Integer> {
                 .with("topicId", topic.topicId().toString())
                 .with("partitions", topic.partitions().size())
                 .with("internal", topic.isInternal())
-                .with("replicationFactor", replicationFactor(topic))));
+                .with("replicationFactor", replicationFactor(topic))
+                .with("durability", durabilities.of(topic, settings).orElse(null))));
     List<TopicPartition> online =
         topic.partitions().stream()
             .filter(info -> info.leader() != null && !info.leader().isEmpty())
@@ -97,7 +102,7 @@ final class TopicsDescribeCommand implements Callable<Integer> {
     }
     output.table(partitions, "topic");
     output.unquotedTable(
-        settings(admin, name).stream()
+        settings.stream()
             .map(entry ->
                 Row.under("setting")
                     .with("topic", name)

@@ -1,6 +1,7 @@
 package io.tidelog.console.metrics;
 
 import io.tidelog.console.metrics.Exposition.Row;
+import io.tidelog.log.Durability;
 import io.tidelog.metrics.snapshot.BrokerMonitor;
 import io.tidelog.metrics.snapshot.CompactionBacklog;
 import io.tidelog.metrics.snapshot.DirectoryStats;
@@ -18,6 +19,13 @@ final class StorageFamilies {
         "Time of each fsync of a file or directory.",
         List.of(new Row<>(Labels.EMPTY, monitor)),
         BrokerMonitor::fsyncs);
+    out.gauge(
+        "tidelog_durability_replicas",
+        "Replicas on this broker, by the durability that is in effect.",
+        List.of(
+            new Row<>(Labels.of("durability", "fsync"), Durability.FSYNC),
+            new Row<>(Labels.of("durability", "page-cache"), Durability.PAGE_CACHE)),
+        durability -> (double) monitor.replicasWith(durability));
     out.gauge(
         "tidelog_failing_background_tasks",
         "Tasks of partitions, such as retention or a flush, that failed and are being retried.",

@@ -10,6 +10,7 @@ import io.tidelog.console.backend.PartitionData;
 import io.tidelog.console.backend.TopicData;
 import io.tidelog.http.Call;
 import io.tidelog.http.Routes;
+import io.tidelog.log.Durability;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -39,7 +40,10 @@ final class TopicsApi {
 
   record Topics(List<TopicRow> topics, int total, List<Missing> missing) {}
 
-  record DescribedTopic(@JsonUnwrapped TopicRow topic, List<Missing> missing) {}
+  /**
+   * @param durability in effect for this broker's replicas; null if it has none, or does not run
+   */
+  record DescribedTopic(@JsonUnwrapped TopicRow topic, String durability, List<Missing> missing) {}
 
   /**
    * @param local whether this broker has a replica
@@ -108,8 +112,15 @@ final class TopicsApi {
 
   private DescribedTopic describe(Call call) throws IOException {
     Cluster cluster = clusters.of(call.user());
-    TopicRow row = TopicRow.of(cluster, List.of(cluster.topic(call.path("topic")))).get(0);
-    return new DescribedTopic(row, cluster.missing());
+    TopicData topic = cluster.topic(call.path("topic"));
+    TopicRow row = TopicRow.of(cluster, List.of(topic)).get(0);
+    String durability =
+        topic.partitions().stream()
+            .findFirst()
+            .flatMap(PartitionData::log)
+            .map(log -> log.settings().durability() == Durability.FSYNC ? "fsync" : "page-cache")
+            .orElse(null);
+    return new DescribedTopic(row, durability, cluster.missing());
   }
 
   private Topics list(Call call) throws IOException {

@@ -74,6 +74,11 @@ class RequestPhasesTest {
       for (int i = 0; i < RECORDS; i++) {
         node.producer().send(new ProducerRecord<>("orders", "x".repeat(900_000))).get();
       }
+      assertThat(node.get("/api/topics/orders").json().get("durability").asText())
+          .isEqualTo("fsync");
+      assertThat(node.get("/metrics").text())
+          .contains("tidelog_durability_replicas{durability=\"fsync\"} 1\n")
+          .contains("tidelog_durability_replicas{durability=\"page-cache\"} 0\n");
       awaitCount("Produce", "LocalTimeMs", RECORDS);
       assertThat(sumMs("Produce", "LocalTimeMs")).isPositive();
       assertThat(sumMs("Produce", "RemoteTimeMs")).isZero();

@@ -70,6 +70,8 @@ class TopicsAndGroupsApiTest {
     assertThat(topics("q=list&limit=1000&page=2147483647")).isEmpty();
     assertThat(clients.get("/api/topics?q=list&limit=1").get("total").asInt()).isEqualTo(3);
     assertThat(clients.get("/api/topics/orders").get("offsets").asInt()).isEqualTo(20);
+    assertThat(clients.get("/api/topics/orders").get("durability").asText())
+        .isEqualTo("page-cache");
     assertThat(
             column(
                 clients.get("/api/topics/orders/partitions?desc").get("partitions"), "/partition"))

@@ -159,6 +159,7 @@ class WholeClusterTest {
     return response
         .toString()
         .replaceAll("\"(now|local|localPartitions|segments)\":\\w+", "")
+        .replaceAll("\"durability\":[^,]+", "")
         .replaceAll("\"consoles\":\\[.*?]", "");
   }
 

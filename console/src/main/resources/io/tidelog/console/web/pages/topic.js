@@ -78,6 +78,7 @@ export function Topic({ params: { topic: name } }) {
     ${topic.replicationFactor !== null && `replication factor ${topic.replicationFactor} · `}
     ${topic.offsets === null ? 'size unknown' : formatSum(topic.offsets, topic.unknownPartitions, (count) => plural(count, 'offset'))}
     ${topic.sizeBytes !== null && ` · ${formatSum(topic.sizeBytes, topic.unknownPartitions, formatBytes)}`}
+    ${topic.durability && ` · durability ${topic.durability}${topic.replicationFactor === null ? '' : ' on this broker'}`}
     ${topic.id && html` · <span class="nowrap">id ${topic.id}</span>`}`
   return html`<${Page} title=${name} subtitle=${subtitle} crumbs=${[{ label: 'Topics', href: '/topics' }]} actions=${actions}
     badges=${topic && html`<${TopicBadges} topic=${topic} />`}>

@@ -5,7 +5,7 @@
 /**
  * @typedef {{name: string, id: string | null, internal: boolean, partitions: number, offsets: Long | null,
  *   sizeBytes: number | null, unknownPartitions: number, offlinePartitions: number, localPartitions: number, replicationFactor: number | null,
- *   underReplicatedPartitions: number, compacted: boolean, missing?: Missing[]}} TopicRow
+ *   underReplicatedPartitions: number, compacted: boolean, durability?: string | null, missing?: Missing[]}} TopicRow
  * @typedef {{node: number, reason: string}} Missing
  * @typedef {{broker: number, inSync: boolean, fenced: boolean, move: string | null, logEndOffset: Long | null,
  *   lag: Long | null}} Replica
