@@ -185,7 +185,7 @@ final class LogRecovery {
           replay.take(segment, walk);
           if (!isClean()
               && RecoveryRules.isUnflushed(known.recoveryPoint(), walk.batch().lastOffset())) {
-            segment.inheritUnsynced(walk.position());
+            segment.inheritUnsynced(walk.position(), walk.end());
           }
         });
   }

@@ -62,7 +62,7 @@ final class RecoveryPointRepair {
     target.withSegments(segments -> {
       for (int i = 0; i < segments.size(); i++) {
         if (i == segments.size() - 1 || segments.get(i + 1).baseOffset() > recoveryPoint) {
-          segments.get(i).inheritUnsynced(0);
+          segments.get(i).inheritUnsynced(0, 0);
         }
         segments.get(i).syncLog();
       }

@@ -58,6 +58,9 @@ final class LogFile implements DiskFile {
 
   private volatile int inheritedTo;
 
+  /** From {@link #inheritedFrom} to here, recovery has found only valid batches. */
+  private volatile int inheritedValidTo;
+
   /** Of a sync, or of closing the descriptor, where some file systems report a failed write. */
   private volatile IOException writeBackFailure;
 
@@ -176,6 +179,7 @@ final class LogFile implements DiskFile {
     handOver = Optional.of(new HandOver(position, successor));
     successor.inheritedFrom = inheritedFrom;
     successor.inheritedTo = inheritedTo;
+    successor.inheritedValidTo = inheritedValidTo;
   }
 
   /** How many bytes of a range have survived all truncations, also those of the successors. */
@@ -247,8 +251,11 @@ final class LogFile implements DiskFile {
     return isWatched ? 0 : Math.max(0, writtenTo - syncedTo);
   }
 
-  /** Call it before the first write. The next sync writes the bytes from a position on again. */
-  void inheritUnsynced(int from) {
+  /** See {@link Segment#inheritUnsynced}. */
+  void inheritUnsynced(int from, int validTo) {
+    if (from <= inheritedFrom || from == inheritedValidTo) {
+      inheritedValidTo = validTo;
+    }
     inheritedFrom = Math.min(inheritedFrom, from);
     inheritedTo = writtenTo;
   }
@@ -296,6 +303,11 @@ final class LogFile implements DiskFile {
       file.sync();
       if (unconfirmedTo > syncedTo) {
         readBack(file, syncedTo, to);
+      }
+      // If the kernel has dropped the pages since recovery, the rewrite has copied the disk's hole.
+      int validTo = Math.min(inheritedValidTo, inheritedTo);
+      if (inheritedFrom < validTo) {
+        readBack(file, inheritedFrom, validTo);
       }
       syncedTo = to;
     } catch (IOException e) {

@@ -416,10 +416,13 @@ public final class Segment implements TimedSegment {
   /**
    * An earlier process has left the bytes from a position on unsynced, and their writeback may have
    * failed. {@link #syncLog} writes them again. Call it before the first append.
+   *
+   * @param validTo the end of a valid batch at that position, which the sync checks again; or the
+   *     position itself
    */
   @Internal
-  public void inheritUnsynced(int position) {
-    log.inheritUnsynced(position);
+  public void inheritUnsynced(int position, int validTo) {
+    log.inheritUnsynced(position, validTo);
   }
 
   /**

@@ -2,14 +2,17 @@ package io.tidelog.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.disk.DiskFile;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.testkit.DiskCall.Kind;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -49,6 +52,24 @@ class FailedSyncCrashTest {
     }
 
     assertThat(valuesAfterPowerCut(disk, settings)).containsExactly(SYNCED, UNWRITTEN);
+  }
+
+  @Test
+  void nothing_is_acknowledged_behind_them_if_the_kernel_drops_them_after_recovery()
+      throws IOException {
+    Map<String, String> settings = Map.of("tidelog.durability", "fsync");
+    SimDisk disk = afterFailedSync(settings);
+    Lab lab = Lab.open(disk, DATA, settings);
+    PartitionLog log = lab.orders();
+    try (DiskFile segment = disk.open(log.directory().resolve("00000000000000000000.log"))) {
+      segment.write(ByteBuffer.allocate(4096), 8192); // A read now returns what the disk has.
+    }
+
+    Lab.append(log, SimClock.START_MS, "later");
+    lab.scheduler.runDue();
+
+    assertThat(log.isClosed()).isTrue();
+    assertThat(log.syncedEnd()).isEqualTo(1);
   }
 
   private static SimDisk afterFailedSync(Map<String, String> settings) throws IOException {
