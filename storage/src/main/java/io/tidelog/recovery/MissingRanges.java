@@ -108,7 +108,7 @@ final class MissingRanges {
    * lost epoch file hides which.
    *
    * <p>A high watermark beyond the end is no evidence. The run that crashed may have committed from
-   * the page cache, and with fsync the recovery point is checkpointed together with it.
+   * the page cache, and with fsync the checkpoint of the recovery point is only moments older.
    */
   static void checkEnd(LostRanges lost, OffsetRange log, KnownState known, boolean hasEpochs)
       throws IOException {
