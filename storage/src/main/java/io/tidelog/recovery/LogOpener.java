@@ -3,6 +3,7 @@ package io.tidelog.recovery;
 import io.tidelog.checkpoint.LeaderEpochCheckpoint;
 import io.tidelog.checkpoint.TieredMarker;
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.log.Durability;
 import io.tidelog.log.LeaderEpochs;
 import io.tidelog.log.LogContents;
 import io.tidelog.log.LogProducers;
@@ -12,6 +13,7 @@ import io.tidelog.log.LostRanges;
 import io.tidelog.log.OutOfService;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.RecoveryReplay;
+import io.tidelog.log.ReplicaHost;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.producer.ProducerSnapshots;
 import io.tidelog.segment.Segment;
@@ -175,7 +177,12 @@ public final class LogOpener {
         losses.lostUnflushed();
       }
       if (lost.restores()) {
-        MissingRanges.checkEnd(lost, offsets, known, epochRecovery.wasRead());
+        // In fsync mode the high watermark proves no flush: a follower that catches up raises it
+        // first.
+        boolean flushesCommits =
+            settings.durability() == Durability.FSYNC
+                && around.host().replicaHost().filter(ReplicaHost::forcesFsync).isEmpty();
+        MissingRanges.checkEnd(lost, offsets, known, flushesCommits, epochRecovery.wasRead());
         if (!lost.isReplica()) {
           lost.setSole(true, end);
         }

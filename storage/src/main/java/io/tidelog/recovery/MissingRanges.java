@@ -107,13 +107,15 @@ final class MissingRanges {
    * Records that the end of a log is unknown, if it has lost flushed records there and a crash or a
    * lost epoch file hides which.
    *
-   * <p>A high watermark beyond the end is no evidence. The run that crashed may have committed from
-   * the page cache, and with fsync the checkpoint of the recovery point is only moments older.
+   * @param flushesCommits whether the records below the high watermark were flushed
    */
-  static void checkEnd(LostRanges lost, OffsetRange log, KnownState known, boolean hasEpochs)
+  static void checkEnd(
+      LostRanges lost, OffsetRange log, KnownState known, boolean flushesCommits, boolean hasEpochs)
       throws IOException {
+    boolean lacksTail = lacksTail(lost, log);
     boolean hasCrashed = known.stop() != KnownState.Stop.CLEAN;
-    if (lacksTail(lost, log) && (hasCrashed || !hasEpochs)) {
+    boolean isBelowFlushed = known.highWatermark() > log.end() && flushesCommits;
+    if (hasCrashed ? lacksTail || isBelowFlushed : lacksTail && !hasEpochs) {
       lost.doubtEnd(log.end());
     }
   }
