@@ -81,9 +81,13 @@ final class Rejections {
   /** The commits of its successor do not show that a fenced member is back. Only a join does. */
   private Optional<Cause> fenced() {
     List<Change> found = new ArrayList<>();
+    String lastJoined = "";
     for (Change change : group.changes()) {
       if (change.kind() == Change.Kind.JOINED) {
-        found.clear();
+        // The join that fences a member waits for a sync, so that member can get its error first.
+        String replaced = lastJoined;
+        found.removeIf(fenced -> !fenced.member().equals(replaced));
+        lastJoined = change.member();
       } else if (change.kind() == Change.Kind.EXPELLED
           && Errors.FENCED_INSTANCE_ID.name().equals(change.reason())
           && (!now.isRunning() || change.agoMs() < Situation.ERROR_MEMORY_MS)) {

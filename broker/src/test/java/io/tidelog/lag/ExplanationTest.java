@@ -492,6 +492,18 @@ class ExplanationTest {
   }
 
   @Test
+  void the_join_that_has_fenced_a_member_does_not_count_as_its_return() {
+    part("a", 1_000, 0, 0, null);
+    change(Change.Kind.JOINED, "b", 13);
+    changes.add(
+        new Change(Change.Kind.EXPELLED, "b", APP, "FENCED_INSTANCE_ID", 12 * MINUTE, true));
+    change(Change.Kind.JOINED, "a", 12);
+    members.clear();
+
+    assertThat(kinds()).contains(Kind.REJECTED);
+  }
+
+  @Test
   void a_static_member_that_restarts_is_told_about_its_old_session() {
     part("a", 1_000, 0, 0, null);
     errors.add(
