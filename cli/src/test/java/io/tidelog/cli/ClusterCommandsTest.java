@@ -87,11 +87,15 @@ class ClusterCommandsTest {
           CommandRun.of(
               "schemas", "take-over", "--execute", "--registry", "127.0.0.1:" + (port + 11)));
 
-      assertThat(
-              ok(CommandRun.of("cluster", "describe", "--bootstrap", address))
-                  .lines()
-                  .filter(line -> line.contains("replicas=2 outOfSync=0")))
-          .hasSize(3);
+      // The registry can create its topic before the last node is unfenced.
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .untilAsserted(() ->
+              assertThat(
+                      ok(CommandRun.of("cluster", "describe", "--bootstrap", address))
+                          .lines()
+                          .filter(line -> line.contains("replicas=2 outOfSync=0")))
+                  .hasSize(3));
       URL third = URI.create("http://127.0.0.1:" + (port + 8) + "/api/cluster").toURL();
       await()
           .atMost(Duration.ofMinutes(1))

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tidelog.console.testing.TestConsole;
+import io.tidelog.testkit.TestDurability;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -52,7 +53,8 @@ class DirectoryPagesTest {
     Map<String, JsonNode> live;
     KafkaProducer<String, String> transactional;
     org.apache.kafka.clients.consumer.KafkaConsumer<String, String> member;
-    try (TestConsole console = TestConsole.start(directory, Map.of())) {
+    try (TestConsole console =
+        TestConsole.start(directory, Map.of(TestDurability.NAME, TestDurability.UNSET))) {
       Clients clients = new Clients(console);
       clients.createTopic(
           "orders", 2, Map.of("internal.segment.bytes", "8000", "index.interval.bytes", "500"));
