@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.testkit.Sample;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
@@ -53,14 +55,23 @@ class BackedUpSimulationTest {
   }
 
   @Test
-  void a_late_attempt_of_a_rejected_proposal_adds_no_lagging_replica_to_the_isr() {
-    Simulation sim =
-        BackupWorkload.simulation(Scenario.of(115235382605541L).withWrongClock(), Flaw.NONE);
+  void late_and_rejected_proposals_add_no_lagging_replica_to_the_isr() {
+    Set<Fault> faults =
+        Set.of(Fault.LATE_PROPOSAL, Fault.STALLED_FETCHES, Fault.LATE_MESSAGES, Fault.PAUSE);
+    Set<String> awaited =
+        new HashSet<>(
+            Set.of("AlterPartition: INELIGIBLE_REPLICA", "AlterPartition: INVALID_UPDATE_VERSION"));
 
-    assertThat(Seeds.violationOf(sim)).isNull();
-    assertThat(sim.events.counts())
-        .containsKeys(
-            "AlterPartition: INELIGIBLE_REPLICA", "AlterPartition: INVALID_UPDATE_VERSION");
+    // A fixed seed would miss these events after any change of the brokers' timing.
+    for (long seed = 0; seed < 200 && !awaited.isEmpty(); seed++) {
+      Simulation sim =
+          new Simulation(
+              new Scenario(seed, 3, false, 200, false, false, -1, 900, faults), Flaw.NONE);
+      assertThat(Seeds.violationOf(sim)).as("seed %d", seed).isNull();
+      awaited.removeAll(sim.events.counts().keySet());
+    }
+
+    assertThat(awaited).isEmpty();
   }
 
   @Test
