@@ -201,6 +201,13 @@ public final class HealthWatch implements AutoCloseable {
         .toList();
   }
 
+  /** What a command prints, whatever its exit code. */
+  static String outputOf(String... arguments) {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    run(bytes, bytes, arguments);
+    return bytes.toString(UTF_8);
+  }
+
   private static int run(OutputStream output, OutputStream errors, String... arguments) {
     if (OTHER_BUILD == null) {
       Streams streams =

@@ -4,6 +4,7 @@ import static io.tidelog.it.cluster.ClusterPartition.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.it.cluster.ProcessCluster.Program;
+import io.tidelog.testkit.TestDurability;
 import io.tidelog.testkit.kafka.TestClients;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,11 +47,18 @@ class MixedClusterIT {
             root,
             1,
             Map.of(
-                "controller.quorum.election.timeout.ms", "200",
-                "controller.quorum.append.linger.ms", "1",
-                "broker.heartbeat.interval.ms", "500",
-                "replica.fetch.wait.max.ms", "100",
-                "replica.fetch.backoff.ms", "100"));
+                TestDurability.NAME,
+                TestDurability.UNSET,
+                "controller.quorum.election.timeout.ms",
+                "200",
+                "controller.quorum.append.linger.ms",
+                "1",
+                "broker.heartbeat.interval.ms",
+                "500",
+                "replica.fetch.wait.max.ms",
+                "100",
+                "replica.fetch.backoff.ms",
+                "100"));
     cluster.start(Program.KAFKA, KAFKA);
     // Before Tidelog joins, so that Kafka coordinates and Tidelog may be stopped.
     cluster

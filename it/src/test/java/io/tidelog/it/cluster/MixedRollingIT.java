@@ -4,6 +4,7 @@ import static io.tidelog.it.cluster.ClusterPartition.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.it.cluster.ProcessCluster.Program;
+import io.tidelog.testkit.TestDurability;
 import io.tidelog.testkit.kafka.TestClients;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -40,7 +41,9 @@ class MixedRollingIT {
   @Timeout(value = 20, unit = TimeUnit.MINUTES)
   void kafka_is_replaced_by_tidelog_and_back_under_load_and_nothing_is_lost(
       @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path root) throws Exception {
-    try (ProcessCluster cluster = new ProcessCluster(root, 3, Map.of("min.insync.replicas", "2"))) {
+    Map<String, String> settings =
+        Map.of("min.insync.replicas", "2", TestDurability.NAME, TestDurability.UNSET);
+    try (ProcessCluster cluster = new ProcessCluster(root, 3, settings)) {
       cluster.start(Program.KAFKA, 1, 2, 3);
       cluster.admin().createTopics(List.of(new NewTopic(TOPIC, PARTITIONS, (short) 3))).all().get();
       List<ClusterPartition> partitions =

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tidelog.it.cluster.ProcessCluster.Program;
 import io.tidelog.security.certificate.CertifiedKey;
 import io.tidelog.testkit.Ports;
+import io.tidelog.testkit.TestDurability;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,16 +41,40 @@ class UpgradeIT {
     }
   }
 
+  /** No node sets a durability, so each replacement changes that node's. */
   @Test
-  void a_cluster_goes_back_to_the_last_release_under_all_exactly_once_clients(
+  void the_last_release_is_upgraded_with_the_defaults_survives_a_crash_and_goes_back(
       @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path root) throws Exception {
-    try (CrashLoop nodes = new CrashLoop(root, 3, 1)) {
-      upgrade(nodes, Program.RELEASE_0_8);
+    try (CrashLoop nodes =
+        new CrashLoop(root, 3, 1, settings -> settings.remove(TestDurability.NAME))) {
+      nodes.start(Program.RELEASE_0_8);
+      assertClaims(nodes, "page-cache");
+      for (int id = 1; id <= 3; id++) {
+        nodes.replace(id, Program.TIDELOG);
+        assertClaims(nodes, id < 3 ? "mixed" : "fsync");
+      }
+      nodes.crash(Program.TIDELOG);
       for (int id = 3; id >= 1; id--) {
         nodes.replace(id, Program.RELEASE_0_8);
       }
       nodes.finish();
     }
+  }
+
+  /** Only the description of a topic names a durability. Health promises none. */
+  private static void assertClaims(CrashLoop nodes, String durability) {
+    String bootstrap = nodes.cluster().bootstrap();
+    eventually()
+        .untilAsserted(() -> {
+          assertThat(
+                  HealthWatch.outputOf(
+                      "topics", "describe", NumberLoad.JAVA_IDEMPOTENT, "-b", bootstrap))
+              .contains("durability=" + durability);
+          assertThat(HealthWatch.outputOf("health", "-b", bootstrap).lines())
+              .filteredOn(line -> line.contains("status=ok"))
+              .isNotEmpty()
+              .noneMatch(line -> line.matches(".*(fsync|durab|power cut|on disk).*"));
+        });
   }
 
   /** The nodes are configured by IP address. Only 0.4 needs the reverse name in the certificate. */
