@@ -246,6 +246,11 @@ final class Roles implements LeaderHost {
   }
 
   @Override
+  public boolean assignsDirectories() {
+    return cache.image().features().metadataVersionOrThrow().isDirectoryAssignmentSupported();
+  }
+
+  @Override
   public long brokerEpoch() {
     return control.brokerEpoch();
   }

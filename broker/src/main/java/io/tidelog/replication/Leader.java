@@ -44,6 +44,7 @@ public final class Leader {
 
   private volatile boolean isUnderMinIsr;
   private volatile boolean lacksSpareReplica;
+  private volatile boolean needsPartitionEpoch;
   private volatile boolean isClosed;
   private volatile boolean isDeposed;
 
@@ -219,6 +220,7 @@ public final class Leader {
       seenDurableEnd = durableEnd;
       isUnderMinIsr = rules.isUnderMinIsr();
       lacksSpareReplica = rules.lacksSpareReplica();
+      needsPartitionEpoch = rules.needsPartitionEpoch();
       highWatermark = rules.advanceHighWatermark(log.view().end(), durableEnd);
       replicatedEnd = highWatermark;
       proposal = rules.takeProposal();
@@ -231,6 +233,9 @@ public final class Leader {
       host.isrChanged(log, before.clone(), after.clone());
       log.markChanged();
       log.notifyListeners(); // A session must no longer skip a follower that has left.
+    }
+    if (needsPartitionEpoch) {
+      log.markChanged();
     }
     if (proposal != null) {
       log.markChanged();
@@ -310,6 +315,14 @@ public final class Leader {
    */
   public boolean hurriesHighWatermark() {
     return lacksSpareReplica;
+  }
+
+  /**
+   * Whether the high watermark waits for a rejected member of the ISR until the partition epoch
+   * rises, which no proposal can bring about. Whatever makes this true marks the log.
+   */
+  public boolean needsPartitionEpoch() {
+    return needsPartitionEpoch;
   }
 
   /** False while an earlier leader may have reported a higher high watermark than this one has. */

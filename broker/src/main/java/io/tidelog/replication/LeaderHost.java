@@ -28,6 +28,9 @@ public interface LeaderHost {
   /** A broker's epoch in the current image; -1 if it is unknown, fenced or shutting down. */
   long eligibleEpoch(int brokerId);
 
+  /** Whether the metadata has the directories of replicas, as it does from version 3.7 on. */
+  boolean assignsDirectories();
+
   /** This broker's epoch. */
   long brokerEpoch();
 

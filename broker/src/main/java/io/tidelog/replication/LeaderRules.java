@@ -2,7 +2,6 @@ package io.tidelog.replication;
 
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.List;
 import java.util.function.IntPredicate;
 import org.apache.kafka.common.message.AlterPartitionRequestData;
@@ -43,6 +42,10 @@ class LeaderRules {
   private AlterPartitionRequestData.PartitionData pending;
 
   private boolean isUnsent;
+
+  /** The pending proposal was rejected, and no other proposal can {@link #outdatePending} it. */
+  private boolean needsPartitionEpoch;
+
   private long noProposalBeforeMs;
   private long noSendBeforeMs;
 
@@ -158,9 +161,13 @@ class LeaderRules {
     return brokerEpoch != UNKNOWN && brokerEpoch < follower.brokerEpoch;
   }
 
-  /** Only this error proves that the proposal has changed nothing; a retry can cause the others. */
-  boolean isRejection(Errors error) {
-    return error == Errors.INELIGIBLE_REPLICA;
+  /**
+   * An earlier attempt of a rejected proposal may still be on its way, and the controller accepts
+   * it once the new member is unfenced. So the proposal stays pending until the partition epoch has
+   * risen.
+   */
+  boolean mayJoinLate(Replica follower) {
+    return follower.isProposed && !follower.isInIsr;
   }
 
   /** Metadata and AlterPartition responses overtake each other. */
@@ -214,6 +221,7 @@ class LeaderRules {
     partitionEpoch = newPartitionEpoch;
     pending = null;
     isUnsent = false;
+    needsPartitionEpoch = false;
     for (Replica follower : followers) {
       boolean isInIsr = Replicas.contains(newIsr, follower.id);
       if (follower.isInIsr && !isInIsr) {
@@ -308,17 +316,18 @@ class LeaderRules {
   }
 
   /**
-   * An earlier attempt of a rejected proposal may still be on its way, and the controller accepts
-   * it once the new member is unfenced. So the high watermark waits for that member until the
-   * partition epoch has risen. The same ISR in another order raises it.
-   *
-   * <p>An ISR of one has no other order. It commits only with min.insync.replicas=1 or while a sole
-   * replica gets its first copy, and then a late attempt can add a member that lags, as in Kafka.
+   * Gets the controller to raise the partition epoch. The same ISR in another order does that. If
+   * there is no other order, or that was rejected too, the broker reassigns the replica's
+   * directory.
    */
   private void outdatePending() {
-    List<Integer> members = new ArrayList<>(Replicas.toList(isr));
-    Collections.reverse(members);
-    propose(members);
+    if (isr.length > 1 && pending.newIsrWithEpochs().size() > isr.length) {
+      propose(Replicas.toList(isr).reversed());
+    } else if (host.assignsDirectories()) {
+      needsPartitionEpoch = true;
+    } else {
+      adopt(isr, partitionEpoch); // As in Kafka. A wait would last as long as the member is down.
+    }
   }
 
   private BrokerState member(int id) {
@@ -352,10 +361,11 @@ class LeaderRules {
       return;
     }
     noProposalBeforeMs = host.nowMs() + PROPOSAL_BACKOFF_MS;
-    if (!isRejection(error)) {
+    // Only this error proves that the proposal has changed nothing; a retry can cause the others.
+    if (error != Errors.INELIGIBLE_REPLICA) {
       noSendBeforeMs = noProposalBeforeMs;
       isUnsent = !isSettledByMetadata(error);
-    } else if (isr.length > 1 && pending.newIsrWithEpochs().size() > isr.length) {
+    } else if (Arrays.stream(followers).anyMatch(this::mayJoinLate)) {
       outdatePending();
     } else {
       adopt(isr, partitionEpoch);
@@ -384,6 +394,11 @@ class LeaderRules {
     }
     isUnsent = false;
     return pending;
+  }
+
+  /** Whether the high watermark waits for any change of the partition's metadata. */
+  final boolean needsPartitionEpoch() {
+    return needsPartitionEpoch;
   }
 
   /** Advances the high watermark as far as the rules allow, and returns it. */

@@ -251,6 +251,11 @@ class ReplicatedStateTest {
     }
 
     @Override
+    public boolean assignsDirectories() {
+      return true;
+    }
+
+    @Override
     public long brokerEpoch() {
       return BROKER_EPOCH;
     }

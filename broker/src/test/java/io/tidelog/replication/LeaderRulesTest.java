@@ -21,6 +21,7 @@ class LeaderRulesTest implements LeaderHost {
 
   private long nowMs;
   private long eligibleEpoch = EPOCH;
+  private boolean assignsDirectories = true;
 
   private LeaderRules leaderOfTwo(int minIsr, int... isr) {
     return new LeaderRules(new LeaderRules.Start(0, state(5, isr), minIsr, 0, 0, this));
@@ -172,7 +173,7 @@ class LeaderRulesTest implements LeaderHost {
   }
 
   @Test
-  void a_proposal_is_repeated_after_an_unexpected_error_and_dropped_after_a_rejection() {
+  void a_proposal_is_repeated_after_an_unexpected_error_and_not_after_a_rejection() {
     LeaderRules rules = leaderOfTwo(1, 0);
     fetch(rules, 10, 10);
     AlterPartitionRequestData.PartitionData proposal = rules.takeProposal();
@@ -185,22 +186,65 @@ class LeaderRulesTest implements LeaderHost {
     assertThat(rules.takeProposal()).isSameAs(proposal);
 
     rules.onResponse(proposal, failure(Errors.INELIGIBLE_REPLICA));
+    nowMs += MAX_LAG_MS;
+    assertThat(rules.takeProposal()).isNull();
+  }
+
+  @Test
+  void an_isr_of_one_waits_for_a_rejected_member_until_the_partition_epoch_rises() {
+    LeaderRules rules = afterRejection(leaderOfTwo(1, 0));
+    assertThat(rules.needsPartitionEpoch()).isTrue();
+
+    rules.update(state(5, 0), 1);
+    assertThat(rules.advanceHighWatermark(20, 20)).isEqualTo(10);
+
+    rules.update(state(6, 0), 1);
+    assertThat(rules.needsPartitionEpoch()).isFalse();
     assertThat(rules.advanceHighWatermark(20, 20)).isEqualTo(20);
   }
 
   @Test
-  void a_rejected_member_is_waited_for_until_no_late_attempt_can_add_it() {
+  void it_does_not_wait_if_nothing_can_raise_the_partition_epoch() {
+    assignsDirectories = false;
+    LeaderRules rules = afterRejection(leaderOfTwo(1, 0));
+
+    assertThat(rules.needsPartitionEpoch()).isFalse();
+    assertThat(rules.advanceHighWatermark(20, 20)).isEqualTo(20);
+  }
+
+  @Test
+  void a_rejected_member_is_also_waited_for_if_the_reordered_isr_is_rejected() {
+    LeaderRules rules = afterRejection(leaderOfThree());
+
+    rules.onResponse(rules.takeProposal(), failure(Errors.INELIGIBLE_REPLICA));
+
+    assertThat(rules.needsPartitionEpoch()).isTrue();
+    assertThat(rules.advanceHighWatermark(20, 20)).isEqualTo(10);
+  }
+
+  /** Follower 1 is proposed at offset 10, and is fenced before the controller decides. */
+  private LeaderRules afterRejection(LeaderRules rules) {
+    fetch(rules, 10, 10);
+    eligibleEpoch = -1;
+    rules.onResponse(rules.takeProposal(), failure(Errors.INELIGIBLE_REPLICA));
+    return rules;
+  }
+
+  /** Follower 2 is in the ISR, at offset 20. */
+  private LeaderRules leaderOfThree() {
     PartitionRegistration ofThree =
         builder(5, 0, 2)
             .setReplicas(new int[] {0, 1, 2})
             .setDirectories(DirectoryId.migratingArray(3))
             .build();
     LeaderRules rules = new LeaderRules(new LeaderRules.Start(0, ofThree, 2, 0, 0, this));
-    fetch(rules, 10, 10);
     rules.onFetch(rules.follower(2), EPOCH, 20, 0, 20);
-    eligibleEpoch = -1;
+    return rules;
+  }
 
-    rules.onResponse(rules.takeProposal(), failure(Errors.INELIGIBLE_REPLICA));
+  @Test
+  void a_rejected_member_is_waited_for_until_no_late_attempt_can_add_it() {
+    LeaderRules rules = afterRejection(leaderOfThree());
 
     assertThat(rules.advanceHighWatermark(20, 20)).isEqualTo(10);
     AlterPartitionRequestData.PartitionData reordered = rules.takeProposal();
@@ -258,6 +302,11 @@ class LeaderRulesTest implements LeaderHost {
   @Override
   public long eligibleEpoch(int brokerId) {
     return eligibleEpoch;
+  }
+
+  @Override
+  public boolean assignsDirectories() {
+    return assignsDirectories;
   }
 
   @Override

@@ -8,7 +8,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.apache.kafka.common.metadata.PartitionRecord;
-import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.metadata.PartitionRegistration;
 
 /** A leader that lacks one rule. The simulation must fail with each of them. */
@@ -21,7 +20,7 @@ public enum LeaderFlaw {
   ADMITS_BELOW_EPOCH_START,
   PROPOSES_WITHOUT_BROKER_EPOCH,
   TRUSTS_FETCHES_OF_OLD_BROKER_EPOCHS,
-  TAKES_ANY_ERROR_FOR_A_REJECTION,
+  FORGETS_A_REJECTED_MEMBER,
   ADOPTS_OLDER_METADATA,
   COUNTS_ITS_UNSYNCED_RECORDS;
 
@@ -116,8 +115,8 @@ public enum LeaderFlaw {
     }
 
     @Override
-    boolean isRejection(Errors error) {
-      return flaw == TAKES_ANY_ERROR_FOR_A_REJECTION || super.isRejection(error);
+    boolean mayJoinLate(Replica follower) {
+      return flaw != FORGETS_A_REJECTED_MEMBER && super.mayJoinLate(follower);
     }
 
     @Override

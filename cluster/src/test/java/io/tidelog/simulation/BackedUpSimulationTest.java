@@ -4,10 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.testkit.Sample;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
@@ -52,26 +50,6 @@ class BackedUpSimulationTest {
     Simulation sim = BackupWorkload.simulation(Scenario.of(34652232605867L), Flaw.NONE);
 
     assertThat(Seeds.violationOf(sim)).isNull();
-  }
-
-  @Test
-  void late_and_rejected_proposals_add_no_lagging_replica_to_the_isr() {
-    Set<Fault> faults =
-        Set.of(Fault.LATE_PROPOSAL, Fault.STALLED_FETCHES, Fault.LATE_MESSAGES, Fault.PAUSE);
-    Set<String> awaited =
-        new HashSet<>(
-            Set.of("AlterPartition: INELIGIBLE_REPLICA", "AlterPartition: INVALID_UPDATE_VERSION"));
-
-    // A fixed seed would miss these events after any change of the brokers' timing.
-    for (long seed = 0; seed < 200 && !awaited.isEmpty(); seed++) {
-      Simulation sim =
-          new Simulation(
-              new Scenario(seed, 3, false, 200, false, false, -1, 900, faults), Flaw.NONE);
-      assertThat(Seeds.violationOf(sim)).as("seed %d", seed).isNull();
-      awaited.removeAll(sim.events.counts().keySet());
-    }
-
-    assertThat(awaited).isEmpty();
   }
 
   @Test

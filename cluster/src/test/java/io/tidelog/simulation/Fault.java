@@ -4,7 +4,7 @@ package io.tidelog.simulation;
 enum Fault {
   LOST_MESSAGES,
   LATE_MESSAGES,
-  /** Delays an ISR proposal, and disturbs its new member meanwhile. */
+  /** Delays an ISR proposal, and stalls, fences or crashes its new member meanwhile. */
   LATE_PROPOSAL,
   /** A follower loses records, and a fetch that claimed them arrives when it rejoins the ISR. */
   LATE_FETCH,

@@ -53,6 +53,9 @@ final class Faults {
 
   private boolean isAmbushOver;
 
+  /** For a script: whether the next proposal of a new ISR member meets a {@link #flap}. */
+  boolean flapsAtNextJoin;
+
   private final Map<Machine, Long> stalledUntilMs = new HashMap<>();
 
   /** By broker id: the last position that a follower has sent for each partition. */
@@ -288,7 +291,7 @@ final class Faults {
     }
   }
 
-  private void stall(Machine machine, long forMs) {
+  void stall(Machine machine, long forMs) {
     machine.note("FAULT: has its fetches held until " + (events.nowMs() + forMs));
     stalledUntilMs.put(machine, events.nowMs() + forMs);
   }
@@ -563,7 +566,7 @@ final class Faults {
       return Math.max(0, stalledUntilMs.getOrDefault(sender, 0L) - events.nowMs());
     }
     if (call.request instanceof AlterPartitionRequestData proposals
-        && (sim.scenario.has(Fault.LATE_PROPOSAL) || ambushed != null)) {
+        && (sim.scenario.has(Fault.LATE_PROPOSAL) || ambushed != null || flapsAtNextJoin)) {
       AlterPartitionRequestData.TopicData topic = proposals.topics().get(0);
       AlterPartitionRequestData.PartitionData proposal = topic.partitions().get(0);
       History partition = sim.partition(topic.topicId(), proposal.partitionIndex());
@@ -595,6 +598,10 @@ final class Faults {
   }
 
   private long disturbJoin(Network.Call proposal, History partition, Machine joining) {
+    if (flapsAtNextJoin) {
+      flapsAtNextJoin = false;
+      return flap(proposal, joining);
+    }
     if (joining == ambushed
         && !isAmbushOver
         && joining.isServing()
@@ -634,6 +641,9 @@ final class Faults {
       cutPower(joining);
       return events.random.nextLong(200, 1500);
     }
+    if (choice == 7) {
+      return flap(proposal, joining);
+    }
     if (choice >= 5) {
       return 0;
     }
@@ -644,6 +654,21 @@ final class Faults {
       return 0;
     }
     return events.random.nextLong(1500);
+  }
+
+  /**
+   * The joining broker is fenced and unfenced while the first attempt of its proposal is delayed.
+   * The controller rejects the retry in between. The broker's fetches resume last.
+   */
+  private long flap(Network.Call proposal, Machine joining) {
+    long retryMs = Scenario.SESSION_MS + 200;
+    long arrivalMs = retryMs + 1500;
+    joining.note("FAULT: is fenced and unfenced before its proposal arrives");
+    events.count("flapping link");
+    joining.isolatedUntilMs = Math.max(joining.isolatedUntilMs, events.nowMs() + retryMs + 200);
+    stall(joining, arrivalMs + 300);
+    events.after(proposal.from, retryMs, () -> proposal.abandon(sim.network.disconnected));
+    return arrivalMs;
   }
 
   private void remember(Machine sender, int leaderId, FetchRequestData fetch) {

@@ -1,6 +1,9 @@
 package io.tidelog.simulation;
 
 import io.tidelog.cluster.controller.HungBrokers;
+import io.tidelog.replica.LeaderReplica;
+import io.tidelog.replica.Partition;
+import io.tidelog.replication.LeaderFlaw;
 import java.util.Map;
 import java.util.function.LongSupplier;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -8,6 +11,20 @@ import org.apache.kafka.common.protocol.ApiMessage;
 /** A broker that lacks one rule. The simulation must fail with each of them. */
 interface Flaw {
   Flaw NONE = new Flaw() {};
+
+  /** Every leader has this flaw. */
+  static Flaw of(LeaderFlaw flaw) {
+    return new Flaw() {
+      @Override
+      public void afterEvent(Simulation sim, Machine machine) {
+        for (Partition partition : machine.replicas()) {
+          if (partition instanceof LeaderReplica led) {
+            flaw.injectInto(led.leader());
+          }
+        }
+      }
+    };
+  }
 
   /** Further settings of each broker. */
   default Map<String, String> settings() {

@@ -3,8 +3,6 @@ package io.tidelog.simulation;
 import static org.assertj.core.api.Assertions.fail;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.tidelog.replica.LeaderReplica;
-import io.tidelog.replica.Partition;
 import io.tidelog.replication.LeaderFlaw;
 import java.util.Set;
 import java.util.function.LongFunction;
@@ -23,18 +21,7 @@ class FlawsAreFoundTest {
   @ParameterizedTest
   @EnumSource
   void a_leader_that_lacks_one_rule_breaks_an_invariant(LeaderFlaw rule) {
-    Flaw flaw =
-        new Flaw() {
-          @Override
-          public void afterEvent(Simulation sim, Machine machine) {
-            for (Partition partition : machine.replicas()) {
-              if (partition instanceof LeaderReplica led) {
-                rule.injectInto(led.leader());
-              }
-            }
-          }
-        };
-    requireFound(rule, flaw, seed -> scenarioFor(rule, seed));
+    requireFound(rule, Flaw.of(rule), seed -> scenarioFor(rule, seed));
   }
 
   /** The faults that need the rule, so that few seeds are enough. */

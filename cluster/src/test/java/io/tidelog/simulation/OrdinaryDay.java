@@ -10,7 +10,7 @@ import java.util.TreeSet;
 import org.apache.kafka.common.internals.Topic;
 
 /**
- * Restarts, kills and power cuts with page-cache durability, of one broker or of all, at any time.
+ * Restarts, kills and power cuts of one broker or of all, at any time, mostly with the page cache.
  * No file is damaged, so there is no {@link Operator}, and every client must continue by itself.
  * The only commands are the forced election while a broker stays down, and the commit of a
  * transaction that {@linkplain Tail#mayHang may hang}.
@@ -164,6 +164,11 @@ final class OrdinaryDay {
           "%s lacks %s before its end",
           partition,
           partition.destroyed);
+      events.check(
+          !sim.scenario.isFsync() || partition.lostRecords.isEmpty(),
+          "%s has lost %s with the default durability",
+          partition,
+          partition.lostRecords);
     }
   }
 

@@ -278,6 +278,21 @@ record Scenario(
         otherExtras);
   }
 
+  /** The brokers get no tidelog.durability. */
+  Scenario withDefaultDurability() {
+    return new Scenario(
+        seed,
+        brokers,
+        true,
+        fetchBytes,
+        hasCompaction,
+        hasTransactions,
+        retentionMs,
+        faultGapMs,
+        faults,
+        extras);
+  }
+
   Scenario tuned() {
     Set<Extra> more = EnumSet.of(Extra.TUNED);
     more.addAll(extras);

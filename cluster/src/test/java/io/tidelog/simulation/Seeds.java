@@ -100,11 +100,17 @@ public final class Seeds {
     }
   }
 
-  /** Every third seed is an ordinary day, and every sixth is tuned. */
+  /** About half of the seeds have the default durability, with those that draw it themselves. */
   static Scenario scenario(long seed) {
     if (HAS_HANGS) {
       return filtered(Scenario.hangs(seed));
     }
+    Scenario drawn = drawn(seed);
+    return seed % 3 == 0 || seed % 12 == 5 ? drawn.withDefaultDurability() : drawn;
+  }
+
+  /** Every third seed is an ordinary day, and every sixth is tuned. */
+  private static Scenario drawn(long seed) {
     if (IS_TUNED || (seed % 6 == 4 && !IS_ORDINARY)) {
       return filtered(Scenario.of(seed).tuned());
     }

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
 import org.apache.kafka.common.message.ListTransactionsRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.junit.jupiter.api.Tag;
@@ -88,6 +89,7 @@ class SimulationTest {
             "given up",
             "empty disk",
             "lost request",
+            "flapping link",
             "divergence",
             "reassignment",
             "new epoch of the same leader",
@@ -98,6 +100,16 @@ class SimulationTest {
             "store: DELETED",
             "AlterPartition: INELIGIBLE_REPLICA",
             "AlterPartition: INVALID_UPDATE_VERSION");
+  }
+
+  @Test
+  void about_half_of_the_seeds_have_the_default_durability() {
+    List<Scenario> ofDefault =
+        LongStream.range(0, 1000).mapToObj(Seeds::scenario).filter(Scenario::isFsync).toList();
+
+    assertThat(ofDefault).hasSizeBetween(450, 600).anyMatch(Scenario::isOrdinaryDay);
+    assertThat(ofDefault.getFirst().settingsOf(1, Map.of()).explicit())
+        .doesNotContainKey("tidelog.durability");
   }
 
   @Test

@@ -5,6 +5,7 @@ import io.tidelog.disk.Internal;
 import io.tidelog.log.LogChanges.Scope;
 import io.tidelog.log.LogSelection;
 import io.tidelog.log.PartitionLog;
+import io.tidelog.replica.LeaderReplica;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
@@ -152,7 +153,12 @@ public final class DirectoryAssignments {
         || !state.directory(nodeId).equals(directoryIdOf(log))
         || !onlineDirectories.contains(state.directory(nodeId))
         || withdrawn.contains(new Key(topic.id(), partition.index()))
-        || full.isFull(topic, partition);
+        || full.isFull(topic, partition)
+        || needsPartitionEpoch(partition);
+  }
+
+  private static boolean needsPartitionEpoch(Partition partition) {
+    return partition instanceof LeaderReplica led && led.leader().needsPartitionEpoch();
   }
 
   private Uuid directoryIdOf(PartitionLog log) {
@@ -195,7 +201,12 @@ public final class DirectoryAssignments {
     if (isOnline && state.leader != LeaderConstants.NO_LEADER) {
       withdrawn.remove(key);
     }
-    return directoryIdOf(log);
+    Uuid directory = directoryIdOf(log);
+    // The only change that every controller takes from a leader that is alone in its ISR. MIGRATING
+    // counts as online, and the next scan assigns the real directory again.
+    return needsPartitionEpoch(partition) && directory.equals(state.directory(nodeId))
+        ? DirectoryId.MIGRATING
+        : directory;
   }
 
   /**
