@@ -56,6 +56,9 @@ final class ClusterInit {
 
   private Instant expiry;
 
+  /** Added nodes get the edits of the first. */
+  private List<SiblingEdits> siblings = List.of();
+
   /**
    * @param validity of the nodes' new certificates
    */
@@ -121,6 +124,7 @@ final class ClusterInit {
       }
     }
     readAuthority();
+    siblings = SiblingEdits.readAll(directory, layout);
     // The layout comes first, so that a failure cannot leave two directories with one node id.
     List<String> names = new ArrayList<>(List.of(ClusterLayout.FILE));
     names.addAll(directories(hosts));
@@ -133,6 +137,12 @@ final class ClusterInit {
           files.add(ClusterLayout.FILE, layout.text());
           for (String host : hosts) {
             writeNode(files, host, List.of(), quorumWith(hosts));
+            if (!siblings.isEmpty()) {
+              Path file = files.staged(fileOf(host, SERVER));
+              Files.writeString(file, siblings.getFirst().applyTo(Files.readString(file)));
+              // The edits may include a password.
+              OperatingSystem.copyPermissions(siblings.getFirst().file(), file);
+            }
           }
           for (Map.Entry<String, String> file : edited.entrySet()) {
             OperatingSystem.copyPermissions(
@@ -140,6 +150,11 @@ final class ClusterInit {
           }
         });
     return names;
+  }
+
+  /** What the operator has to know about the settings of the nodes that were just added. */
+  List<String> notesOnAdded() {
+    return SiblingEdits.notes(siblings);
   }
 
   /**

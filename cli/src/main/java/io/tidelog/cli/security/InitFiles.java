@@ -99,8 +99,12 @@ final class InitFiles {
 
   /** Escaped, so that the file is ASCII and means the same in any encoding. */
   static String escaped(Path path) {
+    return escaped(path.toString());
+  }
+
+  static String escaped(String text) {
     StringBuilder escaped = new StringBuilder();
-    for (char c : path.toString().toCharArray()) {
+    for (char c : text.toCharArray()) {
       if (c < ' ' || c > '~' || c == '\\') {
         escaped.append("\\u%04x".formatted((int) c));
       } else {
