@@ -6,30 +6,34 @@ import io.tidelog.feature.NodeFeature;
 import io.tidelog.health.FeatureReport;
 import io.tidelog.health.FeatureReport.Problem;
 import io.tidelog.health.Finding;
+import io.tidelog.health.ReportConfigs;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.Leaders;
 import io.tidelog.security.acl.Permission;
 import io.tidelog.store.Scheduler;
 import io.tidelog.store.Surroundings;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
-import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.DescribeConfigsRequest;
 import org.apache.kafka.image.ClusterImage;
 import org.apache.kafka.metadata.BrokerRegistration;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Exchanges clocks with the other brokers, and reports a disagreement. It asks the unfenced brokers
- * at startup, after a change of any registration, and once a minute.
+ * Exchanges clocks and retention settings with the other brokers, and reports a disagreement. It
+ * asks the unfenced brokers at startup, after a change of any registration, and once a minute.
  */
 @NullMarked
 public final class ClockWatch implements NodeFeature {
@@ -42,11 +46,16 @@ public final class ClockWatch implements NodeFeature {
   /** The broker that asks. */
   public record Query(int broker) {}
 
-  /** The wall clock of the broker that responds. */
-  public record Reading(long nowMs) {}
+  /**
+   * The wall clock of the broker that responds.
+   *
+   * @param retention its static retention settings; null from 0.8
+   */
+  public record Reading(long nowMs, @Nullable Map<String, String> retention) {}
 
   private final CombinedNode node;
   private final PeerClocks clocks;
+  private final PeerRetention retention;
   private final InstantSource clock;
   private final Scheduler scheduler;
   private final int self;
@@ -59,6 +68,7 @@ public final class ClockWatch implements NodeFeature {
   public ClockWatch(CombinedNode node, PeerClocks clocks, Surroundings around) {
     this.node = node;
     this.clocks = clocks;
+    this.retention = new PeerRetention(node.cache(), around.platform()::nanoTime);
     this.clock = around.clock();
     this.scheduler = around.scheduler();
     this.self = node.cache().node().nodeId();
@@ -66,6 +76,7 @@ public final class ClockWatch implements NodeFeature {
 
   public void start() {
     clocks.beginAsking();
+    node.store().retainBy(log -> retention.agreed(log.topicPartition().topic(), log.settings()));
     node.cache()
         .addListener((delta, image) -> {
           if (delta.clusterDelta() != null) {
@@ -80,6 +91,7 @@ public final class ClockWatch implements NodeFeature {
   private synchronized void askAll() {
     ClusterImage cluster = node.cache().image().cluster();
     clocks.setBrokers(cluster.brokers().keySet());
+    retention.retainBrokers(cluster.brokers().keySet());
     for (int id : cluster.brokers().keySet()) {
       if (id != self && asked.add(id)) {
         ask(id);
@@ -93,13 +105,11 @@ public final class ClockWatch implements NodeFeature {
       asked.remove(broker);
       return;
     }
-    var request = new DescribeConfigsRequest.Builder(CALL.request(broker, new Query(self)));
     CompletableFuture<?> unused =
-        node.leaders()
-            .send(broker, request, Leaders.Lane.NODE)
-            .thenAccept(response -> heard(broker, response))
+        send(broker, CALL.request(broker, new Query(self)))
+            .thenCompose(response -> heard(broker, CALL.result(response)))
             .whenComplete((none, failure) -> {
-              if (clocks.awaits(broker)) {
+              if (clocks.awaits(broker) || retention.awaits(broker)) {
                 scheduler.after(RETRY_MS, () -> ask(broker));
               } else {
                 asked.remove(broker);
@@ -107,9 +117,27 @@ public final class ClockWatch implements NodeFeature {
             });
   }
 
-  private void heard(int broker, AbstractResponse response) {
-    clocks.heard(
-        broker, CALL.result((DescribeConfigsResponseData) response.data()).map(Reading::nowMs));
+  private CompletableFuture<DescribeConfigsResponseData> send(
+      int broker, DescribeConfigsRequestData request) {
+    return node.leaders()
+        .send(broker, new DescribeConfigsRequest.Builder(request), Leaders.Lane.NODE)
+        .thenApply(response -> (DescribeConfigsResponseData) response.data());
+  }
+
+  /** Kafka and earlier releases report their retention only as configs. */
+  private CompletableFuture<Void> heard(int broker, Optional<Reading> reading) {
+    heardClock(broker, reading.map(Reading::nowMs));
+    Optional<Map<String, String>> settings = reading.map(Reading::retention);
+    if (settings.isEmpty()) {
+      var request = ReportConfigs.request(broker, PeerRetention.SETTINGS).setIncludeSynonyms(true);
+      return send(broker, request).thenAccept(response -> retention.heard(broker, response));
+    }
+    retention.heard(broker, settings.get());
+    return CompletableFuture.completedFuture(null);
+  }
+
+  private void heardClock(int broker, Optional<Long> clockMs) {
+    clocks.heard(broker, clockMs);
     Optional<String> problem = clocks.disagreement(clock.millis());
     if (hasWarned.getAndSet(problem.isPresent()) != problem.isPresent()) {
       problem.ifPresentOrElse(
@@ -124,16 +152,18 @@ public final class ClockWatch implements NodeFeature {
         CALL.isAskedBy(query, self)
                 && serving.access().allowsQuietly(request, Permission.CLUSTER_ACTION)
             ? Optional.of(() ->
-                CompletableFuture.completedFuture(CALL.response(self, new Reading(clock.millis()))))
+                CompletableFuture.completedFuture(
+                    CALL.response(self, new Reading(clock.millis(), retention.own()))))
             : Optional.empty());
   }
 
   @Override
   public FeatureReport report() {
-    List<Problem> problems =
-        clocks.disagreement(clock.millis()).stream()
-            .map(detail -> new Problem(Finding.Kind.CLOCK_DISAGREES, "", detail))
-            .toList();
+    List<Problem> problems = new ArrayList<>();
+    clocks
+        .disagreement(clock.millis())
+        .ifPresent(detail -> problems.add(new Problem(Finding.Kind.CLOCK_DISAGREES, "", detail)));
+    problems.addAll(retention.problems());
     return new FeatureReport(Set.of(), problems, null);
   }
 

@@ -1,11 +1,11 @@
 /**
- * Job: compares the wall clock of a cluster's broker with those of the other brokers, so that one
- * wrong clock deletes nothing.
+ * Job: compares a broker's wall clock and retention settings with those of the other brokers, so
+ * that one wrong clock or file deletes nothing. A broker that is alone uses its monotonic clock.
  *
  * <p>Start reading at: {@link io.tidelog.clock.PeerClocks}.
  *
- * <p>Uses: disk, feature, health, log, metadata, replica, security.acl, store, text, Kafka's
- * metadata image and request classes, slf4j.
+ * <p>Uses: checkpoint, config, disk, feature, health, log, metadata, replica, security.acl, store,
+ * text, Kafka's metadata image and request classes, slf4j.
  *
  * <p>Threads: the background threads ask, and a network thread records the responses. Any thread
  * may check a time.

@@ -76,6 +76,7 @@ public final class LogStore implements Closeable {
   private final FileCache fileCache;
   private final TaskFailures failures;
   private volatile long previousBrokerEpoch = -1;
+  private volatile Function<PartitionLog, LogSettings> retention = PartitionLog::settings;
   private Function<String, Optional<Decisions>> decisions = topic -> Optional.empty();
   private boolean closed;
 
@@ -132,7 +133,8 @@ public final class LogStore implements Closeable {
             this::partitions,
             changes,
             failures,
-            new RetentionPass(this::expiryMs, around, space, failures, compactor::isRunning),
+            new RetentionPass(
+                this::expiryMs, this::retentionOf, around, space, failures, compactor::isRunning),
             this::saveMarkedCheckpoints);
   }
 
@@ -167,6 +169,18 @@ public final class LogStore implements Closeable {
   @Internal
   public ClockCheck clockCheck() {
     return logSurroundings.host().clockCheck();
+  }
+
+  /** The settings by which retention deletes from a log. They may keep more than its own. */
+  @Internal
+  public LogSettings retentionOf(PartitionLog log) {
+    return retention.apply(log);
+  }
+
+  /** Replaces {@link #retentionOf}. */
+  @Internal
+  public void retainBy(Function<PartitionLog, LogSettings> settingsOfLog) {
+    retention = settingsOfLog;
   }
 
   /** The time by which records and other state of this node expire now. */

@@ -1,6 +1,7 @@
 package io.tidelog.store;
 
 import io.tidelog.disk.DiskFullException;
+import io.tidelog.log.LogSettings;
 import io.tidelog.log.LogView;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.SegmentInfo;
@@ -12,6 +13,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
@@ -28,6 +30,7 @@ final class RetentionPass {
   private static final int MIN_ROLLED_BYTES = 4 << 20;
 
   private final LongSupplier expiryMs;
+  private final Function<PartitionLog, LogSettings> retentionOf;
   private final Surroundings around;
   private final DiskSpace space;
   private final TaskFailures failures;
@@ -38,11 +41,13 @@ final class RetentionPass {
    */
   RetentionPass(
       LongSupplier expiryMs,
+      Function<PartitionLog, LogSettings> retentionOf,
       Surroundings around,
       DiskSpace space,
       TaskFailures failures,
       Predicate<PartitionLog> isBusy) {
     this.expiryMs = expiryMs;
+    this.retentionOf = retentionOf;
     this.around = around;
     this.space = space;
     this.failures = failures;
@@ -74,10 +79,12 @@ final class RetentionPass {
     // Read after the segments, so that a concurrent deletion cannot make the log seem too large.
     long sizeBytes = log.sizeBytes();
     long nowMs = expiryMs.getAsLong();
+    LogSettings settings = retentionOf.apply(log);
     List<Verdict> condemned =
-        Retention.deletable(segments, sizeBytes, view.offsets(), log.settings(), nowMs);
+        Retention.deletable(segments, sizeBytes, view.offsets(), settings, nowMs);
     int count = 0;
-    while (count < condemned.size() && !mayHideRecentRecord(log, condemned.get(count), nowMs)) {
+    while (count < condemned.size()
+        && !mayHideRecentRecord(log, condemned.get(count), nowMs - settings.retentionMs())) {
       count++;
     }
     // The owner of the remote log applies retention, by raising the log start offset.
@@ -101,11 +108,11 @@ final class RetentionPass {
    * A corrupt batch can be restored, and only the file's age limits its timestamp. Other replicas
    * would delete their valid copies too.
    */
-  private static boolean mayHideRecentRecord(PartitionLog log, Verdict verdict, long nowMs)
+  private static boolean mayHideRecentRecord(PartitionLog log, Verdict verdict, long cutoffMs)
       throws IOException {
     return verdict.reason() == Verdict.Reason.TIME
         && log.losses().hasCorruptionIn(verdict.segment().baseOffset(), verdict.endOffset())
-        && nowMs - verdict.segment().modifiedMs() <= log.settings().retentionMs();
+        && verdict.segment().modifiedMs() >= cutoffMs;
   }
 
   /**

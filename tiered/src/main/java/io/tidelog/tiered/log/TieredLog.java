@@ -240,7 +240,7 @@ final class TieredLog {
             view.offsets(),
             LogTier.segmentsOf(view),
             view.sizeBytes(),
-            log.settings(),
+            services.node.store().retentionOf(log),
             policy,
             lineage,
             Services.isSole(log) && awaited.isEmpty(),
