@@ -80,6 +80,6 @@ record Unassigned(Situation now) {
         Kind.UNASSIGNED,
         "The lag includes partitions that no member reads.",
         part -> "Nobody is assigned to %s, and %s".formatted(part.name(), waiting(part)),
-        "The group no longer subscribes to these topics. If that is intended, ignore their lag: their offsets expire after offsets.retention.minutes.");
+        "The group no longer subscribes to these topics. If that is intended, ignore their lag. Their offsets expire after offsets.retention.minutes, but by default not before their unread records.");
   }
 }

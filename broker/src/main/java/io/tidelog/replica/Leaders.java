@@ -89,13 +89,24 @@ public final class Leaders {
    */
   public Map<TopicPartition, CompletableFuture<Long>> highWatermarks(
       Collection<TopicPartition> names, Lane lane) {
+    return offsets(names, ListOffsetsRequest.LATEST_TIMESTAMP, lane);
+  }
+
+  /** Like {@link #highWatermarks}, for the log start offsets. */
+  public Map<TopicPartition, CompletableFuture<Long>> startOffsets(
+      Collection<TopicPartition> names, Lane lane) {
+    return offsets(names, ListOffsetsRequest.EARLIEST_TIMESTAMP, lane);
+  }
+
+  private Map<TopicPartition, CompletableFuture<Long>> offsets(
+      Collection<TopicPartition> names, long timestamp, Lane lane) {
     Map<TopicPartition, CompletableFuture<Long>> results = new HashMap<>();
     Map<Integer, Map<TopicPartition, ListOffsetsPartition>> elsewhere = new TreeMap<>();
     for (TopicPartition name : names) {
       Partition partition = find(name.topic(), name.partition()).orElse(null);
       int leader = partition == null ? NONE : otherLeaderOf(partition);
       if (leader == NONE) {
-        results.put(name, highWatermarkOf(partition));
+        results.put(name, offsetOf(partition, timestamp));
       } else {
         elsewhere
             .computeIfAbsent(leader, first -> new HashMap<>())
@@ -103,16 +114,19 @@ public final class Leaders {
                 name,
                 new ListOffsetsPartition()
                     .setPartitionIndex(name.partition())
-                    .setTimestamp(ListOffsetsRequest.LATEST_TIMESTAMP));
+                    .setTimestamp(timestamp));
       }
     }
     elsewhere.forEach((leader, wanted) -> ask(leader, wanted, lane, results));
     return results;
   }
 
-  private static CompletableFuture<Long> highWatermarkOf(Partition local) {
+  private static CompletableFuture<Long> offsetOf(Partition local, long timestamp) {
     if (local != null && local.isLeader() && local.isHighWatermarkCurrent()) {
-      return CompletableFuture.completedFuture(local.offsets().highWatermark());
+      return CompletableFuture.completedFuture(
+          timestamp == ListOffsetsRequest.LATEST_TIMESTAMP
+              ? local.offsets().highWatermark()
+              : local.offsets().start());
     }
     Errors error = local == null ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.LEADER_NOT_AVAILABLE;
     return CompletableFuture.failedFuture(error.exception());

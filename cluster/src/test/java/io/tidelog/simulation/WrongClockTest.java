@@ -116,6 +116,29 @@ class WrongClockTest {
   }
 
   @Test
+  void a_coordinator_keeps_an_old_commit_while_another_leader_has_its_next_record() {
+    sim.run(() -> {
+      sim.controller.configure(plain().topic, "retention.ms", "-1");
+      fill();
+      sim.await(
+          "the election",
+          () -> {
+            sim.controller.elect(plain(), 2);
+            return sim.controller.state(plain()).leader == 2;
+          });
+      sim.machines.forEach(machine -> machine.shiftClock(EIGHT_DAYS));
+      restart(sim.machine(3));
+      pass(3000);
+      assertThat(hasOffsets()).isTrue();
+
+      sim.controller.configure(plain().topic, "retention.ms", "1000");
+      sim.await("retention", () -> sim.machine(2).log(plain()).view().start() > 1);
+      pass(3000);
+      assertThat(hasOffsets()).isFalse();
+    });
+  }
+
+  @Test
   void a_broker_trusts_its_clock_if_the_others_cannot_report_theirs() {
     arePeersOld = true;
     sim.run(() -> {
@@ -154,15 +177,19 @@ class WrongClockTest {
     leadAll();
     write(compacted()); // Only a dirty log is compacted.
     pass(3000);
-    var offsets =
-        (OffsetFetchResponseData)
-            awaitSuccess(new OffsetFetchRequestData().setGroupId(ID).setTopics(null), 7).data();
     return new Kept(
         first.log(plain()).view().start() == 0,
         first.log(compacted()).replica().compactedCopy().expiredBelow() == 0,
         !first.log(plain()).activeProducers().isEmpty(),
-        !offsets.topics().isEmpty(),
+        hasOffsets(),
         isSuccess(call(new DescribeTransactionsRequestData().setTransactionalIds(List.of(ID)), 0)));
+  }
+
+  private boolean hasOffsets() {
+    var offsets =
+        (OffsetFetchResponseData)
+            awaitSuccess(new OffsetFetchRequestData().setGroupId(ID).setTopics(null), 7).data();
+    return !offsets.topics().isEmpty();
   }
 
   private History plain() {

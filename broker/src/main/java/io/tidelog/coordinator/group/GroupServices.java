@@ -2,11 +2,13 @@ package io.tidelog.coordinator.group;
 
 import io.tidelog.coordinator.NoRuntimeMetrics;
 import io.tidelog.coordinator.share.GroupSide;
+import io.tidelog.replica.CombinedNode;
 import java.lang.reflect.Constructor;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.IntFunction;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.compress.Compression;
@@ -56,7 +58,8 @@ record GroupServices(
       CoordinatorEventProcessor events,
       PartitionWriter writer,
       CoordinatorLoader<CoordinatorRecord> loader,
-      IntFunction<Stalls> stalls) {
+      IntFunction<Stalls> stalls,
+      CombinedNode node) {
     String name = "GroupCoordinator id=" + nodeId;
     LogContext logging = new LogContext("[" + name + "] ");
     GroupConfigManager groupConfigs = new GroupConfigManager(config, settings.shares().groups());
@@ -72,7 +75,15 @@ record GroupServices(
                 new CoordinatorBackgroundThreadPoolExecutor(
                     "group-coordinator-background-", config.numBackgroundThreads(), time, dropped))
             .withCoordinatorShardBuilderSupplier(() ->
-                new ShardBuilder(config, groupConfigs, stalls).withAuthorizerPlugin(authorizer))
+                new ShardBuilder(
+                        config,
+                        groupConfigs,
+                        stalls,
+                        shard ->
+                            settings.keepsUnreadCommits()
+                                ? Optional.of(new UnreadCommits(node, shard))
+                                : Optional.empty())
+                    .withAuthorizerPlugin(authorizer))
             .withLoader(loader)
             .withPartitionWriter(writer)
             .withSerializer(new GroupCoordinatorRecordSerde())
@@ -106,12 +117,25 @@ record GroupServices(
   /** Gives each shard a {@link PatientTimer}. */
   private static final class ShardBuilder extends GroupCoordinatorShard.Builder {
     private final IntFunction<Stalls> stalls;
+    private final Function<GroupCoordinatorShard, Optional<UnreadCommits>> unreadOf;
     private CoordinatorTimer<CoordinatorRecord> timer;
+    private Optional<UnreadCommits> unread = Optional.empty();
 
     ShardBuilder(
-        GroupCoordinatorConfig config, GroupConfigManager configs, IntFunction<Stalls> stalls) {
+        GroupCoordinatorConfig config,
+        GroupConfigManager configs,
+        IntFunction<Stalls> stalls,
+        Function<GroupCoordinatorShard, Optional<UnreadCommits>> unreadOf) {
       super(config, configs);
       this.stalls = stalls;
+      this.unreadOf = unreadOf;
+    }
+
+    @Override
+    public GroupCoordinatorShard build() {
+      GroupCoordinatorShard shard = super.build();
+      unread = unreadOf.apply(shard);
+      return shard;
     }
 
     @Override
@@ -124,7 +148,8 @@ record GroupServices(
     @Override
     public ShardBuilder withTopicPartition(TopicPartition partition) {
       super.withTimer(
-          new PatientTimer(Objects.requireNonNull(timer), stalls.apply(partition.partition())));
+          new PatientTimer(
+              Objects.requireNonNull(timer), stalls.apply(partition.partition()), () -> unread));
       super.withTopicPartition(partition);
       return this;
     }

@@ -123,6 +123,11 @@ public final class GroupSettings {
     return protocols.contains("streams");
   }
 
+  /** Whether {@link UnreadCommits} applies. A retention that the operator has set is a choice. */
+  boolean keepsUnreadCommits() {
+    return !given.containsKey("offsets.retention.minutes");
+  }
+
   private AbstractConfig values() {
     return new AbstractConfig(GroupCoordinatorConfig.CONFIG_DEF, given, false);
   }

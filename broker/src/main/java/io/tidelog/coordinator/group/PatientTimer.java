@@ -1,7 +1,9 @@
 package io.tidelog.coordinator.group;
 
+import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorTimer;
 import org.jspecify.annotations.NullMarked;
@@ -14,9 +16,14 @@ import org.jspecify.annotations.NullMarked;
  * <p>The invariant: <b>a timeout that was running when a stall began does not expire during that
  * stall</b>, unless it was all but over. After the stall, a member has the rest of its timeout and
  * one extension to be heard.
+ *
+ * @param unread filters the expiration of offsets; it exists only once the shard is built
  */
 @NullMarked
-record PatientTimer(CoordinatorTimer<CoordinatorRecord> timer, Stalls stalls)
+record PatientTimer(
+    CoordinatorTimer<CoordinatorRecord> timer,
+    Stalls stalls,
+    Supplier<Optional<UnreadCommits>> unread)
     implements CoordinatorTimer<CoordinatorRecord> {
 
   /** A shorter extension helps no member, and would repeat at that rate during a stall. */
@@ -59,7 +66,27 @@ record PatientTimer(CoordinatorTimer<CoordinatorRecord> timer, Stalls stalls)
       boolean retry,
       long retryBackoff,
       TimeoutOperation<CoordinatorRecord> operation) {
-    timer.schedule(key, delay, unit, retry, retryBackoff, operation);
+    UnreadCommits commits = unread.get().orElse(null);
+    if (commits == null) {
+      timer.schedule(key, delay, unit, retry, retryBackoff, operation);
+      return;
+    }
+    TimeoutOperation<CoordinatorRecord> filtered =
+        () -> {
+          var tombstones = commits.filter(operation.generateRecords());
+          if (commits.awaitsLeaders() && unit.toMillis(delay) > UnreadCommits.RESPONSE_MS) {
+            // This replaces the next run, which the operation has just scheduled.
+            schedule(
+                key,
+                UnreadCommits.RESPONSE_MS,
+                TimeUnit.MILLISECONDS,
+                retry,
+                retryBackoff,
+                operation);
+          }
+          return tombstones;
+        };
+    timer.schedule(key, delay, unit, retry, retryBackoff, filtered);
   }
 
   private TimeoutOperation<CoordinatorRecord> patient(

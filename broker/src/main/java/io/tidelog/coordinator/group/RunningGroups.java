@@ -126,7 +126,8 @@ final class RunningGroups implements GroupGauges, LazyCoordinator.Hosted {
                         led, executor, time, config.offsetsLoadBufferSize(), deserializer()),
                     limits,
                     partition -> led.find(partition).flatMap(this::pastTheEnd)),
-                this::stallsOf);
+                this::stallsOf,
+                node);
     coordinator = built.coordinator();
     runtime = built.runtime();
     feed = new MetadataFeed("group coordinator", this::apply, executor);
