@@ -134,7 +134,7 @@ final class ClusterGrowCommand implements Callable<Integer> {
     }
     streams.out().print(asProperties(settings));
     output.note(
-        "With only these settings, new topics still get one replica. Run this command with --add-nodes to get complete files for three nodes (see docs/operate/nodes.md).");
+        "With only these settings, min.insync.replicas stays at 1. Run this command with --add-nodes to get complete files for three nodes (see docs/operate/nodes.md).");
     execute.noteDryRun(output, "record this node as the first voter");
   }
 

@@ -53,7 +53,7 @@ final class TopicDefaults {
     }
     int controllerId = control.activeController().orElse(-1);
     if (controllerId != host.cluster().nodeId()
-        && OF_CONTROLLER.stream().anyMatch(name -> own.number(name) > 1)) {
+        && OF_CONTROLLER.stream().anyMatch(name -> given(own, name) > 1)) {
       control
           .sendToController(request(controllerId))
           .whenComplete((response, failure) -> compare(host, valuesIn(response)));
@@ -62,7 +62,7 @@ final class TopicDefaults {
 
   private static void compare(ClusterHost host, Map<String, String> ofController) {
     for (String name : OF_CONTROLLER) {
-      long own = host.settings().number(name);
+      long own = given(host.settings(), name);
       String theirs = ofController.get(name);
       if (isBelow(theirs, own)) {
         LOG.warn(
@@ -77,6 +77,11 @@ final class TopicDefaults {
             own);
       }
     }
+  }
+
+  /** A broker without the setting asks for no more than 1. */
+  private static long given(ServerSettings settings, String name) {
+    return settings.explicit().containsKey(name) ? settings.number(name) : 1;
   }
 
   /** Empty after a failure or a denial. */

@@ -94,7 +94,8 @@ class ClusterSetupTest {
 
   @Test
   void a_broker_warns_about_the_defaults_that_its_controller_does_not_have() throws Exception {
-    try (TestCluster cluster = new TestCluster(root, 1, Map.of("num.partitions", "4"));
+    Map<String, String> common = Map.of("num.partitions", "4", "default.replication.factor", "1");
+    try (TestCluster cluster = new TestCluster(root, 1, common);
         CapturedLog log = CapturedLog.start()) {
       cluster.start(1, dedicated(cluster, 1));
       Map<String, String> broker = cluster.settingsOf(2);
