@@ -3,6 +3,7 @@ package io.tidelog.broker;
 import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.StateFile;
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.clock.ClockSteps;
 import io.tidelog.clock.ClockWatch;
 import io.tidelog.clock.PeerClocks;
 import io.tidelog.config.Limits;
@@ -140,12 +141,14 @@ abstract class NodeStartup {
                   around.clock()));
       StartupValidator validator =
           new StartupValidator(around.disk(), settings.dataDirectories(), server);
+      ClockSteps steps = new ClockSteps(around);
       LogStore store =
           openStore(
               settings
                   .store(validator.admit(settings.nodeId()), validator.currentSettings())
                   .withTopicIds(validator.topicIds()),
               features);
+      store.checkClockWith(steps);
       NodeIdentity identity =
           new IdentityFiles(around.disk(), store.directories(), around.random())
               .readOrCreate(settings.nodeId(), server.newClusterId());
@@ -162,6 +165,7 @@ abstract class NodeStartup {
             fault.complete(sentence);
           });
       StalledDirectories.watch(node, around.scheduler());
+      node.features().add(steps);
       node.controller().enforce(policies);
       node.takeCertificatesFrom(() -> ofBroker.certificatesWith(ofController));
       node.control()
@@ -239,7 +243,8 @@ abstract class NodeStartup {
               identity.nodeId(),
               image.cluster().brokers().keySet(),
               image.provenance().lastContainedLogTimeMs(),
-              around.platform()::nanoTime);
+              around.platform()::nanoTime,
+              new ClockSteps(around));
       StoreSettings storeSettings =
           settings
               .store(validator.admitReplicas(identity, image), validator.currentSettings())

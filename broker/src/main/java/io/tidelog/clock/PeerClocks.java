@@ -1,6 +1,7 @@
 package io.tidelog.clock;
 
 import io.tidelog.disk.GuardedBy;
+import io.tidelog.health.FeatureReport;
 import io.tidelog.health.Views;
 import io.tidelog.log.ClockCheck;
 import io.tidelog.text.Plural;
@@ -25,6 +26,7 @@ import org.jspecify.annotations.NullMarked;
  *       at once, and a broker that stops or is cut off changes no verdict.
  *   <li>A broker that has not responded since startup counts as disagreeing, but only for {@link
  *       #PATIENCE_MS}. A broker that cannot report its clock does not count.
+ *   <li>The only registered broker has no other clock, so {@link ClockSteps} decides.
  * </ol>
  *
  * Thread-safe.
@@ -56,6 +58,7 @@ public final class PeerClocks implements ClockCheck {
   private final int self;
   private final LongSupplier nanoTime;
   private final long metadataMs;
+  private final ClockSteps steps;
 
   @GuardedBy("this")
   private final Set<Integer> peers = new HashSet<>();
@@ -74,7 +77,9 @@ public final class PeerClocks implements ClockCheck {
    * @param brokers the registered ones
    * @param metadataMs the active controller's time in the newest metadata at startup
    */
-  public PeerClocks(int self, Set<Integer> brokers, long metadataMs, LongSupplier nanoTime) {
+  public PeerClocks(
+      int self, Set<Integer> brokers, long metadataMs, LongSupplier nanoTime, ClockSteps steps) {
+    this.steps = steps;
     this.self = self;
     this.nanoTime = nanoTime;
     this.metadataMs = metadataMs;
@@ -113,7 +118,19 @@ public final class PeerClocks implements ClockCheck {
   @Override
   public synchronized boolean confirms(long nowMs) {
     assert Collections.disjoint(unheard, originsMs.keySet()) : "a broker counts twice";
-    return hasMajority(nowMs - elapsedMs(), elapsedMs() < patientUntilMs ? unheard.size() : 0);
+    return peers.isEmpty()
+        ? steps.confirms(nowMs)
+        : hasMajority(nowMs - elapsedMs(), elapsedMs() < patientUntilMs ? unheard.size() : 0);
+  }
+
+  @Override
+  public synchronized long expiryMs(long nowMs) {
+    return peers.isEmpty() ? steps.expiryMs(nowMs) : ClockCheck.super.expiryMs(nowMs);
+  }
+
+  /** Reports a step of the clock, if that decides. */
+  synchronized FeatureReport stepReport() {
+    return peers.isEmpty() ? steps.report() : FeatureReport.NONE;
   }
 
   @Override

@@ -50,6 +50,8 @@ public final class BrokerConfigDef {
   /** The defaults that are different on a node of a cluster. */
   private static final Map<String, String> CLUSTER_DEFAULTS =
       Map.of(
+          "default.replication.factor",
+          "3",
           "offsets.topic.replication.factor",
           "3",
           "transaction.state.log.replication.factor",
@@ -966,7 +968,7 @@ public final class BrokerConfigDef {
         "offsets.retention.minutes",
         INT,
         "10080",
-        "How long committed offsets stay once they are no longer in use.");
+        "How long committed offsets stay once they are no longer in use. If it is not set, a group also keeps them while its unread records remain.");
     define(
         "offsets.retention.check.interval.ms",
         LONG,
@@ -1326,7 +1328,7 @@ public final class BrokerConfigDef {
         "1",
         1,
         MAX_INT,
-        "Replicas of a new topic, unless the request gives a number.");
+        "Replicas of a new topic, unless the request gives a number. In a cluster the default is 3, or the number of brokers if that is lower.");
     number(
         "offsets.topic.replication.factor",
         SHORT,

@@ -396,7 +396,10 @@ public final class Reporter {
 
   /** The broker decides if an internal topic exists, because a user may not be able to see it. */
   private Map<String, Integer> replicationFactors() {
-    List<String> names = new ArrayList<>(List.of(DEFAULT_FACTOR));
+    List<String> names = new ArrayList<>();
+    if (node.cache().settings().explicit().containsKey(DEFAULT_FACTOR)) {
+      names.add(DEFAULT_FACTOR); // Otherwise the controller fits it to the brokers.
+    }
     if (node.cache().find(Topic.GROUP_METADATA_TOPIC_NAME).isEmpty()) {
       names.add(OFFSETS_FACTOR);
     }

@@ -4,6 +4,7 @@ import static io.tidelog.clock.PeerClocks.PATIENCE_MS;
 import static io.tidelog.clock.PeerClocks.TOLERANCE_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.coordinator.MovedTime;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -15,7 +16,12 @@ class PeerClocksTest {
 
   private long elapsedMs;
   private final PeerClocks clocks =
-      new PeerClocks(1, Set.of(1, 2, 3), START_MS, () -> TimeUnit.MILLISECONDS.toNanos(elapsedMs));
+      new PeerClocks(
+          1,
+          Set.of(1, 2, 3),
+          START_MS,
+          () -> TimeUnit.MILLISECONDS.toNanos(elapsedMs),
+          ClockStepsTest.over(new MovedTime(START_MS)));
 
   private long nowMs() {
     return START_MS + elapsedMs;
@@ -26,9 +32,11 @@ class PeerClocksTest {
   }
 
   @Test
-  void the_only_broker_trusts_any_time() {
+  void the_only_broker_waits_after_a_step() {
     clocks.setBrokers(Set.of(1));
-    assertThat(clocks.confirms(nowMs() + DAY_MS)).isTrue();
+    assertThat(clocks.confirms(nowMs())).isTrue();
+    assertThat(clocks.confirms(nowMs() + DAY_MS)).isFalse();
+    assertThat(clocks.expiryMs(nowMs() + DAY_MS)).isEqualTo(nowMs());
   }
 
   @Test

@@ -71,6 +71,7 @@ public final class LogStore implements Closeable {
   private final DiskSpace space;
   private final Removal removal;
   private final Validations validations = new Validations(KafkaCodecs::create);
+  private final StoreHost host;
   private final LogSurroundings logSurroundings;
   private final BackgroundTasks backgroundTasks;
   private final FileCache fileCache;
@@ -101,21 +102,18 @@ public final class LogStore implements Closeable {
     this.space = DiskSpace.watch(around, directories(), changes, settings.reservedBytes());
     this.removal = new Removal(around, logs, directories);
     this.cleanOffsets = new CleanOffsets(around, directories);
+    this.host =
+        new StoreHost(
+            around,
+            placing,
+            space,
+            health.pendingWrites(),
+            logs,
+            cleanOffsets,
+            fileCache,
+            settings);
     this.logSurroundings =
-        new LogSurroundings(
-            around.disk(),
-            around.clock(),
-            around.random(),
-            validations,
-            new StoreHost(
-                around,
-                placing,
-                space,
-                health.pendingWrites(),
-                logs,
-                cleanOffsets,
-                fileCache,
-                settings));
+        new LogSurroundings(around.disk(), around.clock(), around.random(), validations, host);
     this.moves = new LogMoves(around, logSurroundings, placing, cleanOffsets);
     this.compactor =
         new Compactor(
@@ -169,6 +167,12 @@ public final class LogStore implements Closeable {
   @Internal
   public ClockCheck clockCheck() {
     return logSurroundings.host().clockCheck();
+  }
+
+  /** Replaces the check of the wall clock. The logs that are open have used the earlier one. */
+  @Internal
+  public void checkClockWith(ClockCheck check) {
+    host.checkClockWith(check);
   }
 
   /** The settings by which retention deletes from a log. They may keep more than its own. */

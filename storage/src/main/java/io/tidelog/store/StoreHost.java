@@ -32,9 +32,9 @@ final class StoreHost implements LogHost {
   private final CleanOffsets cleanOffsets;
   private final SyncService syncService;
   private final FileCache fileCache;
-  private final ClockCheck clockCheck;
   private final Optional<ReplicaHost> replicaHost;
   private final BiPredicate<TopicPartition, LogSettings> hasCopy;
+  private volatile ClockCheck clockCheck;
   private volatile Consumer<DoubtedTransaction> resolver;
 
   /**
@@ -131,6 +131,10 @@ final class StoreHost implements LogHost {
   @Override
   public ClockCheck clockCheck() {
     return clockCheck;
+  }
+
+  void checkClockWith(ClockCheck check) {
+    clockCheck = check;
   }
 
   @Override

@@ -225,6 +225,7 @@ public final class InitCommand implements Callable<Integer> {
     ClusterLayout layout = ClusterLayout.read(directory).with(added, voters);
     ClusterInit init = initOf(layout);
     reportNodes(out, init, init.add(added), layout, added);
+    init.notesOnAdded().forEach(out::note);
     List<String> ids = added.stream().map(host -> "" + (layout.hosts().indexOf(host) + 1)).toList();
     out.note(
         "Then move partitions there: tidelog cluster add-node %s --execute %s"

@@ -168,6 +168,57 @@ class ClusterInitTest {
             "tidelog cluster add-node 4 5 --execute --command-config ");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"", " --secure"})
+  void an_added_node_gets_the_edits_of_a_sibling_except_those_about_that_node(String secure)
+      throws IOException {
+    succeed(NODES + secure);
+    Path file = directory.resolve("127.0.0.1/server.properties");
+    String edits =
+        """
+        log.retention.ms=-1
+        min.insync.replicas=3
+        ssl.key.password=\\ gehe\\\\im\\n\u00e4
+        broker.rack=left
+        tidelog.console.listener=127.0.0.1:8080
+        """;
+    Files.writeString(
+        file, Files.readString(file).replace("log.retention.hours=168\n", "") + edits);
+    Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
+
+    CommandRun run = succeed("--add-node 127.0.0.4");
+
+    Path added = directory.resolve("127.0.0.4/server.properties");
+    assertThat(settingsOf("127.0.0.4"))
+        .containsEntry("node.id", "4")
+        .containsEntry("process.roles", "broker")
+        .containsEntry("log.retention.ms", "-1")
+        .containsEntry("min.insync.replicas", "3")
+        .containsEntry("ssl.key.password", settingsOf("127.0.0.1").get("ssl.key.password"))
+        .doesNotContainKeys("log.retention.hours", "broker.rack", "tidelog.console.listener");
+    assertThat(Files.readString(added)).containsOnlyOnce("min.insync.replicas");
+    assertThat(Files.getPosixFilePermissions(added)).isEqualTo(Files.getPosixFilePermissions(file));
+    assertThat(run.out() + run.err())
+        .contains("describe that node: broker.rack, tidelog.console.listener.", "files differ")
+        .doesNotContain("gehe");
+  }
+
+  @Test
+  void add_node_says_when_it_has_no_sibling_and_stops_at_an_invalid_one() throws IOException {
+    succeed(NODES);
+    Files.writeString(directory.resolve("127.0.0.1/server.properties"), "log.dirs=\\user");
+    CommandRun rejected = init("--add-node 127.0.0.4");
+    assertThat(rejected.exitCode()).isEqualTo(ExitCode.USAGE);
+    assertThat(rejected.err()).contains("server.properties is invalid");
+    assertThat(directory.resolve("127.0.0.4")).doesNotExist();
+
+    for (int id = 1; id <= 3; id++) {
+      Files.delete(directory.resolve("127.0.0." + id + "/server.properties"));
+    }
+    CommandRun run = succeed("--add-node 127.0.0.4");
+    assertThat(run.out() + run.err()).contains("the new file has the defaults");
+  }
+
   @Test
   void an_added_node_does_not_list_a_controller_that_was_removed() throws IOException {
     succeed("--nodes a,b,c");

@@ -93,6 +93,7 @@ final class AdminHandlers {
             partitions,
             shares,
             new DirectoryNames(context.around().disk(), context.identity().directoryIds().keySet()),
+            new DefaultReplicas(context.settings(), context.cluster()),
             context.time(),
             isForwarded);
     handlers.putAll(AdminApis.topics(image.cache(), topics, access));

@@ -44,6 +44,7 @@ record QuorumTopics(
     PartitionBudget budget,
     MetadataShares shares,
     DirectoryNames names,
+    DefaultReplicas replicas,
     Time time,
     boolean isForwarded)
     implements TopicWriter {
@@ -51,6 +52,7 @@ record QuorumTopics(
   public CompletableFuture<CreateTopicsResponseData> create(
       Request request, CreateTopicsRequestData accepted, Set<String> describable) {
     Set<String> before = image.cache().image().topics().topicsByName().keySet();
+    replicas.applyTo(accepted, image.current().cluster().brokers().size());
     Set<String> inRequest = new HashSet<>();
     List<CreatableTopicResult> rejected = new ArrayList<>();
     for (CreatableTopic topic : List.copyOf(accepted.topics())) {
