@@ -17,9 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares the wall clock with the monotonic clock, on a broker that has no other broker to ask.
- * The invariant: <b>nothing expires by a step of the wall clock until that step has lasted for
- * {@link #WAIT_MS}.</b> Meanwhile records expire by the time without the step. Thread-safe.
+ * Compares the wall clock with the monotonic clock, which needs no other broker. The invariant:
+ * <b>nothing expires by a step of the wall clock until that step has lasted for {@link
+ * #WAIT_MS}.</b> Meanwhile records expire by the time without the step. Thread-safe.
  *
  * <p>The wait is bounded, because the monotonic clock stands still while a machine sleeps, so
  * waking up is a step too. A restart ends the wait, because downtime looks the same. The test API

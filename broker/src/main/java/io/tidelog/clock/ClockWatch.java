@@ -163,7 +163,7 @@ public final class ClockWatch implements NodeFeature {
     clocks
         .disagreement(clock.millis())
         .ifPresent(detail -> problems.add(new Problem(Finding.Kind.CLOCK_DISAGREES, "", detail)));
-    problems.addAll(clocks.stepReport().problems());
+    problems.addAll(clocks.stepReport(clock.millis()).problems());
     problems.addAll(retention.problems());
     return new FeatureReport(Set.of(), problems, null);
   }

@@ -26,7 +26,7 @@ import org.jspecify.annotations.NullMarked;
  *       at once, and a broker that stops or is cut off changes no verdict.
  *   <li>A broker that has not responded since startup counts as disagreeing, but only for {@link
  *       #PATIENCE_MS}. A broker that cannot report its clock does not count.
- *   <li>The only registered broker has no other clock, so {@link ClockSteps} decides.
+ *   <li>{@link ClockSteps} must confirm it too, because one time server can step all clocks.
  * </ol>
  *
  * Thread-safe.
@@ -117,20 +117,24 @@ public final class PeerClocks implements ClockCheck {
 
   @Override
   public synchronized boolean confirms(long nowMs) {
-    assert Collections.disjoint(unheard, originsMs.keySet()) : "a broker counts twice";
-    return peers.isEmpty()
-        ? steps.confirms(nowMs)
-        : hasMajority(nowMs - elapsedMs(), elapsedMs() < patientUntilMs ? unheard.size() : 0);
+    return steps.confirms(nowMs) && isAgreed(nowMs);
   }
 
   @Override
   public synchronized long expiryMs(long nowMs) {
-    return peers.isEmpty() ? steps.expiryMs(nowMs) : ClockCheck.super.expiryMs(nowMs);
+    long steadyMs = steps.expiryMs(nowMs);
+    return isAgreed(nowMs) ? steadyMs : 0;
   }
 
-  /** Reports a step of the clock, if that decides. */
-  synchronized FeatureReport stepReport() {
-    return peers.isEmpty() ? steps.report() : FeatureReport.NONE;
+  @GuardedBy("this")
+  private boolean isAgreed(long nowMs) {
+    assert Collections.disjoint(unheard, originsMs.keySet()) : "a broker counts twice";
+    return hasMajority(nowMs - elapsedMs(), elapsedMs() < patientUntilMs ? unheard.size() : 0);
+  }
+
+  /** Reports a step of the clock, unless the other brokers' clocks already show the fault. */
+  synchronized FeatureReport stepReport(long nowMs) {
+    return disagreement(nowMs).isEmpty() ? steps.report() : FeatureReport.NONE;
   }
 
   @Override

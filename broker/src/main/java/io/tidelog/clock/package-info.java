@@ -1,6 +1,6 @@
 /**
  * Job: compares a broker's wall clock and retention settings with those of the other brokers, so
- * that one wrong clock or file deletes nothing. A broker that is alone uses its monotonic clock.
+ * that one wrong clock or file deletes nothing. Each broker also uses its monotonic clock.
  *
  * <p>Start reading at: {@link io.tidelog.clock.PeerClocks}.
  *

@@ -14,17 +14,17 @@ class PeerClocksTest {
   private static final long START_MS = 1_800_000_000_000L;
   private static final long DAY_MS = TimeUnit.DAYS.toMillis(1);
 
-  private long elapsedMs;
+  private final MovedTime time = new MovedTime(START_MS);
   private final PeerClocks clocks =
       new PeerClocks(
           1,
           Set.of(1, 2, 3),
           START_MS,
-          () -> TimeUnit.MILLISECONDS.toNanos(elapsedMs),
-          ClockStepsTest.over(new MovedTime(START_MS)));
+          () -> TimeUnit.MILLISECONDS.toNanos(time.millis() - START_MS),
+          ClockStepsTest.over(time));
 
   private long nowMs() {
-    return START_MS + elapsedMs;
+    return time.millis();
   }
 
   private void hear(int broker, long aheadMs) {
@@ -40,6 +40,14 @@ class PeerClocksTest {
   }
 
   @Test
+  void a_step_of_all_clocks_waits_too() {
+    hear(2, DAY_MS);
+    hear(3, DAY_MS);
+    assertThat(clocks.confirms(nowMs() + DAY_MS)).isFalse();
+    assertThat(clocks.expiryMs(nowMs() + DAY_MS)).isEqualTo(nowMs());
+  }
+
+  @Test
   void one_other_clock_of_three_confirms_a_time_within_the_tolerance() {
     hear(2, 0);
     assertThat(clocks.confirms(nowMs() + TOLERANCE_MS)).isTrue();
@@ -50,12 +58,12 @@ class PeerClocksTest {
 
   @Test
   void silent_brokers_delay_only_for_the_patience_which_begins_after_recovery() {
-    elapsedMs += DAY_MS;
+    time.advanceMs(DAY_MS);
     clocks.beginAsking();
-    elapsedMs += PATIENCE_MS - 1;
+    time.advanceMs(PATIENCE_MS - 1);
     assertThat(clocks.confirms(nowMs())).isFalse();
     assertThat(clocks.disagreement(nowMs())).isEmpty();
-    elapsedMs++;
+    time.advanceMs(1);
     assertThat(clocks.confirms(nowMs())).isTrue();
     assertThat(clocks.awaits(2)).isFalse();
   }
@@ -65,7 +73,7 @@ class PeerClocksTest {
     clocks.beginAsking();
     hear(2, 0);
     hear(3, DAY_MS);
-    elapsedMs += 30 * DAY_MS;
+    time.advanceMs(30 * DAY_MS);
     clocks.heard(2, Optional.empty());
     assertThat(clocks.confirms(nowMs())).isTrue();
     assertThat(clocks.disagreement(nowMs() - 2 * DAY_MS))
@@ -84,7 +92,7 @@ class PeerClocksTest {
 
   @Test
   void producers_are_loaded_by_the_time_of_the_metadata_until_the_clock_is_confirmed() {
-    elapsedMs += DAY_MS;
+    time.advanceMs(DAY_MS);
     assertThat(clocks.loadMs(nowMs())).isEqualTo(START_MS);
     hear(2, 0);
     assertThat(clocks.loadMs(nowMs())).isEqualTo(nowMs());

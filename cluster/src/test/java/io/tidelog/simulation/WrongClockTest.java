@@ -111,7 +111,18 @@ class WrongClockTest {
       sim.machine(3).shutDown();
       sim.machines.forEach(machine -> machine.shiftClock(EIGHT_DAYS));
       restart(sim.machine(2));
+      restart(first);
       assertThat(keptAfterAWhile()).isEqualTo(NOTHING);
+    });
+  }
+
+  @Test
+  void a_step_of_all_clocks_deletes_no_record() {
+    sim.run(() -> {
+      fill();
+      sim.machines.forEach(machine -> machine.shiftClock(EIGHT_DAYS));
+      restart(sim.machine(3)); // The others then ask for the clocks again.
+      assertThat(keptAfterAWhile().records).isTrue();
     });
   }
 
@@ -120,14 +131,14 @@ class WrongClockTest {
     sim.run(() -> {
       sim.controller.configure(plain().topic, "retention.ms", "-1");
       fill();
+      sim.machines.forEach(machine -> machine.shiftClock(EIGHT_DAYS));
+      List.of(1, 3, 2).forEach(id -> restart(sim.machine(id)));
       sim.await(
           "the election",
           () -> {
             sim.controller.elect(plain(), 2);
             return sim.controller.state(plain()).leader == 2;
           });
-      sim.machines.forEach(machine -> machine.shiftClock(EIGHT_DAYS));
-      restart(sim.machine(3));
       pass(3000);
       assertThat(hasOffsets()).isTrue();
 
@@ -139,12 +150,14 @@ class WrongClockTest {
   }
 
   @Test
-  void a_broker_trusts_its_clock_if_the_others_cannot_report_theirs() {
+  void a_broker_trusts_its_clock_after_a_restart_if_the_others_cannot_report_theirs() {
     arePeersOld = true;
     sim.run(() -> {
       fill();
       first.shiftClock(EIGHT_DAYS);
-      assertThat(keptAfterAWhile()).isEqualTo(NOTHING);
+      assertThat(keptAfterAWhile()).isEqualTo(ALL);
+      restart(first);
+      assertThat(keptAfterAWhile().records).isFalse();
     });
   }
 
@@ -154,7 +167,7 @@ class WrongClockTest {
     FlawsAreFoundTest.requireFound(
         Extra.WRONG_CLOCK,
         brokers,
-        seed -> scenario(seed, Set.of(Fault.ELECTION), Extra.WRONG_CLOCK),
+        seed -> scenario(seed, Set.of(Fault.ELECTION, Fault.SHUTDOWN), Extra.WRONG_CLOCK),
         message -> message.contains("leads a consumer"));
   }
 
