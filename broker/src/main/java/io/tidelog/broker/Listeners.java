@@ -19,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import javax.net.ssl.SSLEngine;
@@ -39,6 +40,7 @@ final class Listeners implements Closeable {
   private final ConnectionQuotas connections;
   private final ConnectionQuotas.Kind kind;
   private final Map<String, SecurityProtocol> protocols;
+  private final List<Server> started = new CopyOnWriteArrayList<>();
 
   /** Null if all listeners are plain. */
   private final Authentication authentication;
@@ -121,6 +123,11 @@ final class Listeners implements Closeable {
     connections.follow(cache);
     if (authentication != null) {
       authentication.follow(cache);
+      cache.addListener((delta, _) -> {
+        if (delta.scramDelta() != null || delta.delegationTokenDelta() != null) {
+          started.forEach(Server::endRevokedLogins);
+        }
+      });
     }
     checkCertificates();
   }
@@ -196,6 +203,7 @@ final class Listeners implements Closeable {
         Server.start(
             net, dispatcher, events, nanoClock, connections.gate(net.listenerName(), role));
     parts.add(server::close);
+    started.add(server);
     if (role == ConnectionQuotas.Kind.CONTROLLER) {
       LOG.info(
           "Controller listener {} is bound to {}",

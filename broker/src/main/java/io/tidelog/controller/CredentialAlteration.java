@@ -1,8 +1,11 @@
 package io.tidelog.controller;
 
 import io.tidelog.metadata.MetadataRecords;
+import io.tidelog.metadata.Users;
 import java.security.GeneralSecurityException;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.common.errors.DuplicateResourceException;
@@ -19,6 +22,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.security.scram.ScramCredential;
 import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 /** Turns changes of SCRAM credentials into records. */
 public final class CredentialAlteration {
@@ -42,12 +46,27 @@ public final class CredentialAlteration {
     request
         .upsertions()
         .forEach(item -> alteration.add(item.name(), Outcome.from(() -> alteration.record(item))));
-    return new ControllerResult<>(
-        alteration.records.values().stream()
-            .filter(outcome -> !outcome.isRejected())
-            .map(outcome -> MetadataRecords.version0(outcome.value()))
-            .toList(),
-        alteration.records);
+    return new ControllerResult<>(alteration.accepted(), alteration.records);
+  }
+
+  private List<ApiMessageAndVersion> accepted() {
+    List<ApiMessageAndVersion> accepted = new ArrayList<>();
+    List<String> deleted = new ArrayList<>();
+    records.forEach((user, outcome) -> {
+      if (!outcome.isRejected()) {
+        accepted.add(MetadataRecords.version0(outcome.value()));
+        if (outcome.value() instanceof RemoveUserScramCredentialRecord && hasOneCredential(user)) {
+          deleted.add(user);
+        }
+      }
+    });
+    accepted.addAll(Users.tokenRemovals(image, deleted));
+    return accepted;
+  }
+
+  private boolean hasOneCredential(String user) {
+    return image.scram().mechanisms().values().stream().filter(all -> all.containsKey(user)).count()
+        == 1;
   }
 
   private void add(String user, Outcome<ApiMessage> outcome) {

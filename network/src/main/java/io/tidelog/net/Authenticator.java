@@ -1,6 +1,7 @@
 package io.tidelog.net;
 
 import java.nio.ByteBuffer;
+import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /**
@@ -28,8 +29,11 @@ public interface Authenticator {
    * The client is authenticated.
    *
    * @param sessionMs when it must have re-authenticated; 0 if never
+   * @param isRevoked whether its user or token has been deleted since; quick and thread-safe
    */
-  record Success(ByteBuffer response, KafkaPrincipal principal, long sessionMs) implements Step {}
+  record Success(
+      ByteBuffer response, KafkaPrincipal principal, long sessionMs, BooleanSupplier isRevoked)
+      implements Step {}
 
   /**
    * The connection must close.

@@ -247,6 +247,21 @@ final class Connection implements Loop.Selectable {
     queueTurn();
   }
 
+  /** Like {@link #drain}, but closes at once if a fetch could still deliver records. */
+  void drainWithoutRecords() {
+    if (responses.hasFetch()) {
+      close();
+    } else {
+      drain();
+    }
+  }
+
+  void endIfRevoked() {
+    if (login != null) {
+      login.endIfRevoked();
+    }
+  }
+
   /** Called on any thread. */
   void drainIfHarmless() {
     try {

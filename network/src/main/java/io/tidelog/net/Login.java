@@ -15,6 +15,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import javax.net.ssl.SSLSession;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
@@ -68,6 +69,9 @@ final class Login {
 
   /** 0 if the session does not expire. */
   private long sessionNanos;
+
+  /** That of the last SASL login, also during a re-authentication. */
+  private BooleanSupplier isRevoked = () -> false;
 
   private long authenticatedAtNanos;
   private boolean hasReauthenticated;
@@ -193,6 +197,18 @@ final class Login {
     }
   }
 
+  /** Ends the connection if its user or token has been deleted. */
+  void endIfRevoked() {
+    if (isRevoked.getAsBoolean()) {
+      LOG.info(
+          "Closed the connection from {}: the login of {} has been revoked",
+          peer,
+          OneLine.of(peer.principal().toString()));
+      isRevoked = () -> false;
+      connection.drainWithoutRecords();
+    }
+  }
+
   void close() {
     isClosed = true;
     task.set(null);
@@ -284,6 +300,8 @@ final class Login {
     send(step);
     if (step instanceof Success success) {
       authenticated(success.principal(), success.sessionMs());
+      isRevoked = success.isRevoked();
+      endIfRevoked(); // The exchange may have read the credential before the deletion.
     } else {
       state = State.IN_SASL;
     }

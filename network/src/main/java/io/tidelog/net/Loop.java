@@ -343,6 +343,11 @@ final class Loop implements EventLoop {
     List.copyOf(connections).forEach(Connection::close);
   }
 
+  /** See {@link Server#endRevokedLogins}. */
+  void endRevokedLogins() {
+    List.copyOf(connections).forEach(Connection::endIfRevoked);
+  }
+
   /** Does nothing until the future completes. That counts as idle time, and not as a stall. */
   void suspendUntil(CompletableFuture<Void> resumed) {
     service.events().selecting(nanoTime());

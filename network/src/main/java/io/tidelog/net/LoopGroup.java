@@ -142,6 +142,17 @@ final class LoopGroup {
     service.retrying().forEach(Connection::drainIfHarmless);
   }
 
+  /** See {@link Server#endRevokedLogins}. */
+  void endRevokedLogins() {
+    for (Loop loop : loops) {
+      try {
+        loop.execute(loop::endRevokedLogins);
+      } catch (RejectedExecutionException e) {
+        LOG.debug("{} has already stopped", loop);
+      }
+    }
+  }
+
   /** Completes when every loop has closed its connections. */
   CompletableFuture<Void> closeConnections() {
     return CompletableFuture.allOf(

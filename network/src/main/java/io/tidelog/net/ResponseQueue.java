@@ -78,6 +78,13 @@ final class ResponseQueue {
         && (incomplete == 0 || pipeline == Pipeline.PRODUCE);
   }
 
+  /** Whether a response that is not sent yet can hold records. */
+  boolean hasFetch() {
+    return requests.stream()
+        .map(one -> one.request().apiKey())
+        .anyMatch(api -> api == ApiKeys.FETCH || api == ApiKeys.SHARE_FETCH);
+  }
+
   /** Whether a request that began before this time still has no response. */
   boolean hasWaitedSince(long nanos) {
     return requests.stream().anyMatch(one -> !one.isCompleted() && one.startedNanos() - nanos < 0);

@@ -98,6 +98,14 @@ public final class Server implements AutoCloseable {
     group.drainRetrying();
   }
 
+  /**
+   * Ends the connections whose user or token has been deleted. Any thread may call this, and it
+   * waits for no loop.
+   */
+  public void endRevokedLogins() {
+    group.endRevokedLogins();
+  }
+
   /** Connections that are open now. */
   public int openConnections() {
     return group.openConnections();

@@ -2,6 +2,7 @@ package io.tidelog.security.auth;
 
 import io.tidelog.protocol.Peer;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import javax.net.ssl.SSLSession;
 import javax.security.sasl.SaslException;
 import javax.security.sasl.SaslServer;
@@ -38,6 +39,7 @@ final class GuardedServer implements SaslServer {
   /** Null until the exchange has succeeded. */
   private KafkaPrincipal principal;
 
+  private BooleanSupplier isRevoked = () -> false;
   private String rejection;
   private int tokens;
 
@@ -61,7 +63,12 @@ final class GuardedServer implements SaslServer {
   }
 
   void open(String host) throws SaslException {
-    server = mechanism.newServer(host, reason -> rejection = reason);
+    server = mechanism.newServer(host, reason -> rejection = reason, check -> isRevoked = check);
+  }
+
+  /** Whether the user or the token of this exchange has been deleted. */
+  BooleanSupplier revocation() {
+    return isRevoked;
   }
 
   /** A login must not continue with a server that has none of the limits. */

@@ -141,7 +141,7 @@ final class SaslAuthenticator implements Authenticator {
     KafkaPrincipal principal = kafka.principal();
     Long endNanos = kafka.serverSessionExpirationTimeNanos();
     long sessionMs = endNanos == null ? 0 : Math.max(1, TimeUnit.NANOSECONDS.toMillis(endNanos));
-    return new Success(response(), principal, sessionMs);
+    return new Success(response(), principal, sessionMs, server.revocation());
   }
 
   private SaslServerAuthenticator newKafkaAuthenticator(List<String> allowed) throws IOException {

@@ -7,9 +7,11 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.security.auth.Subject;
+import javax.security.auth.callback.CallbackHandler;
 import javax.security.auth.login.LoginException;
 import javax.security.sasl.Sasl;
 import javax.security.sasl.SaslException;
@@ -256,7 +258,7 @@ final class SaslMechanism implements AutoCloseable {
   /** Finds a missing provider or service key now, and not at the first login. */
   private void checkServer(Jaas jaas) throws SecuritySettingException {
     try {
-      newServer("localhost", reason -> {}).dispose();
+      newServer("localhost", _ -> {}, _ -> {}).dispose();
     } catch (SaslException | RuntimeException e) {
       throw config.invalid(jaas.source(), e);
     }
@@ -264,10 +266,17 @@ final class SaslMechanism implements AutoCloseable {
 
   /**
    * @param rejections receives the reason why a signed token is rejected
+   * @param revocation receives the check whether a stored user or token has been deleted
    */
-  SaslServer newServer(String host, Consumer<String> rejections) throws SaslException {
-    AuthenticateCallbackHandler callbacks =
-        handler instanceof SignedTokens tokens ? tokens.reportingTo(rejections) : handler;
+  SaslServer newServer(
+      String host, Consumer<String> rejections, Consumer<BooleanSupplier> revocation)
+      throws SaslException {
+    CallbackHandler callbacks =
+        switch (handler) {
+          case SignedTokens tokens -> tokens.reportingTo(rejections);
+          case ScramCredentials stored -> stored.reportingTo(revocation);
+          default -> handler;
+        };
     SaslServer server = login == null ? null : providedServer(host, callbacks);
     // A provider with Kafka's classes may belong to another class loader.
     if (kafkaFactory != null
@@ -280,8 +289,7 @@ final class SaslMechanism implements AutoCloseable {
     return server;
   }
 
-  private SaslServer providedServer(String host, AuthenticateCallbackHandler callbacks)
-      throws SaslException {
+  private SaslServer providedServer(String host, CallbackHandler callbacks) throws SaslException {
     Callable<SaslServer> create;
     if (name.equals(GSSAPI)) {
       KerberosName service =

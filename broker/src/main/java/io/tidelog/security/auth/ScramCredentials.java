@@ -1,5 +1,6 @@
 package io.tidelog.security.auth;
 
+import io.tidelog.metadata.Users;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.NoSuchAlgorithmException;
@@ -8,10 +9,13 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 import javax.security.auth.callback.Callback;
+import javax.security.auth.callback.CallbackHandler;
 import javax.security.auth.callback.NameCallback;
 import javax.security.auth.callback.UnsupportedCallbackException;
 import javax.security.auth.login.AppConfigurationEntry;
@@ -57,20 +61,48 @@ final class ScramCredentials implements AuthenticateCallbackHandler {
             : new SecretKeySpec(secret.value().getBytes(StandardCharsets.UTF_8), "HmacSHA512");
   }
 
+  /**
+   * The handler for one login.
+   *
+   * @param revocation receives the check whether that login's user or token has been deleted
+   */
+  CallbackHandler reportingTo(Consumer<BooleanSupplier> revocation) {
+    return callbacks -> handle(callbacks, revocation);
+  }
+
   @Override
   public void handle(Callback[] callbacks) throws IOException, UnsupportedCallbackException {
+    handle(callbacks, _ -> {});
+  }
+
+  private void handle(Callback[] callbacks, Consumer<BooleanSupplier> revocation)
+      throws IOException, UnsupportedCallbackException {
     String name = "";
     for (Callback callback : callbacks) {
       if (callback instanceof NameCallback named) {
         name = named.getDefaultName();
       } else if (callback instanceof DelegationTokenCredentialCallback token) {
         findToken(name, token);
+        revocation.accept(tokenIsGone(name));
       } else if (callback instanceof ScramCredentialCallback user) {
         user.scramCredential(findUser(name));
+        revocation.accept(userIsGone(name));
       } else {
         throw new UnsupportedCallbackException(callback);
       }
     }
+  }
+
+  /** A new password revokes nothing, so that running clients can change to it one by one. */
+  private BooleanSupplier userIsGone(String name) {
+    return () -> !Users.exists(image.get(), name);
+  }
+
+  private BooleanSupplier tokenIsGone(String id) {
+    return () -> {
+      DelegationTokenData stored = image.get().delegationTokens().tokens().get(id);
+      return stored == null || stored.tokenInformation().expiryTimestamp() <= clock.millis();
+    };
   }
 
   private ScramCredential findUser(String name) {

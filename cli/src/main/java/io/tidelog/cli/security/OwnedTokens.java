@@ -6,6 +6,7 @@ import io.tidelog.cli.terminal.CommandException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.admin.DescribeDelegationTokenOptions;
@@ -18,11 +19,15 @@ import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.DelegationTokenDisabledException;
+import org.apache.kafka.common.errors.DelegationTokenNotFoundException;
 import org.apache.kafka.common.errors.DelegationTokenOwnerMismatchException;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.security.token.delegation.DelegationToken;
 
-/** The delegation tokens that log in as one user. They outlive the user's password. */
+/**
+ * The delegation tokens that log in as one user. Tidelog's controller removes them with the user,
+ * but Kafka's leaves them valid.
+ */
 record OwnedTokens(BrokerOptions broker, BrokerAdmin admin, String user) {
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
   private static final int LOGIN_ROUNDS = 8;
@@ -44,21 +49,29 @@ record OwnedTokens(BrokerOptions broker, BrokerAdmin admin, String user) {
         .toList();
   }
 
-  /**
-   * Expires tokens. Kafka lets only a token's owner, requester and renewers do that, not even a
-   * super user. So this may log in as the user, with a random password that replaces the real one.
-   * The user then has no password.
-   */
-  void expire(List<DelegationToken> tokens) {
+  /** Expires the tokens that the administrator may expire, and returns the other valid ones. */
+  List<DelegationToken> expireAsAdmin(List<DelegationToken> tokens) {
     List<DelegationToken> left = new ArrayList<>();
     for (DelegationToken token : tokens) {
-      if (admin
-          .awaitUnless(
-              DelegationTokenOwnerMismatchException.class, notExpired(token), expire(admin, token))
-          .isEmpty()) {
-        left.add(token);
+      try {
+        expire(admin, token).toCompletionStage().toCompletableFuture().join();
+      } catch (CompletionException e) {
+        switch (e.getCause()) {
+          case DelegationTokenNotFoundException _ -> {}
+          case DelegationTokenOwnerMismatchException _ -> left.add(token);
+          default -> throw broker.failure(notExpired(token), e.getCause());
+        }
       }
     }
+    return left;
+  }
+
+  /**
+   * Expires the tokens of a deleted user. Kafka lets only a token's owner and renewers do that, not
+   * even a super user. So this may log in as the user, with a temporary random password.
+   */
+  void expire(List<DelegationToken> tokens) {
+    List<DelegationToken> left = expireAsAdmin(tokens);
     if (left.isEmpty()) {
       return;
     }

@@ -212,10 +212,10 @@ public final class UsersCommand {
   @Command(
       name = "delete",
       description = {
-        "Delete a user's SCRAM credentials.",
+        "Delete a user's SCRAM credentials and delegation tokens.",
         "",
-        "The user's ACLs and quotas stay, and so do connections that have already logged in."
-            + " The user's delegation tokens stay valid unless you add --expire-tokens.",
+        "The user's connections close. Its ACLs and quotas stay. Kafka's brokers keep the"
+            + " connections open.",
         ""
       },
       footer = {"", "Example:", "  tidelog users delete alice --execute"})
@@ -227,10 +227,8 @@ public final class UsersCommand {
 
     @Option(
         names = "--expire-tokens",
-        description =
-            "Also expire the user's delegation tokens. For that the command may log in as the"
-                + " user, with a temporary password.")
-    private boolean expiresTokens;
+        description = "Fail if this client cannot list the user's delegation tokens.")
+    private boolean requiresTokenList;
 
     @Mixin private ExecuteOption execute;
     @Mixin private OutputOptions format;
@@ -246,22 +244,16 @@ public final class UsersCommand {
       try (BrokerAdmin admin = BrokerAdmin.open(broker)) {
         List<ScramCredentialInfo> found = credentials(admin).getOrDefault(name, List.of());
         OwnedTokens owned = new OwnedTokens(broker, admin, name);
-        List<DelegationToken> tokens = owned.list(expiresTokens);
-        if (found.isEmpty() && (!expiresTokens || tokens.isEmpty())) {
+        List<DelegationToken> tokens = owned.list(requiresTokenList);
+        if (found.isEmpty() && tokens.isEmpty()) {
           throw CommandException.failed(
               "user " + Escape.of(name) + " does not exist; see `tidelog users list`");
         }
+        // These go first, because a user who deletes itself can do nothing afterwards.
+        List<DelegationToken> left = execute.isSet() ? owned.expireAsAdmin(tokens) : List.of();
         out.table(found.stream().map(credential -> delete(admin, credential)).toList());
-        if (expiresTokens) {
-          if (execute.isSet()) {
-            owned.expire(tokens);
-          }
-          out.table(tokens.stream().map(this::tokenRow).toList());
-        } else if (!tokens.isEmpty()) {
-          out.note(
-              "%d delegation token(s) of this user stay valid. Add --expire-tokens to expire them."
-                  .formatted(tokens.size()));
-        }
+        owned.expire(left);
+        out.table(tokens.stream().map(this::tokenRow).toList());
       }
       execute.noteDryRun(out, "delete this user");
       return ExitCode.OK;

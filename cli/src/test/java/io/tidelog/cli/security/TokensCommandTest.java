@@ -53,8 +53,7 @@ class TokensCommandTest {
   }
 
   @Test
-  void deleting_a_user_offers_to_expire_the_tokens_that_only_that_user_could_expire()
-      throws Exception {
+  void deleting_a_user_expires_its_tokens() throws Exception {
     try (Broker broker = Broker.start(settings())) {
       Path admin =
           clientFile(
@@ -70,18 +69,22 @@ class TokensCommandTest {
       assertThat(CommandRun.of(with(bob, "tokens", "create")).exitCode()).isZero();
       assertThat(CommandRun.of(with(admin, "tokens", "create")).exitCode()).isZero();
 
-      assertThat(CommandRun.of(with(admin, "users", "delete", "bob", "--expire-tokens")).out())
+      assertThat(CommandRun.of(with(admin, "users", "delete", "bob")).out())
           .containsPattern("token id=\\S+ status=planned");
-      assertThat(CommandRun.of(with(admin, "users", "delete", "bob", "--execute")).err())
-          .contains("1 delegation token(s)", "--expire-tokens");
-      CommandRun expired =
-          CommandRun.of(with(admin, "users", "delete", "bob", "--expire-tokens", "--execute"));
+      CommandRun expired = CommandRun.of(with(admin, "users", "delete", "bob", "--execute"));
 
+      assertThat(expired.exitCode()).as(expired.err()).isZero();
       assertThat(expired.out()).as(expired.err()).containsPattern("token id=\\S+ status=done");
       assertThat(CommandRun.of(with(admin, "tokens", "list")).out())
           .contains("owner=User:alice")
           .doesNotContain("bob");
       assertThat(CommandRun.of(with(admin, "users", "list")).out()).isEmpty();
+
+      // As after a deletion by Kafka's controller, a token has an owner without credentials.
+      CommandRun.of(with(admin, "tokens", "create", "--owner", "bob"));
+      CommandRun leftOver = CommandRun.of(with(admin, "users", "delete", "bob", "--execute"));
+      assertThat(leftOver.out()).as(leftOver.err()).containsPattern("token id=\\S+ status=done");
+      assertThat(CommandRun.of(with(admin, "tokens", "list")).out()).doesNotContain("bob");
     }
   }
 

@@ -12,6 +12,7 @@ import io.tidelog.handler.config.ConfigWriter;
 import io.tidelog.handler.config.CredentialWriter;
 import io.tidelog.handler.token.TokenApis;
 import io.tidelog.handler.token.TokenWriter;
+import io.tidelog.metadata.Users;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.security.acl.AccessControl;
@@ -24,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.apache.kafka.common.message.AlterUserScramCredentialsResponseData;
 import org.apache.kafka.common.message.CreateDelegationTokenRequestData;
 import org.apache.kafka.common.message.ExpireDelegationTokenRequestData;
 import org.apache.kafka.common.message.RenewDelegationTokenRequestData;
@@ -43,6 +45,8 @@ import org.apache.kafka.common.requests.UnregisterBrokerRequest;
 import org.apache.kafka.common.requests.UnregisterControllerRequest;
 import org.apache.kafka.common.requests.UpdateFeaturesRequest;
 import org.apache.kafka.controller.QuorumController;
+import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 /** The admin APIs of a controller. */
 final class AdminHandlers {
@@ -80,7 +84,9 @@ final class AdminHandlers {
         new QuorumConfigs(controller, image, context.host(), shares, isForwarded);
     CredentialWriter credentials =
         (request, accepted) ->
-            image.whenVisible(controller.alterUserScramCredentials(Contexts.of(request), accepted));
+            image
+                .whenVisible(controller.alterUserScramCredentials(Contexts.of(request), accepted))
+                .thenCompose(this::removeTokensOfDeletedUsers);
     Map<ApiKeys, RequestHandler> handlers =
         new EnumMap<>(
             ConfigApis.ofController(
@@ -137,6 +143,29 @@ final class AdminHandlers {
   private RequestHandler change(Function<Request, CompletableFuture<? extends ApiMessage>> call) {
     return (request, responder) ->
         responder.completeWhenDone(image.whenVisible(call.apply(request)));
+  }
+
+  /** QuorumController leaves them valid. The response waits until they are gone. */
+  private CompletableFuture<AlterUserScramCredentialsResponseData> removeTokensOfDeletedUsers(
+      AlterUserScramCredentialsResponseData response) {
+    return image
+        .caughtUp()
+        .thenCompose(_ -> {
+          MetadataImage current = image.current();
+          List<String> deleted =
+              response.results().stream()
+                  .filter(result -> result.errorCode() == Errors.NONE.code())
+                  .map(result -> result.user())
+                  .filter(user -> !Users.exists(current, user))
+                  .toList();
+          List<ApiMessageAndVersion> removals = Users.tokenRemovals(current, deleted);
+          return removals.isEmpty()
+              ? CompletableFuture.completedFuture(response)
+              : image
+                  .whenVisible(
+                      new ControllerInternals(controller).write("removeTokens", () -> removals))
+                  .thenApply(_ -> response);
+        });
   }
 
   private CompletableFuture<? extends ApiMessage> changeToken(Request request) {

@@ -134,7 +134,6 @@ function DeleteDialog({ name, ...closing }) {
   }
   return html`<${ChangeDialog} ...${closing} title="Delete the user" submitLabel="Delete user" danger send=${send}>
     <p>This deletes the SCRAM credentials of <strong class="break">${name}</strong>. It cannot be undone.</p>
-    <p class="muted">The user's ACLs, quotas and delegation tokens stay, and so do connections that have already logged in.
-      ${' '}<code>tidelog users delete --expire-tokens</code> also expires the tokens.</p>
+    <p class="muted">The user's connections close, and its delegation tokens expire. Its ACLs and quotas stay.</p>
   <//>`
 }
