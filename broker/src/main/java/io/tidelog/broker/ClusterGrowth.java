@@ -51,7 +51,9 @@ public final class ClusterGrowth {
     this.single = single;
     this.controllerAddress = controllerAddress;
     try {
-      new StartupValidator(disk, single.dataDirectories(), single.server()).admit(single.nodeId());
+      var validator = new StartupValidator(disk, single.dataDirectories(), single.server());
+      validator.admit(single.nodeId());
+      StoredSecurity.requireEnforced(single, validator.image());
       identity =
           IdentityFiles.read(
                   disk,

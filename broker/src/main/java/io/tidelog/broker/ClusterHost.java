@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.ServiceLoader;
 import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.SSLEngine;
+import org.apache.kafka.image.MetadataImage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -166,6 +167,11 @@ public final class ClusterHost {
    */
   public AccessControl openAuthorizer(NodeIdentity identity) {
     return Authorization.ControllerServer.openAndStart(settings, parts, identity);
+  }
+
+  /** Throws if the cluster has ACLs that this node's settings would not enforce. */
+  public void requireAuthorizerFor(MetadataImage image) throws BrokerStartException {
+    StoredSecurity.requireEnforced(settings, image);
   }
 
   /**

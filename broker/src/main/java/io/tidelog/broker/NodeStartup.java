@@ -142,12 +142,12 @@ abstract class NodeStartup {
       StartupValidator validator =
           new StartupValidator(around.disk(), settings.dataDirectories(), server);
       ClockSteps steps = new ClockSteps(around);
-      LogStore store =
-          openStore(
-              settings
-                  .store(validator.admit(settings.nodeId()), validator.currentSettings())
-                  .withTopicIds(validator.topicIds()),
-              features);
+      StoreSettings storeSettings =
+          settings
+              .store(validator.admit(settings.nodeId()), validator.currentSettings())
+              .withTopicIds(validator.topicIds());
+      StoredSecurity.requireEnforced(settings, validator.image());
+      LogStore store = openStore(storeSettings, features);
       store.checkClockWith(steps);
       NodeIdentity identity =
           new IdentityFiles(around.disk(), store.directories(), around.random())

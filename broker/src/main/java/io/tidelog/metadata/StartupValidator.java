@@ -114,7 +114,6 @@ public final class StartupValidator {
     }
     checkRemoteLists(partitions);
     validated = image;
-    UnenforcedMetadata.log(image, server);
     return logSettings(node.nodeId(), image, partitions.keySet());
   }
 
@@ -166,6 +165,11 @@ public final class StartupValidator {
     clusterNodeId = node.nodeId();
     return logSettings(
         node.nodeId(), image, partitionDirectories(Optional.of(node), directories).keySet());
+  }
+
+  /** After {@link #admit}: the metadata; empty for a new directory. */
+  public MetadataImage image() {
+    return validated;
   }
 
   /** After {@link #admit}: the topic id that the metadata or the library has for a partition. */

@@ -150,6 +150,21 @@ class AclsTest {
   }
 
   @Test
+  void stored_acls_stop_a_startup_without_an_authorizer() throws Exception {
+    try (TestBroker broker = start()) {
+      grant(broker, MAY_READ);
+    }
+
+    assertThatThrownBy(() -> TestBroker.start(directory))
+        .isInstanceOf(BrokerStartException.class)
+        .hasMessageContainingAll(
+            "1 ACL(s)", "authorizer.class.name", "tidelog.allow.insecure=true");
+    try (TestBroker broker = start()) {
+      assertThat(broker.topics().image().acls().acls()).hasSize(1);
+    }
+  }
+
+  @Test
   void allow_everyone_applies_only_to_resources_without_acls() throws Exception {
     try (TestBroker broker =
             TestBroker.start(settings().with("allow.everyone.if.no.acl.found", "true"));
@@ -332,7 +347,7 @@ class AclsTest {
       assertThatThrownBy(() -> admin.deleteAcls(List.of(AclBindingFilter.ANY)).all().get())
           .hasCauseInstanceOf(InvalidRequestException.class);
     }
-    try (TestBroker broker = TestBroker.start(directory)) {
+    try (TestBroker broker = start()) {
       assertThat(broker.topics().image().acls().acls()).hasSize(100_000);
     }
   }

@@ -106,10 +106,6 @@ class LeftByKafkaTest {
         TestTopics.start(disk, Map.of("metadata.log.max.record.bytes.between.snapshots", "1"))) {
       before = topics.cache().image().acls();
       topics.create(NewTopic.named("orders"));
-      assertThat(
-              StartupLog.of(
-                  () -> UnenforcedMetadata.log(topics.cache().image(), topics.cache().settings())))
-          .contains("WARN", "ACLs are not enforced", "1 ACL(s)");
     }
     try (TestTopics topics = TestTopics.start(disk)) {
       assertThat(topics.cache().image().acls()).isEqualTo(before).isNotEqualTo(AclsImage.EMPTY);

@@ -24,7 +24,6 @@ import java.util.zip.CRC32;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.LeaderChangeMessage;
 import org.apache.kafka.common.message.VotersRecord;
-import org.apache.kafka.common.metadata.AccessControlEntryRecord;
 import org.apache.kafka.common.metadata.ConfigRecord;
 import org.apache.kafka.common.metadata.FeatureLevelRecord;
 import org.apache.kafka.common.metadata.PartitionRecord;
@@ -251,25 +250,6 @@ class StartupValidatorTest extends WithDirectory {
         .isInstanceOfSatisfying(
             RejectedDirectoryException.class,
             e -> assertThat(e.reason()).isEqualTo(Reason.DUPLICATE_PARTITION));
-  }
-
-  @Test
-  void acls_without_an_authorizer_cause_a_warning() throws IOException {
-    TestTopics.start(disk).close();
-    assertThat(StartupLog.of(this::admit)).doesNotContain("ACL");
-    append(
-        new AccessControlEntryRecord()
-            .setId(new Uuid(11, 12))
-            .setResourceType((byte) 2)
-            .setResourceName("orders")
-            .setPatternType((byte) 3)
-            .setPrincipal("User:anna")
-            .setHost("*")
-            .setOperation((byte) 3)
-            .setPermissionType((byte) 3));
-
-    assertThat(StartupLog.of(this::admit))
-        .contains("WARN", "ACLs are not enforced", "1 ACL(s)", "Every client");
   }
 
   @Test

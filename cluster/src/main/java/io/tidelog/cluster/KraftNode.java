@@ -110,7 +110,7 @@ class KraftNode implements ClusterMember {
       control = parts.add(new KraftControl(context, raft));
     } else {
       context.after(WARNING_INTERVAL_MS, this::warnUntilLeader);
-      joined = joined.thenRun(this::stopIfFeaturesAreUnsupported);
+      joined = joined.thenRun(this::stopUnlessMetadataFits);
     }
     return identity;
   }
@@ -167,13 +167,18 @@ class KraftNode implements ClusterMember {
     }
   }
 
-  /** A dedicated controller has started before it knows the feature levels. */
-  private void stopIfFeaturesAreUnsupported() {
+  /** A dedicated controller has started before it knows the feature levels and the ACLs. */
+  private void stopUnlessMetadataFits() {
     try {
-      Rejections.checkFeatures(host, raft.image().features());
+      requireFit(raft.image());
     } catch (BrokerStartException e) {
       host.fail(e.getMessage(), null);
     }
+  }
+
+  private void requireFit(MetadataImage image) throws BrokerStartException {
+    Rejections.checkFeatures(host, image.features());
+    host.requireAuthorizerFor(image);
   }
 
   private String whyNoLeader() {
@@ -208,7 +213,7 @@ class KraftNode implements ClusterMember {
   @Override
   public MetadataImage awaitMetadata() throws IOException {
     MetadataImage image = wait.await(control.caughtUp(), quorum(), this::whyNoLeader);
-    Rejections.checkFeatures(host, image.features());
+    requireFit(image);
     directories.setAsideDuplicates(context.identity(), image);
     directories.unlockDataDirectories();
     return image;

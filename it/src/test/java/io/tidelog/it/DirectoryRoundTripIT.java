@@ -121,6 +121,7 @@ class DirectoryRoundTripIT {
         BrokerProcess.Options.of(data)
             .with(
                 "metadata.log.max.record.bytes.between.snapshots=500",
+                "tidelog.allow.insecure=true", // Only Kafka heeds the ACL.
                 "log.cleaner.enable=false", // It could run after the test has noted the records.
                 "group.initial.rebalance.delay.ms=0"));
   }

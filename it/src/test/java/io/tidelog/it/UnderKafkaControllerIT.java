@@ -180,6 +180,7 @@ class UnderKafkaControllerIT {
     settings.put("controller.quorum.bootstrap.servers", controller);
     settings.put("broker.session.timeout.ms", "3000");
     settings.put("log.dirs", root.resolve(directory).toString());
+    settings.put("tidelog.allow.insecure", "true"); // One test leaves an ACL in the shared cluster.
     return settings;
   }
 

@@ -29,11 +29,6 @@ record StoppedBroker(BrokerSettings settings) {
   static StoppedBroker of(Path file, String data) {
     try {
       GivenSettings given = file == null ? new GivenSettings() : SettingsFile.parse(file);
-      if (file == null) {
-        // The broker's settings are unknown, so a warning that its ACLs are not enforced would be a
-        // guess.
-        given.put("authorizer.class.name", InitFiles.AUTHORIZER, "the default");
-      }
       if (data != null) {
         given.overrideWith(new GivenSettings().put("log.dirs", data, "--data"));
       }

@@ -87,6 +87,34 @@ class SecureSetupTest {
   }
 
   @Test
+  void a_user_can_delete_itself() throws IOException {
+    succeed(admin, "secret\n", "users add leaver");
+    succeed(admin, "", "acls add --user leaver --operation all --cluster");
+
+    succeed(clientFile("leaver", "secret"), "", "users delete leaver --execute");
+
+    assertThat(run(admin, "", "users list").out()).doesNotContain("leaver");
+  }
+
+  @Test
+  void its_directory_is_served_without_its_settings_only_with_consent(@TempDir Path other)
+      throws IOException {
+    assertThat(CommandRun.of("init", "--secure", other.toString()).exitCode()).isZero();
+    String alone = "serve --listen 127.0.0.1:0 --data " + other.resolve("data");
+
+    try (RunningCommand forgotten = RunningCommand.start(alone.split(" "))) {
+      assertThat(forgotten.nextLine()).isNull();
+      assertThat(forgotten.exitCode()).isEqualTo(ExitCode.USAGE);
+      assertThat(forgotten.err())
+          .contains("[unsupported-security]", "SCRAM users", "tidelog.allow.insecure=true");
+    }
+    try (RunningCommand allowed =
+        RunningCommand.start((alone + " --set tidelog.allow.insecure=true").split(" "))) {
+      assertThat(allowed.nextLine()).as(allowed.err()).startsWith("Tidelog is ready");
+    }
+  }
+
+  @Test
   void a_new_user_can_do_what_its_acls_allow_until_it_is_deleted() throws IOException {
     Path password = Files.writeString(directory.resolve("password"), "\uFEFFpässword\r\n");
     succeed(admin, "", "topics create orders");

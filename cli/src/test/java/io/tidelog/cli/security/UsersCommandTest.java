@@ -36,6 +36,10 @@ class UsersCommandTest {
     return "127.0.0.1:" + broker.port();
   }
 
+  private BrokerSettings withoutLogins() {
+    return BrokerSettings.embedded(data()).with("tidelog.allow.insecure", "true");
+  }
+
   @Test
   void an_empty_directory_is_formatted_with_the_ids_of_the_settings_file() throws IOException {
     Path file =
@@ -49,7 +53,7 @@ class UsersCommandTest {
 
     assertThat(run.out())
         .isEqualTo("Set the password of admin for SCRAM-SHA-256 and SCRAM-SHA-512\n");
-    try (Broker broker = Broker.start(BrokerSettings.embedded(data()).with("node.id", "7"))) {
+    try (Broker broker = Broker.start(withoutLogins().with("node.id", "7"))) {
       assertThat(broker.clusterId()).isEqualTo("abc");
       assertThat(CommandRun.of("users", "list", "--bootstrap", address(broker)).lines())
           .containsExactly(
@@ -88,7 +92,7 @@ class UsersCommandTest {
 
     assertThat(data().resolve(".kafka_cleanshutdown")).exists();
     assertThat(CommandRun.of("verify", data().toString()).exitCode()).isZero();
-    try (Broker broker = Broker.start(BrokerSettings.embedded(data()))) {
+    try (Broker broker = Broker.start(withoutLogins())) {
       assertThat(CommandRun.of("users", "list", "--bootstrap", address(broker)).out())
           .contains("name=late")
           .doesNotContain("early");

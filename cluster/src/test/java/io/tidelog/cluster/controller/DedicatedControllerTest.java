@@ -79,7 +79,12 @@ class DedicatedControllerTest {
 
   @BeforeAll
   static void start() throws Exception {
-    cluster = new TestCluster(root, 1, Map.of("broker.session.timeout.ms", Quorums.NEVER_MS));
+    cluster =
+        new TestCluster(
+            root,
+            1,
+            Map.of(
+                "broker.session.timeout.ms", Quorums.NEVER_MS, "tidelog.allow.insecure", "true"));
     Map<String, String> settings = Quorums.dedicated(cluster, 1);
     forUsers = "127.0.0.1:" + Ports.free();
     settings.put("listeners", settings.get("listeners") + ",USERS://" + forUsers);
