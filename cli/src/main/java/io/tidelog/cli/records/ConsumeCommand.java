@@ -26,6 +26,7 @@ import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.TimeoutException;
@@ -39,9 +40,10 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "consume",
     description = {
-      "Print the records of topics, one per line, until interrupted.",
+      "Print the committed records of topics, one per line, until interrupted.",
       "",
-      "A terminal gets decoded records, and other binary data in hexadecimal. A pipe gets the stored bytes.",
+      "A terminal gets decoded records, and other binary data in hexadecimal. A pipe gets the stored bytes."
+          + " Add --client isolation.level=read_uncommitted for aborted and open transactions.",
       ""
     },
     footer = {
@@ -236,18 +238,21 @@ public final class ConsumeCommand implements Callable<Integer> {
   }
 
   private int read(StartingPoint start, Reading.Until until, Printing printing, Warnings warnings) {
-    try (KafkaConsumer<byte[], byte[]> consumer = consumer(start)) {
+    String level = broker.property(ConsumerConfig.ISOLATION_LEVEL_CONFIG).orElse("read_committed");
+    try (KafkaConsumer<byte[], byte[]> consumer = consumer(start, level);
+        BrokerAdmin admin = BrokerAdmin.open(broker)) {
       stop.whenAsked(consumer::wakeup);
-      Reading reading = new Reading(consumer, broker, clock, warnings, until);
+      // The consumer has rejected any other value.
+      IsolationLevel isolation = IsolationLevel.valueOf(level.toUpperCase(Locale.ROOT));
+      var transactions = new OpenTransactions(admin, isolation, warnings);
+      Reading reading = new Reading(consumer, broker, clock, warnings, until, transactions);
       if (group == null) {
         reading.assign(topics, partition, start);
         if (tail != null) {
           reading.seekToTail(tail);
         }
       } else {
-        try (BrokerAdmin admin = BrokerAdmin.open(broker)) {
-          requireCoordinator(admin, group);
-        }
+        requireCoordinator(admin, group);
         reading.join(topics);
       }
       reading.run(printing);
@@ -404,7 +409,7 @@ public final class ConsumeCommand implements Callable<Integer> {
     };
   }
 
-  private KafkaConsumer<byte[], byte[]> consumer(StartingPoint start) {
+  private KafkaConsumer<byte[], byte[]> consumer(StartingPoint start, String isolationLevel) {
     Map<String, Object> settings =
         Reading.consumerSettings(
             switch (start.kind()) {
@@ -412,6 +417,7 @@ public final class ConsumeCommand implements Callable<Integer> {
               case END -> "latest";
               case OFFSET -> "none";
             });
+    settings.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, isolationLevel);
     if (group != null) {
       settings.put(ConsumerConfig.GROUP_ID_CONFIG, group);
     }

@@ -73,7 +73,11 @@ final class Printing {
   }
 
   boolean isDone() {
-    return printed == limits.count() || quietMs() > limits.idleMs();
+    return printed == limits.count() || isIdle();
+  }
+
+  boolean isIdle() {
+    return quietMs() > limits.idleMs();
   }
 
   long printed() {

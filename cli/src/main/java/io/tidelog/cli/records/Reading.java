@@ -40,6 +40,7 @@ final class Reading {
   private final InstantSource clock;
   private final Warnings warnings;
   private final Until until;
+  private final OpenTransactions transactions;
 
   /** The end offsets when the partitions were assigned. */
   private final Map<TopicPartition, Long> ends = new HashMap<>();
@@ -67,12 +68,14 @@ final class Reading {
       BrokerOptions broker,
       InstantSource clock,
       Warnings warnings,
-      Until until) {
+      Until until,
+      OpenTransactions transactions) {
     this.consumer = consumer;
     this.broker = broker;
     this.clock = clock;
     this.warnings = warnings;
     this.until = until;
+    this.transactions = transactions;
   }
 
   /** The configs of a consumer that changes nothing on its own. */
@@ -95,6 +98,7 @@ final class Reading {
     List<TopicPartition> partitions =
         topics.stream().flatMap(topic -> partitionsOf(topic, partition).stream()).toList();
     consumer.assign(partitions);
+    transactions.look(partitions);
     ends.putAll(consumer.endOffsets(partitions));
     hasPartitions = true;
     switch (start.kind()) {
@@ -139,7 +143,7 @@ final class Reading {
     Map<TopicPartition, Long> starts = consumer.beginningOffsets(partitions);
     for (TopicPartition partition : partitions) {
       long first = starts.get(partition);
-      long next = ends.get(partition);
+      long next = transactions.logEnd(partition, ends.get(partition));
       if (offset < first || offset > next) {
         throw CommandException.failed(
             "offset %d is out of range: %s has log start offset %d and log end offset %d"
@@ -173,6 +177,7 @@ final class Reading {
           @Override
           public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
             hasPartitions = true;
+            transactions.look(consumer.assignment());
             ends.putAll(consumer.endOffsets(partitions));
             if (!partitions.isEmpty()) {
               assignedAtNs = System.nanoTime();
@@ -193,6 +198,7 @@ final class Reading {
     while (!printing.isDone()) {
       findLimits();
       if (isAtEnd()) {
+        transactions.report(this::positionIfWanted);
         return;
       }
       ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
@@ -204,6 +210,9 @@ final class Reading {
         return;
       }
       commit();
+      if (transactions.lookAgain(consumer.assignment())) {
+        transactions.report(this::positionIfWanted);
+      }
       long assignedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - assignedAtNs);
       boolean isOverdue = Math.min(printing.quietMs(), assignedMs) > broker.timeoutMs();
       if (isOverdue && expectsNothingNew()) {
@@ -215,6 +224,23 @@ final class Reading {
         warnings.print(UNASSIGNED);
       }
     }
+    if (printing.isIdle()) {
+      transactions.report(this::positionIfWanted);
+    }
+  }
+
+  /** -1 if the partition is not assigned, or --to asks for nothing from its position on. */
+  private long positionIfWanted(TopicPartition partition) {
+    if (!consumer.assignment().contains(partition)) {
+      return -1;
+    }
+    long position = consumer.position(partition);
+    // The limit of a time or of "end" is the consumer's end, if a transaction hides the real one.
+    boolean isLimitHeld =
+        until.to() != null
+            && until.to().kind() != StartingPoint.Kind.OFFSET
+            && limitOf(partition) >= ends.getOrDefault(partition, 0L);
+    return position < limitOf(partition) || isLimitHeld ? position : -1;
   }
 
   private void findLimits() {

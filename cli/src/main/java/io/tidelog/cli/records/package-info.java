@@ -6,7 +6,8 @@
  * <p>Uses: store, text, schemas, schemas.format, schemas.source, cli.client, cli.terminal, Jackson,
  * Kafka's clients, picocli.
  *
- * <p>Threads: the main thread. The producer's thread reports acknowledgements.
+ * <p>Threads: the main thread. The producer's thread reports acknowledgements, and a virtual thread
+ * looks for open transactions.
  */
 @Internal
 package io.tidelog.cli.records;

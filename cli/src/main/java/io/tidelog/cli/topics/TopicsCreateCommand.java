@@ -4,11 +4,13 @@ import io.tidelog.cli.client.BrokerAdmin;
 import io.tidelog.cli.client.BrokerOptions;
 import io.tidelog.cli.client.Durabilities;
 import io.tidelog.cli.client.OutputOptions;
+import io.tidelog.cli.client.Partitions;
 import io.tidelog.cli.client.Quantities;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Streams;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,10 +18,12 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.CreateTopicsResult;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.TopicExistsException;
 import picocli.CommandLine.Command;
@@ -66,6 +70,13 @@ final class TopicsCreateCommand implements Callable<Integer> {
   private Map<String, String> settings = new LinkedHashMap<>();
 
   @Option(
+      names = "--like",
+      paramLabel = "TOPIC",
+      description =
+          "Take the partition count, the replication factor and the configs from this topic, unless other options set them.")
+  private String model;
+
+  @Option(
       names = "--if-not-exists",
       description =
           "Succeed if the topic exists already. Its partitions and configs are not changed.")
@@ -81,16 +92,8 @@ final class TopicsCreateCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     try (BrokerAdmin admin = BrokerAdmin.open(broker)) {
-      CreateTopicsResult result =
-          admin
-              .admin()
-              .createTopics(
-                  List.of(
-                      new NewTopic(
-                              name,
-                              Optional.ofNullable(partitions),
-                              Optional.ofNullable(replicationFactor))
-                          .configs(Quantities.inConfigs(settings))));
+      NewTopic topic = model == null ? asGiven() : likeModel(admin);
+      CreateTopicsResult result = admin.admin().createTopics(List.of(topic));
       String what = name + " could not be created";
       Row row = Row.of("topic").with("name", name);
       Output output = format.open(streams);
@@ -127,12 +130,43 @@ final class TopicsCreateCommand implements Callable<Integer> {
       if (output.isForReading()) {
         output.table(placed);
       }
-      if (isCluster && replicas == 1 && replicationFactor == null) {
+      if (isCluster && replicas == 1 && topic.replicationFactor() < 0) {
         output.note(
             "The topic has one replica, so each partition is offline while its broker is down. Set default.replication.factor on the controllers, or use --replication-factor.");
       }
     }
     return ExitCode.OK;
+  }
+
+  private NewTopic asGiven() {
+    return new NewTopic(
+            name, Optional.ofNullable(partitions), Optional.ofNullable(replicationFactor))
+        .configs(Quantities.inConfigs(settings));
+  }
+
+  private NewTopic likeModel(BrokerAdmin admin) {
+    var modelPartitions = new Partitions(admin).describe(model).partitions();
+    // A partition that is being moved has more replicas for a while.
+    int replicas = modelPartitions.stream().mapToInt(one -> one.replicas().size()).min().orElse(1);
+    ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, model);
+    Map<String, String> configs = new HashMap<>();
+    for (ConfigEntry entry :
+        admin
+            .await(
+                "the configs of " + model + " could not be read",
+                admin.admin().describeConfigs(List.of(resource)).values().get(resource))
+            .entries()) {
+      if (entry.source() == ConfigEntry.ConfigSource.DYNAMIC_TOPIC_CONFIG
+          && !entry.name().endsWith(".replication.throttled.replicas")) {
+        configs.put(entry.name(), entry.value());
+      }
+    }
+    configs.putAll(Quantities.inConfigs(settings));
+    return new NewTopic(
+            name,
+            partitions == null ? modelPartitions.size() : partitions,
+            replicationFactor == null ? (short) replicas : replicationFactor)
+        .configs(configs);
   }
 
   /** Empty if it cannot be described. The topic exists by now, so that is no failure. */

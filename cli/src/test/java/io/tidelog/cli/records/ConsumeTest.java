@@ -2,18 +2,24 @@ package io.tidelog.cli.records;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.tidelog.cli.CommandRun;
 import io.tidelog.cli.RunningCommand;
 import io.tidelog.cli.Tidelog;
 import io.tidelog.cli.terminal.Streams;
+import io.tidelog.testkit.kafka.TestClients;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.Map;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.RoundRobinAssignor;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -51,6 +57,54 @@ class ConsumeTest {
     assertThat(cli.run("topics alter short --config retention.mss=1").err())
         .contains("did you mean retention.ms?");
     assertThat(cli.run("consume shrot").err()).contains("does not exist; did you mean short?");
+  }
+
+  @Test
+  void only_committed_records_are_printed_and_an_open_transaction_is_reported() throws Exception {
+    String held = "an open transaction holds back offsets 3 to 4 of " + topic + "-0";
+    try (var producer = TestClients.producer(cli.address(), Map.of("transactional.id", topic))) {
+      producer.initTransactions();
+      cli.ok("first\n", "produce " + topic);
+      producer.beginTransaction();
+      producer.send(new ProducerRecord<>(topic, "aborted")).get();
+      producer.abortTransaction();
+      producer.beginTransaction();
+      producer.send(new ProducerRecord<>(topic, "open")).get();
+      cli.ok("last\n", "produce " + topic);
+
+      try (var follower = RunningCommand.start(cli.args("consume " + topic))) {
+        for (String end : List.of("-e", "--to now", "--tail 1 -e", "-g held -e")) {
+          CommandRun run = cli.run("consume " + topic + " " + end);
+          assertThat(run.out()).as(end).isEqualTo("first\n");
+          assertThat(run.err().lines()).as(end).singleElement().asString().contains(held);
+        }
+        assertThat(cli.run("consume " + topic + " --idle-timeout 1s").err()).contains(held);
+        assertThat(cli.run("consume " + topic + " --from 4 -e").err()).contains("offsets 4 to 4");
+        assertThat(consume("--to 3")).isEqualTo("first\n");
+        assertThat(consume("-e --client isolation.level=read_uncommitted"))
+            .isEqualTo("first\naborted\nopen\nlast\n");
+        await().atMost(Duration.ofSeconds(30)).until(() -> follower.err().contains(held));
+
+        producer.commitTransaction();
+        assertThat(List.of(follower.nextLine(), follower.nextLine(), follower.nextLine()))
+            .containsExactly("first", "open", "last");
+      }
+    }
+    assertThat(consume("-e")).isEqualTo("first\nopen\nlast\n");
+  }
+
+  @Test
+  void a_topic_that_is_created_like_another_has_its_partitions_and_configs() {
+    cli.ok(
+        "topics create prices -p 2 --config cleanup.policy=compact,delete --config retention.ms=-1"
+            + " --config segment.ms=1000");
+
+    assertThat(cli.ok("topics create rates --like prices --config segment.ms=2000"))
+        .contains("partitions: 2");
+    assertThat(cli.ok("configs describe --topic rates"))
+        .contains("compact,delete", "value=-1", "value=2000");
+    assertThat(cli.ok("topics create fewer --like prices -p 1")).contains("partitions: 1");
+    assertThat(cli.run("topics create none --like prizes").err()).contains("does not exist");
   }
 
   /** Delays its member's assignment until the timeout of the test below has passed. */
