@@ -182,7 +182,12 @@ public final class CloneCommand implements Callable<Integer> {
       RestoreReport report = new RestoreReport(Point.Kind.CLIENT, output, progress);
       Clone.Result result = clone.run(nodeId, () -> report.begin(disk, clock), report);
       progress.erase();
-      String serve = "tidelog serve --data " + ShellWords.of(directory);
+      // Only a trial may go without the copied ACLs.
+      boolean dropsAcls = !finalRound.isSet() && !result.acls().isEmpty();
+      String serve =
+          "tidelog serve --data "
+              + ShellWords.of(directory)
+              + (dropsAcls ? " --set tidelog.allow.insecure=true" : "");
       output.table(
           List.of(StoreOptions.rowOf(result.point()).with("serve", serve)), "point", "serve");
       ClientNotes.print(result.point(), survey.omissions(), output);
@@ -194,7 +199,7 @@ public final class CloneCommand implements Callable<Integer> {
         FinalRound.listChangedAcls(result.firstAcls(), result.acls(), output);
         FinalRound.requireUnused(backup, output);
         output.note(
-            "The directory is ready to serve, and lacks what is listed above. The copied retention applies. The copied ACLs apply only on a broker with an authorizer.");
+            "The directory is ready to serve, and lacks what is listed above. The copied retention applies. Copied ACLs need a broker with an authorizer.");
       } else {
         output.note(
             "The copied topics have unlimited retention. Repeat the command to copy what is new, until the directory is served. This command serves it on this machine, without logins or ACLs:");

@@ -139,7 +139,8 @@ final class CreateCommand implements Callable<Integer> {
       output.table(List.of(StoreOptions.rowOf(point)));
       ClientNotes.print(point, survey.omissions(), output);
       finalRound.requireReadable(backup);
-      if (backup.acls() == Cutter.Acls.FAILED) { // Hidden ones are only listed, as released.
+      if (backup.acls() == Cutter.Acls.FAILED
+          || (finalRound.isSet() && backup.acls() == Cutter.Acls.HIDDEN)) {
         finalRound.requireConsentToLackAcls(output);
       }
       if (finalRound.isSet()) {

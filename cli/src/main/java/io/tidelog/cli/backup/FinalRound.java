@@ -17,13 +17,19 @@ final class FinalRound {
 
   @Option(
       names = "--final",
-      description = "The last copy before a switch. Fail if any client still uses its topics.")
+      description =
+          "The last copy before a switch. It implies --strict, and fails if any client still uses its topics.")
   private boolean isFinal;
 
   @Option(
       names = "--without-acls",
       description = "With --final: accept that the source's ACLs cannot be read.")
   private boolean skipsAcls;
+
+  @Option(
+      names = "--allow-incomplete",
+      description = "With --final: accept that topics, configs or offsets cannot be read.")
+  private boolean allowsIncomplete;
 
   @Option(
       names = "--strict",
@@ -37,12 +43,22 @@ final class FinalRound {
 
   /** Call it after the survey and after the point, because the source can change between them. */
   void requireReadable(ClientBackup backup) throws IOException {
-    List<String> unreadable = isStrict ? backup.findUnreadable() : List.of();
+    boolean mustBeWhole = isStrict || (isFinal && !allowsIncomplete);
+    List<String> unreadable = mustBeWhole ? backup.findUnreadable() : List.of();
     if (!unreadable.isEmpty()) {
       throw CommandException.failed(
-          "The copy is incomplete. %s Fix that and repeat the command, leave a topic out with --exclude, or omit --strict to copy without these parts."
-              .formatted(String.join(" ", unreadable)));
+          "The copy is incomplete. %s Fix that and repeat the command, leave a topic out with --exclude, or %s to copy without these parts."
+              .formatted(String.join(" ", unreadable), consent()));
     }
+  }
+
+  private String consent() {
+    if (!isStrict) {
+      return "add --allow-incomplete";
+    }
+    return isFinal && !allowsIncomplete
+        ? "replace --strict with --allow-incomplete"
+        : "omit --strict";
   }
 
   boolean isSet() {

@@ -118,14 +118,19 @@ class CloneRoundsTest extends CopyFixture {
     assertThat(said).contains("Copying about 1 MiB", "--final will need --without-acls");
     assertThat(said.indexOf("It is unknown whether these topics are compacted"))
         .isBetween(0, said.indexOf("Check the counts"));
-    assertThat(fails("clone ~/copy --last-records 1 --final" + secured))
-        .contains("ACLs cannot be read");
-    ok("clone ~/copy --last-records 1 --final --without-acls" + secured);
+    assertThat(fails("clone ~/copy --last-records 1 --final --without-acls" + secured))
+        .contains("The copy is incomplete", "add --allow-incomplete");
+    for (String command : List.of("clone ~/copy --last-records 1", "backup create ~/store")) {
+      assertThat(fails(command + " --final --allow-incomplete" + secured))
+          .contains("ACLs cannot be read");
+    }
+    ok("clone ~/copy --last-records 1 --final --allow-incomplete --without-acls" + secured);
     assertThat(read(serveCopy())).containsExactly("1=b");
   }
 
   @Test
-  void a_strict_copy_fails_while_records_configs_or_offsets_cannot_be_read() throws Exception {
+  void a_final_or_strict_copy_fails_while_records_configs_or_offsets_cannot_be_read()
+      throws Exception {
     String secured = startSourceWithAuthorizer();
     ok("topics create %" + secured);
     ok("groups reset billing --topic % --to 0 --execute" + secured);
@@ -146,7 +151,7 @@ class CloneRoundsTest extends CopyFixture {
       String acl = " --user ANONYMOUS --deny --operation " + denied + secured;
       ok("acls add" + acl);
       for (String command : List.of("clone ~/copy", "backup create ~/store")) {
-        assertThat(fails(command + " --final --without-acls --strict" + secured))
+        assertThat(fails(command + " --final" + secured))
             .contains("The copy is incomplete", reason);
       }
       ok("acls remove --execute" + acl);
@@ -196,11 +201,13 @@ class CloneRoundsTest extends CopyFixture {
       assertThat(ok(command + secured))
           .contains("topics=2", "with all others: _confluent-telemetry-metrics");
     }
+    assertThat(ok("clone ~/copy" + secured)).contains("--set tidelog.allow.insecure=true");
     ok("acls add --user ANONYMOUS --deny --operation write --topic %" + secured);
     for (String command : commands) {
       ok(command + secured);
       assertThat(ok(command + " --final --exclude canary" + secured))
           .contains("topics=1", "no longer selected: canary")
+          .doesNotContain("tidelog.allow.insecure")
           .contains("new cluster too: DENY WRITE on LITERAL TOPIC " + topic);
     }
     assertThat(root.resolve("copy/canary-0")).doesNotExist();
