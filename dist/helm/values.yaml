@@ -38,6 +38,8 @@ extraEnv: []
 tlsSecret: ""
 # A Secret with client-users, client-passwords and node-password. All listeners then need a login.
 usersSecret: ""
+# Allows a cluster without a login. Any pod that reaches it can then act as a broker or a controller.
+allowInsecure: false
 acls:
   # Users may then do only what ACLs allow. It needs usersSecret.
   enabled: false

@@ -62,6 +62,11 @@ done
 {{- if and .Values.backup.restoreOnEmptyVolume (or (gt $count 1) (not .Values.backup.location)) }}
 {{- fail "backup.restoreOnEmptyVolume needs backup.location and replicaCount=1. A pod of a cluster copies from the other pods." }}
 {{- end }}
+{{- $needsCertificate := and .Values.tlsSecret (regexMatch "(?m)^(listener\\.name\\.controller\\.)?ssl\\.client\\.auth=required$" (include "tidelog.settings" .)) }}
+{{- $isAllowed := has "true" (list (toString .Values.allowInsecure) (toString .Values.external.allowInsecure)) }}
+{{- if and (gt $count 1) (not (or .Values.usersSecret $needsCertificate $isAllowed)) }}
+{{- fail "The ports of the controllers and the brokers would admit any pod. Set usersSecret, or allowInsecure=true. A running cluster without logins needs allowInsecure=true." }}
+{{- end }}
 {{- end }}
 
 {{/* The settings that all pods share. */}}

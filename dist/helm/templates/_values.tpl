@@ -44,7 +44,7 @@ A null counts as not given. .value is the name of the chart's value, for errors.
   "registry" (list "enabled")
   "backup" (list "location" "secret" "restoreOnEmptyVolume") }}
 {{- $others := list "global" "image" "imagePullSecrets" "replicaCount" "clusterDomain" "settings" "topics" "resources" "safeStopSeconds"
-  "spread" "nodeSelector" "tolerations" "userId" "serviceAccountName" "podAnnotations" "extraEnv" "tlsSecret" "usersSecret" }}
+  "spread" "nodeSelector" "tolerations" "userId" "serviceAccountName" "podAnnotations" "extraEnv" "tlsSecret" "usersSecret" "allowInsecure" }}
 {{- range $name, $value := .Values }}
 {{- if hasKey $known $name }}
 {{- range $key, $entry := $value }}

@@ -37,7 +37,7 @@ class ChartHookTest {
                 "kafka",
                 PackageTree.PROJECT.resolve("dist/helm"),
                 "--set",
-                "image=x,replicaCount=3,safeStopSeconds=" + SAFE_STOP_SECONDS)
+                "image=x,replicaCount=3,allowInsecure=true,safeStopSeconds=" + SAFE_STOP_SECONDS)
             .output();
     shell.set("PATH", directory + ":" + System.getenv("PATH"));
     Files.writeString(directory.resolve("clock"), "0\n");

@@ -132,8 +132,8 @@ class ChartTrial {
   void the_server_accepts_the_documented_values_and_a_cluster_only_grows() throws Exception {
     install("one");
     install("backup", "--values", Containers.RESOURCES.resolve("values-backup.yaml").toString());
-    install("many", "--set", "replicaCount=3");
-    install("many", "--set", "replicaCount=4");
+    install("many", "--set", "replicaCount=3,allowInsecure=true");
+    install("many", "--set", "replicaCount=4,allowInsecure=true");
 
     refuse("cannot go from 4 to 3", "many", "--set", "replicaCount=3");
     refuse("cannot go from 1 to 3", "one", "--set", "replicaCount=3");
@@ -174,7 +174,7 @@ class ChartTrial {
               .formatted(name));
     }
     shell.start("kubectl", "taint", "node", "tainted", "control-plane:NoSchedule").output();
-    install("spread", "--set", "replicaCount=3");
+    install("spread", "--set", "replicaCount=3,allowInsecure=true");
     Shell.Run scheduler =
         shell.start(
             "kube-scheduler", "--kubeconfig=config", "--leader-elect=false", "--secure-port=0");

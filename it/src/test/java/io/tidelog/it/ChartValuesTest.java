@@ -122,6 +122,22 @@ class ChartValuesTest {
   }
 
   @Test
+  void a_cluster_without_a_login_needs_consent() throws Exception {
+    for (String open : List.of("", "allowInsecure: 'false'", "tlsSecret: tls")) {
+      Shell.Run run = helm(open, "replicaCount=3");
+      assertThat(run.process().waitFor()).as(open).isEqualTo(1);
+      assertThat(run.errors()).contains("Set usersSecret, or allowInsecure=true");
+    }
+    for (String chosen :
+        List.of(
+            "allowInsecure=true",
+            "usersSecret=users",
+            "tlsSecret=tls,settings.ssl.client.auth=required")) {
+      assertThat(warnings("replicaCount: 3", chosen)).isEmpty();
+    }
+  }
+
+  @Test
   void annotations_and_node_labels_keep_their_dots() throws Exception {
     String set =
         "podAnnotations.example.com/team=a,nodeSelector.kubernetes.io/os=linux,"
@@ -146,7 +162,7 @@ class ChartValuesTest {
         external: {type: NodePort}
         safeStopSeconds: 10m
         """;
-    assertThat(warnings(file, "replicaCount=3"))
+    assertThat(warnings(file, "replicaCount=3,allowInsecure=true"))
         .satisfiesExactly(
             line -> assertThat(line).contains("metrics.enabled is the text"),
             line -> assertThat(line).contains("no value \"storage.storageClass\"", "className"),

@@ -67,6 +67,11 @@ public final class InitCommand implements Callable<Integer> {
   private boolean secure;
 
   @Option(
+      names = "--allow-insecure",
+      description = "Without --secure: accept that other hosts can connect without a login.")
+  private boolean allowsInsecure;
+
+  @Option(
       names = "--host",
       paramLabel = "NAME",
       split = ",",
@@ -142,7 +147,8 @@ public final class InitCommand implements Callable<Integer> {
     Output out = format.open(streams);
     if (nodes != null) {
       allowOnly(
-          "with --nodes", "--nodes --controllers --secure --port --admin --install-dir --days");
+          "with --nodes",
+          "--nodes --controllers --secure --allow-insecure --port --admin --install-dir --days");
       newCluster(out);
     } else if (addedNodes != null) {
       allowOnly("with --add-node", "--add-node --controllers --days");
@@ -151,7 +157,7 @@ public final class InitCommand implements Callable<Integer> {
       allowOnly("with --renew", "--renew --days");
       renew(out);
     } else {
-      allowOnly("without --nodes", "--secure --host --port --admin");
+      allowOnly("without --nodes", "--secure --allow-insecure --host --port --admin");
       singleNode(out);
     }
     return ExitCode.OK;
@@ -166,6 +172,15 @@ public final class InitCommand implements Callable<Integer> {
     }
   }
 
+  private void requireChoiceOfSecurity(boolean isLocal) {
+    if (secure && allowsInsecure) {
+      throw CommandException.usage("--allow-insecure cannot be used with --secure");
+    } else if (!secure && !allowsInsecure && !isLocal) {
+      throw CommandException.usage(
+          "anyone who can reach these hosts could read and change everything; add --secure for TLS, logins and ACLs, or --allow-insecure on a network that you trust");
+    }
+  }
+
   private void singleNode(Output out) {
     hosts.forEach(host -> InitFiles.requireHost("--host", host));
     if (port < 1 || port > MAX_PORT) {
@@ -173,6 +188,7 @@ public final class InitCommand implements Callable<Integer> {
     }
     InitFiles.requireAdmin(admin);
     SingleNodeInit init = new SingleNodeInit(directory, hosts, port, secure ? admin : null);
+    requireChoiceOfSecurity(init.isLocal());
     List<String> written = init.write(clock);
     String connection =
         secure ? clientOption() : "--bootstrap-server " + ShellWords.of(init.address());
@@ -205,6 +221,7 @@ public final class InitCommand implements Callable<Integer> {
             secure ? admin : null,
             installDirectory);
     ClusterInit init = initOf(layout);
+    requireChoiceOfSecurity(layout.isLocal());
     reportNodes(out, init, init.create(), layout, all);
     if (secure) {
       out.note(

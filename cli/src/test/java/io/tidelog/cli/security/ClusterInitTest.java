@@ -148,7 +148,7 @@ class ClusterInitTest {
   @Test
   void an_added_controller_is_listed_in_the_other_nodes_files_which_keep_their_edits()
       throws IOException {
-    succeed("--nodes a,b,c");
+    succeed("--nodes a,b,c --allow-insecure");
     Path file = directory.resolve("a/server.properties");
     String edited = Files.readString(file).replace(",c:9093", "") + "num.io.threads=3\n";
     Files.setPosixFilePermissions(
@@ -221,7 +221,7 @@ class ClusterInitTest {
 
   @Test
   void an_added_node_does_not_list_a_controller_that_was_removed() throws IOException {
-    succeed("--nodes a,b,c");
+    succeed("--nodes a,b,c --allow-insecure");
     Files.move(directory.resolve("c"), directory.resolve("removed"));
     for (String host : List.of("a", "b")) {
       Path file = directory.resolve(host).resolve("server.properties");
@@ -272,7 +272,7 @@ class ClusterInitTest {
 
   @Test
   void a_node_whose_directory_was_moved_away_is_written_again_with_its_id() throws IOException {
-    succeed("--nodes a,b,c");
+    succeed("--nodes a,b,c --allow-insecure");
     Map<String, String> before = settingsOf("b");
     assertThat(init("--add-node b").err()).contains("b exists");
     Files.move(directory.resolve("b"), directory.resolve("moved"));
@@ -304,7 +304,7 @@ class ClusterInitTest {
     "authority.key, garbage, --add-node d, authority.key is invalid",
     "init.properties, '', --renew, init.properties is invalid",
     "init.properties, 'cluster.id=x\nport=1\nnodes=../a,b,c', --renew, expected a host name",
-    "notes, '', '--nodes x,y,z', client.properties exists"
+    "notes, '', '--nodes x,y,z --allow-insecure', client.properties exists"
   })
   void a_rejected_command_changes_no_file_of_a_cluster(
       String file, String text, String options, String message) throws IOException {
@@ -324,6 +324,9 @@ class ClusterInitTest {
       delimiter = '|',
       value = {
         "--nodes 3 | expected hosts",
+        "--nodes a,b,c | add --secure for TLS, logins and ACLs, or --allow-insecure",
+        "--host a | add --secure for TLS, logins and ACLs, or --allow-insecure",
+        "--nodes a,b,c --secure --allow-insecure | cannot be used with --secure",
         "--nodes a,b | expected 3 to 1000",
         "--nodes a,b,A | a is listed twice",
         "--nodes a,b,c:9092 | without a port",
