@@ -62,7 +62,9 @@ public enum StartupError {
   /** The cluster has a feature at a level that this release does not support. */
   UNSUPPORTED_FEATURE,
   /** The node could not join its cluster for another reason, or was stopped while it waited. */
-  JOIN_FAILED;
+  JOIN_FAILED,
+  /** The metadata has ACLs or users that the settings would not enforce. */
+  UNENFORCED_SECURITY;
 
   /** The code that the CLI prints, such as {@code directory-locked}. */
   public String code() {

@@ -27,7 +27,7 @@ final class StoredSecurity {
     }
     if (!settings.server().flag(CONSENT)) {
       throw BrokerStartException.of(
-          StartupError.UNSUPPORTED_SECURITY,
+          StartupError.UNENFORCED_SECURITY,
           "%s, so every client could read and change everything. Start the node with the settings file that secures it, or set %s=true to run without that protection."
               .formatted(unenforced.get(), CONSENT));
     }

@@ -104,9 +104,9 @@ class SecureSetupTest {
 
     try (RunningCommand forgotten = RunningCommand.start(alone.split(" "))) {
       assertThat(forgotten.nextLine()).isNull();
-      assertThat(forgotten.exitCode()).isEqualTo(ExitCode.USAGE);
+      assertThat(forgotten.exitCode()).isEqualTo(ExitCode.UNREACHABLE);
       assertThat(forgotten.err())
-          .contains("[unsupported-security]", "SCRAM users", "tidelog.allow.insecure=true");
+          .contains("[unenforced-security]", "SCRAM users", "tidelog.allow.insecure=true");
     }
     try (RunningCommand allowed =
         RunningCommand.start((alone + " --set tidelog.allow.insecure=true").split(" "))) {
