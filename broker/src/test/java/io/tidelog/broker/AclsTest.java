@@ -158,9 +158,9 @@ class AclsTest {
     assertThatThrownBy(() -> TestBroker.start(directory))
         .isInstanceOf(BrokerStartException.class)
         .hasMessageContainingAll(
-            "1 ACL(s)", "authorizer.class.name", "tidelog.allow.insecure=true");
+            "2 ACL(s)", "authorizer.class.name", "tidelog.allow.insecure=true");
     try (TestBroker broker = start()) {
-      assertThat(broker.topics().image().acls().acls()).hasSize(1);
+      assertThat(broker.topics().image().acls().acls()).hasSize(2);
     }
   }
 
