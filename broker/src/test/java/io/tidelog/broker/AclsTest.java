@@ -347,7 +347,7 @@ class AclsTest {
       assertThatThrownBy(() -> admin.deleteAcls(List.of(AclBindingFilter.ANY)).all().get())
           .hasCauseInstanceOf(InvalidRequestException.class);
     }
-    try (TestBroker broker = start()) {
+    try (TestBroker broker = TestBroker.start(settings())) {
       assertThat(broker.topics().image().acls().acls()).hasSize(100_000);
     }
   }

@@ -28,6 +28,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.apache.kafka.common.security.token.delegation.DelegationToken;
+import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -58,9 +59,10 @@ class DeletedUserTest {
         alter(admin, password("carol", SCRAM_SHA_256, "old"));
         DelegationToken bobs = tokenOf("bob");
         DelegationToken carols = tokenOf("carol");
-        try (var bob = reader(login("bob", "old", false));
-            var worker = reader(login(bobs));
-            var carol = reader(login("carol", "old", false))) {
+        var bob = reader(login("bob", "old", false));
+        var worker = reader(login(bobs));
+        var carol = reader(login("carol", "old", false));
+        try {
           producer.send(new ProducerRecord<>("payroll", "first")).get();
           assertAllRead("first", List.of(bob, worker, carol));
 
@@ -78,7 +80,11 @@ class DeletedUserTest {
           }
           producer.send(new ProducerRecord<>("payroll", "third")).get();
           assertAllRead("third", List.of(carol));
-          carol.close(CloseOptions.timeout(Duration.ZERO));
+        } finally {
+          // A revoked consumer may report its failed login once more.
+          for (var reader : List.of(bob, worker, carol)) {
+            Utils.closeQuietly(() -> reader.close(CloseOptions.timeout(Duration.ZERO)), "a reader");
+          }
         }
       }
     }
