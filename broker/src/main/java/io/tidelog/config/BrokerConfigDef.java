@@ -467,6 +467,11 @@ public final class BrokerConfigDef {
         BOOLEAN,
         "false",
         "Whether the authorizer allows everyone to use a resource that no ACL matches.");
+    define(
+        "tidelog.allow.insecure",
+        BOOLEAN,
+        "false",
+        "Whether the node starts although its settings [do not enforce](../secure/security.md#a-forgotten-settings-file) the stored ACLs or users.");
   }
 
   /** The common ones. Kafka's other ssl.* and sasl.* settings work without a row. */
