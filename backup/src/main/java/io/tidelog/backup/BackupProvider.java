@@ -1,11 +1,13 @@
 package io.tidelog.backup;
 
 import io.tidelog.backup.write.BackupAgent;
+import io.tidelog.backup.write.UncopiedRecords;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.feature.BackupSpec;
 import io.tidelog.feature.NodeFeature;
 import io.tidelog.log.LogSettings;
+import io.tidelog.store.LogStore;
 import io.tidelog.store.Surroundings;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -31,6 +33,11 @@ public final class BackupProvider implements NodeFeature.Provider {
   @Override
   public boolean copies(TopicPartition partition, LogSettings settings) {
     return BackupAgent.copies(partition.topic());
+  }
+
+  @Override
+  public void opened(LogStore store, ServerSettings settings) {
+    store.guardExpiry(new UncopiedRecords(store.surroundings(), settings));
   }
 
   @Override

@@ -24,6 +24,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -125,6 +126,8 @@ final class EmptyStart {
       throw needsDecision(archive, point, "a partition lags in it");
     } else if (point.secrets() != null && key.isEmpty()) {
       throw needsDecision(archive, point, "it needs " + BackupSettings.SECRETS_KEY);
+    } else if (point.lacksSecrets() && !settings.flag(BackupSettings.WITHOUT_SECRETS)) {
+      throw needsDecision(archive, point, "it lacks the users and other secrets of its node");
     } else if (point.client().isPresent()) {
       throw needsDecision(
           archive, point, "it is a copy of another cluster, and lacks what a client cannot read");
@@ -151,6 +154,13 @@ final class EmptyStart {
             new Restore.Listener() {
               @Override
               public void restored(long bytes, long totalBytes) {}
+
+              @Override
+              public void pausesRetention(Set<String> topics) {
+                LOG.warn(
+                    "The restore sets tidelog.retention.paused, because retention would delete restored records of {}",
+                    topics);
+              }
 
               @Override
               public void lacks(LogId log, long from, long to) {

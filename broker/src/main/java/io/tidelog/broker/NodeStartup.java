@@ -87,6 +87,9 @@ abstract class NodeStartup {
     LogStore store =
         parts.add(
             LogStore.open(settings.dataDirectories(), storeSettings.withFileLimits(files), around));
+    for (NodeFeature.Provider feature : features) {
+      feature.opened(store, settings.server());
+    }
     for (Path directory : store.directories()) {
       if (!store.health().isOffline(directory)) {
         new StateFile(around.disk(), directory.resolve(MetaProperties.CLONE_FILE_NAME), 0).remove();

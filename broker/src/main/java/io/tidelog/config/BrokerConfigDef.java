@@ -674,6 +674,13 @@ public final class BrokerConfigDef {
         "true",
         "Whether a Metadata request may create a topic.");
     define("delete.topic.enable", BOOLEAN, "true", "Whether topics may be deleted.");
+    add(
+        ConfigLookup.RETENTION_PAUSED,
+        BOOLEAN,
+        "false",
+        null,
+        Effect.DYNAMIC,
+        "Turns off `retention.ms` in all topics, if it is true in the settings or as a dynamic config. A restore sets it if restored records have expired.");
   }
 
   private void topicDefaults() {

@@ -22,6 +22,9 @@ public final class ConfigLookup {
   public static final ConfigResource ALL_BROKERS =
       new ConfigResource(ConfigResource.Type.BROKER, "");
 
+  /** The broker config that turns off retention by time in all topics. */
+  public static final String RETENTION_PAUSED = "tidelog.retention.paused";
+
   private static final String CLEANUP = "cleanup.policy";
 
   /** Kafka's config for tests that need segments below the minimum size. */
@@ -194,7 +197,25 @@ public final class ConfigLookup {
    * @param own the configs that are set on the topic
    */
   public LogSettings logSettings(ConfigurationsImage image, Map<String, String> own) {
-    return tieredIfSet(logSettings(logValues(altered(image), own), new ArrayList<>()), own);
+    return tieredIfSet(logSettings(valuesInEffect(image, own), new ArrayList<>()), own);
+  }
+
+  /** Any source counts, so that an old dynamic "false" cannot override the settings file. */
+  public boolean pausesRetention(ConfigurationsImage image) {
+    for (ConfigValue set : ofServer(image, List.of(RETENTION_PAUSED))) {
+      if (Boolean.parseBoolean(set.value().trim())) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private Map<String, String> valuesInEffect(ConfigurationsImage image, Map<String, String> own) {
+    Map<String, String> values = logValues(altered(image), own);
+    if (pausesRetention(image)) {
+      values.put("retention.ms", "-1");
+    }
+    return values;
   }
 
   /**
@@ -203,7 +224,7 @@ public final class ConfigLookup {
    * @throws IllegalArgumentException if the engine rejects a value
    */
   public LogSettings exactLogSettings(ConfigurationsImage image, Map<String, String> own) {
-    return tieredIfSet(LogSettings.of(logValues(altered(image), own)), own);
+    return tieredIfSet(LogSettings.of(valuesInEffect(image, own)), own);
   }
 
   private static LogSettings tieredIfSet(LogSettings settings, Map<String, String> own) {
@@ -276,7 +297,8 @@ public final class ConfigLookup {
 
   /** Whether neither retention nor compaction applies to a topic with these configs. */
   public boolean keepsAllRecords(ConfigurationsImage image, Map<String, String> own) {
-    LogSettings log = logSettings(image, own);
+    LogSettings log =
+        logSettings(logValues(altered(image), own), new ArrayList<>()); // A pause ends.
     return !log.compacts()
         && (!log.deletes() || (log.retentionMs() < 0 && log.retentionBytes() < 0));
   }

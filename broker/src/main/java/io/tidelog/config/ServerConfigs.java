@@ -69,9 +69,14 @@ public final class ServerConfigs {
   /** Whether this is a known config that clients may alter. */
   static boolean isAlterable(String name) {
     return TOPIC_DEFAULTS.containsKey(name)
-        || Limits.isDynamic(name)
+        || isOwnDynamic(name)
         || (DynamicBrokerConfig.ALL_DYNAMIC_CONFIGS.contains(name)
             && !NOT_ALTERABLE.contains(name));
+  }
+
+  /** Whether this is a dynamic config that Kafka does not have, and so does not validate. */
+  private static boolean isOwnDynamic(String name) {
+    return Limits.isDynamic(name) || name.equals(ConfigLookup.RETENTION_PAUSED);
   }
 
   /** The type of a config. A listener override has the type of the config that it overrides. */
@@ -114,8 +119,8 @@ public final class ServerConfigs {
       if (key != null) {
         TopicConfigs.validate(
             key, name, BrokerConfigDef.find(name).orElseThrow().toTopicValue(value));
-      } else if (Limits.isDynamic(name)) {
-        checkLimit(name, value);
+      } else if (isOwnDynamic(name)) {
+        checkOwn(name, value);
       }
     });
     checkForm(configs, "log.retention.ms", "-\\d+|\\d*[1-9]\\d*", "-1 or at least 1");
@@ -127,7 +132,7 @@ public final class ServerConfigs {
     }
   }
 
-  private static void checkLimit(String name, String value) {
+  private static void checkOwn(String name, String value) {
     try {
       BrokerConfigDef.find(name).orElseThrow().validate(value.trim());
     } catch (IllegalArgumentException invalid) {

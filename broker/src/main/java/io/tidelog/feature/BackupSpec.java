@@ -1,5 +1,6 @@
 package io.tidelog.feature;
 
+import static org.apache.kafka.common.config.ConfigDef.Type.BOOLEAN;
 import static org.apache.kafka.common.config.ConfigDef.Type.INT;
 import static org.apache.kafka.common.config.ConfigDef.Type.LONG;
 import static org.apache.kafka.common.config.ConfigDef.Type.PASSWORD;
@@ -27,7 +28,7 @@ public final class BackupSpec implements FeatureSpec, HealthRules {
   public static final Kind BACKUP_FAILING = CHECK.warning("BACKUP_FAILING");
   public static final Kind BACKUP_LAGGING = CHECK.warning("BACKUP_LAGGING");
   public static final Kind BACKUP_DAMAGED = CHECK.warning("BACKUP_DAMAGED");
-  public static final Kind BACKUP_LACKS_SECRETS = CHECK.warning("BACKUP_LACKS_SECRETS");
+  public static final Kind BACKUP_LACKS_SECRETS = CHECK.failure("BACKUP_LACKS_SECRETS");
 
   @Override
   public String name() {
@@ -64,6 +65,17 @@ public final class BackupSpec implements FeatureSpec, HealthRules {
         PASSWORD,
         null,
         "A passphrase that encrypts SCRAM users, delegation tokens and dynamic TLS and SASL configs. Without it they are not backed up.");
+    rows.text(
+        BackupSettings.WITHOUT_SECRETS,
+        BOOLEAN,
+        "false",
+        "Accepts a backup that leaves those out because it has no key. Otherwise health, `backup create` and a restore fail.");
+    rows.number(
+        BackupSettings.MIN_FREE_PERCENT,
+        INT,
+        "10",
+        0,
+        "Retention keeps records that are in no restore point, while at least this much of their disk is free. With 0 it always keeps them, and with 100 never.");
     rows.number(
         BackupSettings.CHECK_PERIOD_MS,
         LONG,

@@ -8,6 +8,7 @@ import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.health.Reporting;
 import io.tidelog.log.LogSettings;
 import io.tidelog.replica.CombinedNode;
+import io.tidelog.store.LogStore;
 import io.tidelog.store.Surroundings;
 import java.io.Closeable;
 import java.io.IOException;
@@ -48,6 +49,9 @@ public interface NodeFeature extends Reporting, Closeable {
     default boolean copies(TopicPartition partition, LogSettings settings) {
       return false;
     }
+
+    /** Runs when the logs are open. Their retention may begin long before {@link #start}. */
+    default void opened(LogStore store, ServerSettings settings) {}
 
     /** Must not wait for another server. */
     NodeFeature start(Host host) throws IOException;

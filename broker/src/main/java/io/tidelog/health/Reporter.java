@@ -151,6 +151,12 @@ public final class Reporter {
           "Give the node its earlier settings, or choose a value with `tidelog configs set --broker-defaults NAME=VALUE`.";
       all.add(new Problem(Kind.RETENTION_WAITS, "", "retention waits: " + why, advice));
     }
+    if (node.cache().configs().pausesRetention(node.cache().image().configs())) {
+      String detail = "retention waits: tidelog.retention.paused is set, as after a restore";
+      String advice =
+          "Raise the retention.ms of the topics whose old records you need. Then run `tidelog configs unset --broker-defaults tidelog.retention.paused`, or remove it from the settings.";
+      all.add(new Problem(Kind.RETENTION_WAITS, "", detail, advice));
+    }
     Map<Path, Long> stalled = StalledDirectories.of(node);
     stalled.forEach((directory, waitMs) -> all.add(stalledDirectory(directory, waitMs)));
     if (!stalled.isEmpty()) {

@@ -68,7 +68,9 @@ public final class RetentionHold {
 
   private RetentionHold(Map<String, String> given, Map<String, Entry> before) {
     this.given = given;
-    LogSettings now = new ConfigLookup(given, 0).logSettings(ConfigurationsImage.EMPTY, Map.of());
+    Map<String, String> lasting = new HashMap<>(given);
+    lasting.remove(ConfigLookup.RETENTION_PAUSED);
+    LogSettings now = new ConfigLookup(lasting, 0).logSettings(ConfigurationsImage.EMPTY, Map.of());
     for (String config : KEEP_MOST.keySet()) {
       if (keepsMore(config, now)) {
         entries.put(config, new Entry(false, now.values().get(config).replaceAll("[^\\w,-]", "")));

@@ -8,12 +8,15 @@ import io.tidelog.cli.verify.NamedDirectory;
 import io.tidelog.console.Console;
 import io.tidelog.console.ConsoleSettings;
 import io.tidelog.disk.Disk;
+import io.tidelog.disk.Readers;
 import io.tidelog.http.access.HttpSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import picocli.CommandLine.Command;
@@ -75,6 +78,9 @@ final class ConsoleCommand implements Callable<Integer> {
           "A schema file for a topic's values, or with TOPIC:key for its keys. Repeatable.")
   private List<String> schemaFiles = new ArrayList<>();
 
+  /** Present if a directory is closed to some users, because all of them can reach loopback. */
+  private Optional<String> token = Optional.empty();
+
   ConsoleCommand(Disk disk, InstantSource clock, Streams streams, StopRequest stop) {
     this.disk = disk;
     this.clock = clock;
@@ -88,6 +94,8 @@ final class ConsoleCommand implements Callable<Integer> {
     stop.whenAsked(asked::countDown);
     try (Console console = start()) {
       streams.out().println("The console is at " + console.url().orElseThrow() + " (read-only)");
+      token.ifPresent(
+          text -> streams.out().println("The data is private. Log in with the token " + text));
       streams.out().flush();
       asked.await();
     }
@@ -98,13 +106,17 @@ final class ConsoleCommand implements Callable<Integer> {
     try {
       for (Path directory : directories) {
         requireDataDirectory(directory);
+        if (Readers.areLimited(directory)) {
+          token = Optional.of(UUID.randomUUID().toString());
+        }
       }
       return Console.start(
           disk,
           clock,
           directories.stream().map(path -> path.toAbsolutePath().normalize()).distinct().toList(),
           HttpSettings.parseAddress("--listen", listen),
-          new Console.Schemas(registry, registryConfig, schemaFiles));
+          new Console.Schemas(registry, registryConfig, schemaFiles),
+          token);
     } catch (IllegalArgumentException e) {
       throw CommandException.usage(e.getMessage());
     } catch (IOException e) {

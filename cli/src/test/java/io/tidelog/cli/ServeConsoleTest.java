@@ -12,9 +12,12 @@ import java.net.InetAddress;
 import java.net.Proxy;
 import java.net.ServerSocket;
 import java.net.URI;
+import java.net.URLConnection;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -28,9 +31,27 @@ class ServeConsoleTest {
   @TempDir Path directory;
 
   private static String get(String url) throws IOException {
-    try (InputStream in = URI.create(url).toURL().openConnection(Proxy.NO_PROXY).getInputStream()) {
+    return get(url, Map.of());
+  }
+
+  private static String get(String url, Map<String, String> headers) throws IOException {
+    URLConnection connection = URI.create(url).toURL().openConnection(Proxy.NO_PROXY);
+    headers.forEach(connection::setRequestProperty);
+    try (InputStream in = connection.getInputStream()) {
       return new String(in.readAllBytes(), StandardCharsets.UTF_8);
     }
+  }
+
+  /** Logs in as the page does, and returns the header Set-Cookie. */
+  private static String logIn(String url, String token) throws IOException {
+    URLConnection connection =
+        URI.create(url + "/api/session").toURL().openConnection(Proxy.NO_PROXY);
+    connection.setRequestProperty("Content-Type", "application/json");
+    connection.setDoOutput(true);
+    try (var out = connection.getOutputStream()) {
+      out.write(("{\"token\":\"" + token + "\"}").getBytes(StandardCharsets.UTF_8));
+    }
+    return connection.getHeaderField("Set-Cookie");
   }
 
   /** The console starts after the ready line. */
@@ -71,7 +92,19 @@ class ServeConsoleTest {
     try (RunningCommand console =
         RunningCommand.start("console", "--dir", data, "--listen", "127.0.0.1:0")) {
       String url = console.nextLine().replaceFirst("The console is at (\\S+) .*", "$1");
-      assertThat(get(url + "/api/session"))
+      // A temporary directory is private.
+      String token = console.nextLine().replaceFirst(".* token ", "");
+      String cookie = "tidelog_session_" + URI.create(url).getPort() + "=";
+      for (Map<String, String> wrong :
+          List.<Map<String, String>>of(
+              Map.of(), Map.of("Authorization", "Bearer x" + token), Map.of("Cookie", cookie))) {
+        assertThatThrownBy(() -> get(url + "/api/topics", wrong)).hasMessageContaining("401");
+      }
+      assertThat(get(url + "/api/session")).contains("\"needsLogin\":true").doesNotContain(token);
+      assertThat(logIn(url, "wrong")).isNull();
+      String session = logIn(url, token).replaceFirst(";.*", "");
+      assertThat(get(url + "/api/topics", Map.of("Cookie", session))).contains("topics");
+      assertThat(get(url + "/api/session", Map.of("Authorization", "Bearer " + token)))
           .contains("\"mode\":\"directory\"", "\"writable\":false");
       assertThat(get(url + "/topics")).contains("<title>Tidelog</title>");
       console.stop();

@@ -63,6 +63,40 @@ class BackupInClusterTest {
   }
 
   @Test
+  void retention_on_any_broker_waits_until_a_point_has_the_records(@TempDir Path root)
+      throws Exception {
+    Path store = Files.createFile(root.resolve("store")); // Every call to the store fails.
+    Map<String, String> settings =
+        Map.of(
+            "tidelog.backup.location",
+            store.toUri().toString(),
+            "tidelog.backup.interval.ms",
+            "200",
+            "log.retention.check.interval.ms",
+            "50");
+    try (TestCluster cluster = TestCluster.start(root, 3, settings);
+        var producer = TestClients.producer(cluster.address(3))) {
+      NewTopic orders = new NewTopic("orders", Map.of(0, List.of(3, 2)));
+      cluster
+          .admin()
+          .createTopics(List.of(orders.configs(Map.of("retention.bytes", "0"))))
+          .all()
+          .get();
+      producer.send(new ProducerRecord<>("orders", "one")).get();
+      PartitionLog log = ordersOf(cluster, 3);
+      assertThat(cluster.broker(3).internals().store().mayExpire(log, 1)).isFalse();
+
+      Files.delete(store);
+      await().until(() -> log.view().start() == 1);
+      try (Archive archive = Archive.of(settings, new NioDisk())) {
+        assertThat(archive.point(1).logs().getFirst().runs())
+            .extracting(Run::end)
+            .containsExactly(1L);
+      }
+    }
+  }
+
+  @Test
   void a_tail_that_all_replicas_lose_is_restored_and_later_records_are_named_as_lost(
       @TempDir Path root) throws Exception {
     Map<String, String> settings =

@@ -100,21 +100,23 @@ public final class Console implements AutoCloseable {
   public static Console start(
       Disk disk, InstantSource clock, List<Path> directories, InetSocketAddress address)
       throws IOException {
-    return start(disk, clock, directories, address, new Schemas("", "", List.of()));
+    return start(
+        disk, clock, directories, address, new Schemas("", "", List.of()), Optional.empty());
   }
 
-  /** The same, with schema files or a registry. */
+  /** The same, with schema files or a registry, and with a token that each user must have. */
   public static Console start(
       Disk disk,
       InstantSource clock,
       List<Path> directories,
       InetSocketAddress address,
-      Schemas schemas)
+      Schemas schemas,
+      Optional<String> token)
       throws IOException {
     Decoders decoders = new Decoders(schemas.registryUrl, schemas.registryConfig, schemas.files);
     if (!HttpSettings.isLoopback(address)) {
       throw new IllegalArgumentException(
-          "Without a broker the console has no login, so it listens only on loopback. To reach it"
+          "Without a broker the console has no TLS and no ACLs, so it listens only on loopback. To reach it"
               + " from another host, use an SSH tunnel.");
     }
     ServerSettings defaults = new ServerSettings(Map.of());
@@ -125,7 +127,8 @@ public final class Console implements AutoCloseable {
             decoders);
     try {
       SiteCheck hosts = new SiteCheck(Scope.LOOPBACK, List.of(address.getHostString()));
-      console.servePages(new Endpoint(CONSOLE, address, null), Mode.READ_ONLY, hosts, Gate.open());
+      Gate gate = token.map(Gate::forToken).orElseGet(Gate::open);
+      console.servePages(new Endpoint(CONSOLE, address, null), Mode.READ_ONLY, hosts, gate);
       return console;
     } catch (IOException | RuntimeException e) {
       console.close();

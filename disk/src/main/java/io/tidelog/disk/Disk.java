@@ -53,6 +53,20 @@ public interface Disk {
   default void makePrivate(Path directory) throws IOException {}
 
   /**
+   * Closes the directory of a copy to the users who cannot read the directory of its source.
+   *
+   * @throws java.nio.file.FileSystemException if the copy stays more open than its source
+   */
+  @Internal
+  default void restrictLike(Path source, Path copy) throws IOException {}
+
+  /** When a file was created, or last changed if the file system does not record that. */
+  @Internal
+  default long createdMs(Path file) throws IOException {
+    return modifiedMs(file);
+  }
+
+  /**
    * An id that stays the same when a file is written, renamed or remounted, and that differs for a
    * copy of the file. Empty if the file system has no such id.
    */

@@ -59,6 +59,18 @@ public abstract class ForwardingDisk implements Disk {
 
   @Override
   @Internal
+  public void restrictLike(Path source, Path copy) throws IOException {
+    disk.restrictLike(source, copy);
+  }
+
+  @Override
+  @Internal
+  public long createdMs(Path file) throws IOException {
+    return disk.createdMs(file);
+  }
+
+  @Override
+  @Internal
   public String identityOf(Path file) throws IOException {
     return disk.identityOf(file);
   }

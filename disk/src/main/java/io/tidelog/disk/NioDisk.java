@@ -16,6 +16,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
 import java.util.Arrays;
 import java.util.List;
@@ -125,6 +126,18 @@ public final class NioDisk implements Disk {
     } catch (UnsupportedOperationException | FileSystemException noModes) {
       // Some mounts, such as FAT and SMB, fix the modes of all files. A broker must run on them.
     }
+  }
+
+  @Override
+  @Internal
+  public void restrictLike(Path source, Path copy) throws IOException {
+    Readers.restrictLike(source, copy);
+  }
+
+  @Override
+  @Internal
+  public long createdMs(Path file) throws IOException {
+    return Files.readAttributes(file, BasicFileAttributes.class).creationTime().toMillis();
   }
 
   @Override

@@ -27,6 +27,12 @@ public final class ReadOnlyDisk extends ForwardingDisk {
   }
 
   @Override
+  @Internal
+  public void restrictLike(Path source, Path copy) {
+    throw refusal(copy);
+  }
+
+  @Override
   public DiskFile create(Path file) {
     throw refusal(file);
   }

@@ -29,9 +29,11 @@ final class DirectoryConsole {
       HttpClient.newBuilder().proxy(HttpClient.Builder.NO_PROXY).build();
   private final ObjectMapper json = new ObjectMapper();
   private final String url;
+  private final String token;
 
-  private DirectoryConsole(String url) {
+  private DirectoryConsole(String url, String token) {
     this.url = url;
+    this.token = token;
   }
 
   /** The console must show all topics, records and these groups, and leave every file as it is. */
@@ -45,7 +47,10 @@ final class DirectoryConsole {
     try {
       String line = process.inputReader(StandardCharsets.UTF_8).readLine();
       assertThat(line).startsWith("The console is at http://127.0.0.1:");
-      new DirectoryConsole(line.split(" ")[4]).compareWith(served, groups);
+      // A temporary directory is private.
+      String token =
+          process.inputReader(StandardCharsets.UTF_8).readLine().replaceFirst(".* token ", "");
+      new DirectoryConsole(line.split(" ")[4], token).compareWith(served, groups);
       process.toHandle().destroy();
       assertThat(process.waitFor()).isZero();
     } finally {
@@ -123,6 +128,7 @@ final class DirectoryConsole {
     HttpRequest request =
         HttpRequest.newBuilder(URI.create(url + path))
             .method(method, HttpRequest.BodyPublishers.noBody())
+            .header("Authorization", "Bearer " + token)
             .build();
     HttpResponse<String> response = http.send(request, HttpResponse.BodyHandlers.ofString());
     assertThat(response.statusCode()).as(path + ": " + response.body()).isBetween(200, 202);

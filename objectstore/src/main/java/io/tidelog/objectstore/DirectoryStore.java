@@ -7,23 +7,33 @@ import io.tidelog.disk.NewDirectory;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.PriorityQueue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Objects as the files below a directory, which several nodes may share. An object is written under
  * another name, synced and renamed. Only one caller at a time may put a given key.
  */
 public final class DirectoryStore implements ObjectStore {
+  private static final Logger LOG = LoggerFactory.getLogger(DirectoryStore.class);
   private static final String PARTIAL = ".tidelog-partial";
   private static final String LOCK = ".tidelog-lock";
   private static final int CREATE_ATTEMPTS = 5;
 
   private final Disk disk;
   private final Path root;
+  private final Set<Path> sources = ConcurrentHashMap.newKeySet();
+  private volatile boolean hasUnknownSource;
+  private volatile boolean hasWarned;
 
   public DirectoryStore(Disk disk, Path root) {
     this.disk = disk;
@@ -33,6 +43,14 @@ public final class DirectoryStore implements ObjectStore {
   @Override
   public String location() {
     return "file://" + root;
+  }
+
+  @Override
+  public void restrictLike(Collection<Path> directories) {
+    sources.addAll(directories);
+    if (directories.isEmpty()) {
+      hasUnknownSource = true;
+    }
   }
 
   @Override
@@ -64,11 +82,39 @@ public final class DirectoryStore implements ObjectStore {
     deleteIfPresent(partial);
     for (int attempt = 1; ; attempt++) {
       try {
+        restrictDirectoryOf(partial);
         disk.createDirectories(partial.getParent());
         return disk.create(partial);
       } catch (NoSuchFileException emptyParentWasDeleted) {
         if (attempt == CREATE_ATTEMPTS) {
           throw emptyParentWasDeleted;
+        }
+      }
+    }
+  }
+
+  /**
+   * Restricts the first directory of a key. The root keeps its mode, because it may be a mount
+   * point or have other users' files.
+   */
+  private void restrictDirectoryOf(Path file) throws IOException {
+    Path first = root.resolve(root.relativize(file).getName(0));
+    if (first.equals(file) || (sources.isEmpty() && !hasUnknownSource)) {
+      return;
+    }
+    disk.createDirectories(first);
+    if (hasUnknownSource) {
+      disk.makePrivate(first);
+    }
+    for (Path source : sources) {
+      try {
+        disk.restrictLike(source, first);
+      } catch (FileSystemException e) {
+        // A failed data directory or a mount without modes must not stop the copy of the records.
+        disk.makePrivate(first);
+        if (!hasWarned && disk.isDirectory(first)) {
+          hasWarned = true;
+          LOG.warn("{} may be more open than the data directory: {}", location(), e.getMessage());
         }
       }
     }

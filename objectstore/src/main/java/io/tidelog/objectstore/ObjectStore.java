@@ -3,7 +3,9 @@ package io.tidelog.objectstore;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 
 /**
@@ -57,6 +59,14 @@ public interface ObjectStore extends Closeable {
 
   /** Deletes what interrupted puts left in a directory, for the names that sort before one. */
   default void deleteUnfinished(String directory, String beforeName) throws IOException {}
+
+  /**
+   * Closes the objects that are put from now on to the users of this machine who cannot read their
+   * source. It does no I/O, and has no effect on a store that has a login.
+   *
+   * @param sources directories; if there are none, the source is unknown and counts as private
+   */
+  default void restrictLike(Collection<Path> sources) {}
 
   /** Makes one cheap request. A failure has the store's own message. */
   void check() throws IOException;

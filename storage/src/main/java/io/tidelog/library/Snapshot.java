@@ -139,6 +139,7 @@ final class Snapshot {
     if (!disk.list(target).stream().allMatch("lost+found"::equals)) {
       throw new IOException("Cannot take a snapshot into " + target + ": it is not empty.");
     }
+    disk.restrictLike(store.directories().getFirst(), target);
     SnapshotMarker marker = new SnapshotMarker(disk, target);
     marker.create();
     ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);

@@ -57,6 +57,7 @@ public final class Quarantine {
     Path relative = directory.relativize(file);
     Path to = run.resolve(relative.resolveSibling(relative.getFileName() + suffix));
     PartitionFolder.create(disk, to.getParent());
+    disk.restrictLike(directory, run);
     Path above = run.getParent().getParent();
     for (Path made = to.getParent(); made != null; made = made.getParent()) {
       disk.syncDirectory(made);

@@ -80,6 +80,7 @@ public final class LogStore implements Closeable {
   private volatile Function<PartitionLog, LogSettings> retention = PartitionLog::settings;
   private Function<String, Optional<Decisions>> decisions = topic -> Optional.empty();
   private boolean closed;
+  private volatile Optional<ExpiryGuard> expiryGuard = Optional.empty();
 
   private LogStore(
       StoreSettings settings,
@@ -132,7 +133,13 @@ public final class LogStore implements Closeable {
             changes,
             failures,
             new RetentionPass(
-                this::expiryMs, this::retentionOf, around, space, failures, compactor::isRunning),
+                this::expiryMs,
+                this::retentionOf,
+                around,
+                space,
+                failures,
+                compactor::isRunning,
+                this::mayExpire),
             this::saveMarkedCheckpoints);
   }
 
@@ -191,6 +198,18 @@ public final class LogStore implements Closeable {
   @Internal
   public long expiryMs() {
     return clockCheck().expiryMs(around.clock().millis());
+  }
+
+  /** Makes retention ask a guard before it deletes records. */
+  @Internal
+  public void guardExpiry(ExpiryGuard guard) {
+    expiryGuard = Optional.of(guard);
+  }
+
+  /** See {@link ExpiryGuard#mayExpire}. */
+  @Internal
+  public boolean mayExpire(PartitionLog log, long endOffset) {
+    return expiryGuard.map(guard -> guard.mayExpire(log, endOffset)).orElse(true);
   }
 
   /** Keeps the directories locked even if other code in this process copies them. */

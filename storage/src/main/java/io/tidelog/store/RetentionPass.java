@@ -35,6 +35,7 @@ final class RetentionPass {
   private final DiskSpace space;
   private final TaskFailures failures;
   private final Predicate<PartitionLog> isBusy;
+  private final ExpiryGuard guard;
 
   /**
    * @param isBusy whether a log is being compacted, so that retention has to wait
@@ -45,7 +46,9 @@ final class RetentionPass {
       Surroundings around,
       DiskSpace space,
       TaskFailures failures,
-      Predicate<PartitionLog> isBusy) {
+      Predicate<PartitionLog> isBusy,
+      ExpiryGuard guard) {
+    this.guard = guard;
     this.expiryMs = expiryMs;
     this.retentionOf = retentionOf;
     this.around = around;
@@ -91,6 +94,11 @@ final class RetentionPass {
     while (count > 0
         && (log.settings().isTiered() || mayHaveOnlyTail(log))
         && condemned.get(count - 1).reason() != Verdict.Reason.START_OFFSET) {
+      count--;
+    }
+    while (count > 0
+        && condemned.get(count - 1).reason() != Verdict.Reason.START_OFFSET
+        && !guard.mayExpire(log, condemned.get(count - 1).endOffset())) {
       count--;
     }
     // A lost range at a segment's end is newer than the segment, so it expires with the next one.

@@ -30,6 +30,7 @@ public final class DirectoryFiles {
           "backup-checkpoint",
           "backup-identity",
           "backup-take-over",
+          "registry-identity",
           "remote-taken-from",
           "remote-checkpoint",
           "remote-identity",

@@ -13,6 +13,7 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -79,6 +80,11 @@ public final class Archive implements Closeable {
             location() + " is inside the data directory. Back up to another disk.");
       }
     }
+  }
+
+  /** See {@link ObjectStore#restrictLike}. */
+  public void restrictLike(Collection<Path> sources) {
+    store.restrictLike(sources);
   }
 
   public long requests() {

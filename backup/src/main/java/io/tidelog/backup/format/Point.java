@@ -104,6 +104,11 @@ public record Point(
     return !losses.isEmpty() || !lags.isEmpty();
   }
 
+  /** Whether its writer had secrets, and no key to encrypt them. */
+  public boolean lacksSecrets() {
+    return secretCount > 0 && secrets == null;
+  }
+
   public boolean maySplitTransactions() {
     return client.filter(ClientView::maySplitTransactions).isPresent();
   }

@@ -151,6 +151,7 @@ public final class CloneDirectory {
     public void begin() throws IOException {
       NewDirectory.createDurably(disk, directory);
       disk.syncDirectory(directory.getParent()); // An earlier attempt may have created it.
+      disk.makePrivate(directory); // The source's ACLs do not protect these files.
       if (disk.exists(identity())) {
         DiskLock againstBrokers = lock();
         try (againstBrokers) {

@@ -67,9 +67,7 @@ final class NewDestination implements Destination {
     requireUnused();
     NewDirectory.createDurably(disk, directory);
     disk.syncDirectory(directory.getParent()); // An earlier attempt may have created it.
-    if (reader.point.secretCount() > 0) {
-      disk.makePrivate(directory);
-    }
+    disk.makePrivate(directory); // A point does not say who could read its source.
     if (hasOtherPoint()) {
       deleteLogs();
     }

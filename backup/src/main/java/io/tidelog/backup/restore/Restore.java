@@ -40,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
@@ -49,6 +50,9 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
  * do, so the engine builds their indexes and producer state, and recovers an interrupted restore.
  */
 public final class Restore {
+  /** Retention catches up after an outage of this length, as it does after a restart. */
+  private static final long SHORT_OUTAGE_MS = 3_600_000;
+
   private static final int FLUSH_THREADS = 4;
   private static final int MAX_OPEN_SEGMENTS = 16_384;
 
@@ -61,6 +65,9 @@ public final class Restore {
 
     /** A transaction that was open at the point is aborted in this partition. */
     default void aborts(LogId log, long producerId, long firstOffset) {}
+
+    /** These topics have expired records, so the node starts with its retention paused. */
+    default void pausesRetention(Set<String> topics) {}
   }
 
   private final PointReader reader;
@@ -156,6 +163,7 @@ public final class Restore {
           epochs.put(copy.id(), Math.toIntExact(commits.highestEpochOf(copy) + gap));
         }
         fill(prepare(store), epochs, records, around, listener);
+        pauseRetentionIfNeeded(store, newest, around.clock().millis(), listener);
       }
     }
     Uuid directoryId = Ids.next(around.random());
@@ -171,6 +179,24 @@ public final class Restore {
     new MetaProperties(node.clusterId(), nodeId, Optional.of(Ids.topicId(directoryId)), Map.of())
         .write(disk, directory);
     inProgress.file().remove();
+  }
+
+  /** Somebody may have chosen an earlier point for the records that retention has deleted since. */
+  private void pauseRetentionIfNeeded(LogStore store, Point newest, long nowMs, Listener listener)
+      throws IOException {
+    if (point.number() >= newest.number() && nowMs - point.timeMs() < SHORT_OUTAGE_MS) {
+      return;
+    }
+    Set<String> topics = new TreeSet<>();
+    for (LogCopy copy : point.logs()) {
+      if (metadata.hasExpiredRecords(store.find(copy.id().partition()).orElseThrow(), nowMs)) {
+        topics.add(copy.id().topic());
+      }
+    }
+    if (!topics.isEmpty()) {
+      metadata.pauseRetention();
+      listener.pausesRetention(topics);
+    }
   }
 
   /** A flush reads back what was written to a segment that has been closed in between. */

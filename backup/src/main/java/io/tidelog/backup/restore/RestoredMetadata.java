@@ -13,6 +13,8 @@ import io.tidelog.config.Printable;
 import io.tidelog.config.TierSettings;
 import io.tidelog.disk.Disk;
 import io.tidelog.log.LogSettings;
+import io.tidelog.log.LogView;
+import io.tidelog.log.PartitionLog;
 import io.tidelog.metadata.Features;
 import io.tidelog.metadata.MetadataDirectory;
 import io.tidelog.metadata.MetadataRecords;
@@ -20,6 +22,8 @@ import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.metadata.Quorum;
 import io.tidelog.metadata.SnapshotName;
 import io.tidelog.metadata.SnapshotWriter;
+import io.tidelog.retention.Retention;
+import io.tidelog.retention.Verdict;
 import io.tidelog.store.Surroundings;
 import java.io.IOException;
 import java.time.Instant;
@@ -205,6 +209,23 @@ public final class RestoredMetadata {
     configs.put("file.delete.delay.ms", "0");
     configs.put("tidelog.durability", "page-cache");
     return new ConfigLookup(Map.of(), 0).logSettings(ConfigurationsImage.EMPTY, configs);
+  }
+
+  /** Whether the original's retention.ms would now delete records of a restored log. */
+  boolean hasExpiredRecords(PartitionLog log, long nowMs) throws IOException {
+    LogSettings settings =
+        new ConfigLookup(point.origin().settings(), point.origin().nodeId())
+            .logSettings(stored.configs(), configsOf(log.topicPartition().topic()));
+    long end = log.view().end();
+    LogView.Offsets offsets = new LogView.Offsets(log.view().start(), end, end, end);
+    return Retention.deletable(log.segmentInfos(), offsets, settings, nowMs).stream()
+        .anyMatch(verdict -> verdict.reason() == Verdict.Reason.TIME);
+  }
+
+  /** Makes the node keep expired records until its operator removes the config. */
+  void pauseRetention() {
+    records.add(
+        MetadataRecords.config(ConfigLookup.ALL_BROKERS, ConfigLookup.RETENTION_PAUSED, "true"));
   }
 
   /** Writes a snapshot and an empty log, in which this node leads every partition. */

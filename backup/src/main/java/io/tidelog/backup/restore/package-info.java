@@ -6,7 +6,7 @@
  * <p>Start reading at: {@link io.tidelog.backup.restore.Restore}.
  *
  * <p>Uses: backup.format, metadata, config, inspect, store, log, producer, checkpoint, record,
- * disk, record.compress, objectstore.owner, segment.
+ * disk, record.compress, objectstore.owner, segment, retention.
  *
  * <p>Threads: the caller's, a pool that downloads ahead of it, and one that flushes behind it.
  */

@@ -105,6 +105,7 @@ final class Backup {
         new Ownership(
             Ownership.Use.BACKUP, archive.location(), disk, source.node().directoryIds().keySet());
     ownership.begin();
+    archive.restrictLike(source.node().directoryIds().keySet());
     this.clock = clock;
     this.box = SecretBox.of(settings.explicit());
     this.check = new PackCheck(archive, source);
@@ -652,8 +653,9 @@ final class Backup {
     return Optional.ofNullable(damage.lastEntry());
   }
 
-  /** Whether the node has secrets that the newest point leaves out. */
+  /** Whether the newest point leaves out secrets, and nobody has accepted that. */
   boolean lacksSecrets() {
-    return newest().filter(point -> point.secretCount() > 0 && point.secrets() == null).isPresent();
+    return newest().filter(Point::lacksSecrets).isPresent()
+        && !settings.flag(BackupSettings.WITHOUT_SECRETS);
   }
 }

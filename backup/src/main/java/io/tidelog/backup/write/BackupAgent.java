@@ -1,6 +1,7 @@
 package io.tidelog.backup.write;
 
 import io.tidelog.backup.format.Archive;
+import io.tidelog.backup.format.Point;
 import io.tidelog.config.BackupSettings;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.config.TierSettings;
@@ -68,6 +69,7 @@ public final class BackupAgent implements BackupProbe, StoredCopy, NodeFeature {
   private final Archive archive;
   private final Barrier barrier;
   private final Backup backup;
+  private final UncopiedRecords uncopied;
   private final long intervalMs;
   private final long checkPeriodMs;
   private final ScheduledExecutorService thread;
@@ -86,6 +88,8 @@ public final class BackupAgent implements BackupProbe, StoredCopy, NodeFeature {
 
   private long lookDueMs;
   private long checkDueMs;
+  private long followDueMs;
+  private final AtomicBoolean isFollowing = new AtomicBoolean();
 
   /** When the last pass of the clean-up ended, and the newest point at that time. */
   private long cleanedMs;
@@ -132,7 +136,9 @@ public final class BackupAgent implements BackupProbe, StoredCopy, NodeFeature {
     thread = around.platform().newTimer("tidelog-backup");
     healingThread = around.platform().newPool("tidelog-backup-read-", 1);
     checkPeriodMs = settings.number(BackupSettings.CHECK_PERIOD_MS);
+    uncopied = new UncopiedRecords(around, settings);
     lookDueMs = elapsedMs();
+    followDueMs = elapsedMs();
     checkDueMs = elapsedMs() + Math.min(checkPeriodMs, STALE_MS);
     standBy();
   }
@@ -149,6 +155,7 @@ public final class BackupAgent implements BackupProbe, StoredCopy, NodeFeature {
     }
     BackupAgent agent = new BackupAgent(node, transactions, around, archive);
     agent.backup.startEpochsWith(new NewEpochs(node, around.platform()));
+    node.store().guardExpiry(agent.uncopied);
     agent.schedule(Math.min(STANDBY_MS, agent.intervalMs));
     return agent;
   }
@@ -195,6 +202,7 @@ public final class BackupAgent implements BackupProbe, StoredCopy, NodeFeature {
     long beganMs = elapsedMs();
     long delayMs = Math.min(STANDBY_MS, intervalMs);
     try {
+      followPoints();
       backup.finishTakeOver();
       if (isWriter()) {
         boolean looks = beganMs >= lookDueMs;
@@ -217,6 +225,29 @@ public final class BackupAgent implements BackupProbe, StoredCopy, NodeFeature {
     }
   }
 
+  /**
+   * A broker that has not written the newest point reads it, but only while retention waits. So the
+   * other brokers of a cluster usually make no request to the store.
+   */
+  private void followPoints() {
+    if (!uncopied.awaitsPoint(node.store())
+        || (isWriter() && failingSinceMs == null)
+        || elapsedMs() < followDueMs
+        || isFollowing.getAndSet(true)) {
+      return;
+    }
+    followDueMs = elapsedMs() + Math.min(intervalMs, STALE_MS / 2);
+    healingThread.execute(() -> {
+      try {
+        backup.newestStored().getOwn().ifPresent(uncopied::stored);
+      } catch (IOException e) {
+        LOG.debug("Retention keeps waiting, because the newest restore point cannot be read", e);
+      } finally {
+        isFollowing.set(false);
+      }
+    });
+  }
+
   /** A change of leaders or topics fails a round too, so a failure must last to count. */
   private boolean hasFailedLong() {
     return failingSinceMs != null && elapsedMs() - failingSinceMs >= LAST_POINT_MS;
@@ -226,7 +257,11 @@ public final class BackupAgent implements BackupProbe, StoredCopy, NodeFeature {
     currentMs = backup.writePoint(mayLag, look);
     failingSinceMs = null;
     problems = findProblems();
-    long number = backup.newest().orElseThrow().number();
+    Point newest = backup.newest().orElseThrow();
+    long number = newest.number();
+    if (number != point || !error.isEmpty()) {
+      uncopied.stored(newest);
+    }
     if (point == 0 || !error.isEmpty()) {
       LOG.info("The backup in {} is current, with restore point {}", archive.location(), number);
     }
@@ -352,7 +387,8 @@ public final class BackupAgent implements BackupProbe, StoredCopy, NodeFeature {
               BackupSpec.BACKUP_LACKS_SECRETS,
               "",
               "the backup leaves out SCRAM users, delegation tokens and dynamic TLS and SASL configs",
-              "Set " + BackupSettings.SECRETS_KEY + " on every broker, and keep a copy of it."));
+              "Set %s on every broker, and keep a copy of it. To do without them, set %s=true."
+                  .formatted(BackupSettings.SECRETS_KEY, BackupSettings.WITHOUT_SECRETS)));
     }
     return List.copyOf(found);
   }
@@ -379,7 +415,8 @@ public final class BackupAgent implements BackupProbe, StoredCopy, NodeFeature {
 
   @Override
   public FeatureReport report() {
-    return new FeatureReport(Set.of(BackupSpec.CHECK), problems, status());
+    List<Problem> all = Stream.concat(problems.stream(), uncopied.problem().stream()).toList();
+    return new FeatureReport(Set.of(BackupSpec.CHECK), all, status());
   }
 
   /** Its last restore point needs the transaction coordinator. */

@@ -49,6 +49,11 @@ final class NewestPoint {
     return Optional.ofNullable(head).map(Archive.Head::point);
   }
 
+  /** Like {@link #get}, but also empty if another node or cluster has written the point. */
+  Optional<Point> getOwn() throws IOException {
+    return get().filter(isOwn);
+  }
+
   /**
    * A log's copy, and the point that has it.
    *

@@ -2,9 +2,12 @@ package io.tidelog.backup.write;
 
 import io.tidelog.backup.format.Archive;
 import io.tidelog.backup.format.LogId;
+import io.tidelog.backup.format.MetadataCopy;
 import io.tidelog.backup.format.Point;
+import io.tidelog.backup.format.SecretBox;
 import io.tidelog.checkpoint.PendingTopics;
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.config.BackupSettings;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.disk.Disk;
 import io.tidelog.log.PartitionLog;
@@ -84,7 +87,15 @@ public final class StoppedDirectory implements Source {
       StoreEvents events)
       throws IOException {
     try (LogStore store = open(disk, directories, settings, false, clock, events)) {
-      Backup backup = new Backup(archive, new StoppedDirectory(disk, store), settings, disk, clock);
+      StoppedDirectory source = new StoppedDirectory(disk, store);
+      if (!MetadataCopy.of(source.image).secret().isEmpty()
+          && SecretBox.of(settings.explicit()).isEmpty()
+          && !settings.flag(BackupSettings.WITHOUT_SECRETS)) {
+        throw new IOException(
+            "The node has SCRAM users, delegation tokens or dynamic TLS or SASL configs. Set %s to back them up, or %s=true to leave them out."
+                .formatted(BackupSettings.SECRETS_KEY, BackupSettings.WITHOUT_SECRETS));
+      }
+      Backup backup = new Backup(archive, source, settings, disk, clock);
       backup.writePoint();
       return backup.newest().orElseThrow();
     }

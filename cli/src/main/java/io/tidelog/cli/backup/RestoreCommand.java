@@ -79,7 +79,8 @@ public final class RestoreCommand implements Callable<Integer> {
 
   @Option(
       names = "--without-secrets",
-      description = "Leave out the encrypted secrets, if their key is lost.")
+      description =
+          "Leave out users and other secrets, if their key is lost or the point lacks them.")
   private boolean skipsSecrets;
 
   @Option(
@@ -275,6 +276,14 @@ public final class RestoreCommand implements Callable<Integer> {
               + BackupSettings.SECRETS_KEY
               + " in --config, or add --without-secrets.");
     }
+    if (point.lacksSecrets()
+        && execute.isSet()
+        && !skipsSecrets
+        && !new ServerSettings(settings).flag(BackupSettings.WITHOUT_SECRETS)) {
+      throw CommandException.failed(
+          "Point %d lacks the node's SCRAM users, delegation tokens and dynamic TLS and SASL configs, because its writer had no %s. Add --without-secrets to restore the rest."
+              .formatted(point.number(), BackupSettings.SECRETS_KEY));
+    }
     if (point.maySplitTransactions() && execute.isSet() && !isTrial && !acceptsSplit) {
       throw CommandException.failed(
           "The source was busy at point %d, so a committed transaction may be in only some of its partitions. Stop the clients and run `tidelog backup create --final`, or add --trial or --accept-split-transactions."
@@ -321,7 +330,8 @@ public final class RestoreCommand implements Callable<Integer> {
             : "The node will not write to this backup. If it replaces the original, add --take-over, or run `tidelog take-over` later.");
     if (point.secretCount() > 0 && (point.secrets() == null || skipsSecrets)) {
       output.note(
-          "SCRAM users, delegation tokens and dynamic TLS and SASL configs are not restored. Create them again.");
+          "SCRAM users, delegation tokens and dynamic TLS and SASL configs are not restored. Create them again."
+              + (skipsSecrets || execute.isSet() ? "" : " Accept that with --without-secrets."));
     }
     List<String> tiered =
         point.logs().stream()

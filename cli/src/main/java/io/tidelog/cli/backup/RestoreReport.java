@@ -12,6 +12,7 @@ import io.tidelog.store.ThreadScheduler;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.InstantSource;
+import java.util.Set;
 
 /** Runs the restore of a directory, and prints how it goes. */
 record RestoreReport(Point.Kind origin, Output output, Progress progress)
@@ -43,6 +44,14 @@ record RestoreReport(Point.Kind origin, Output output, Progress progress)
     output.note(
         "%s lacks the offsets %d to %d, which the broker had lost before their backup."
             .formatted(log, from, to - 1));
+  }
+
+  @Override
+  public void pausesRetention(Set<String> topics) {
+    progress.erase();
+    output.note(
+        "Retention by time is paused in all topics, because it would delete restored records of: %s. To resume it, run `tidelog configs unset --broker-defaults tidelog.retention.paused` on the running node."
+            .formatted(String.join(", ", topics)));
   }
 
   /** In the point of a node, an open transaction is open in all its partitions. */

@@ -441,9 +441,6 @@ class BackupCommandsTest {
   void a_new_directory_restores_itself_if_a_setting_says_so() throws Exception {
     start("old");
     ok("one\n", "produce orders @");
-    ok("a-long-password\n", "users add name @");
-    point(broker);
-    assertThat(run("", "health @").out()).contains("backup-lacks-secrets");
     broker.close();
     point(start("new", ON_EMPTY, "take-over"));
     assertThat(read("orders")).isEqualTo("one\n");

@@ -11,6 +11,7 @@ import io.tidelog.testkit.kafka.TestClients;
 import java.io.InputStream;
 import java.net.Proxy;
 import java.net.URI;
+import java.net.URLConnection;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -76,7 +77,10 @@ class ReplayTest {
         RunningCommand.start("console", "--dir", data.toString(), "--listen", "127.0.0.1:0")) {
       String url = console.nextLine().replaceFirst("The console is at (\\S+) .*", "$1");
       URI records = URI.create(url + "/api/topics/source/records?order=oldest");
-      try (InputStream in = records.toURL().openConnection(Proxy.NO_PROXY).getInputStream()) {
+      URLConnection connection = records.toURL().openConnection(Proxy.NO_PROXY);
+      connection.setRequestProperty(
+          "Authorization", console.nextLine().replaceFirst(".* token", "Bearer"));
+      try (InputStream in = connection.getInputStream()) {
         StringBuilder lines = new StringBuilder();
         for (JsonNode record : new ObjectMapper().readTree(in).get("records")) {
           lines.append(record).append('\n');

@@ -7,7 +7,6 @@ import io.tidelog.net.ListenerSecurity;
 import io.tidelog.protocol.Peer;
 import io.tidelog.quota.Quotas;
 import io.tidelog.security.acl.AccessControl;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
@@ -21,7 +20,7 @@ public final class Gate {
   private final ListenerSecurity listener;
   private final AccessControl access;
   private final Quotas quotas;
-  private final Sessions sessions;
+  private final Logins sessions;
 
   /**
    * @param listenerName the broker's listener whose clients the console's users count as
@@ -34,7 +33,7 @@ public final class Gate {
       ListenerSecurity listener,
       AccessControl access,
       Quotas quotas,
-      Sessions sessions) {
+      Logins sessions) {
     this.listenerName = listenerName;
     this.listener = listener;
     this.access = access;
@@ -47,20 +46,18 @@ public final class Gate {
     return new Gate("CONSOLE", null, AccessControl.OPEN, null, null);
   }
 
+  /** Lets whoever has a random token do everything. */
+  public static Gate forToken(String token) {
+    return new Gate("CONSOLE", null, AccessControl.OPEN, null, new OwnerToken(token));
+  }
+
   public boolean needsLogin() {
     return sessions != null;
   }
 
   /** How a user can log in: {@code password}, {@code token}, both or neither. */
   public List<String> methods() {
-    List<String> methods = new ArrayList<>();
-    if (needsLogin() && sessions.login().takesPasswords()) {
-      methods.add("password");
-    }
-    if (needsLogin() && sessions.login().takesTokens()) {
-      methods.add("token");
-    }
-    return methods;
+    return needsLogin() ? sessions.methods() : List.of();
   }
 
   /** The client as {@code User:ANONYMOUS}, for a route that needs no login. */

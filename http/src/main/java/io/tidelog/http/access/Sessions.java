@@ -13,6 +13,7 @@ import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.security.cert.Certificate;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -34,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * each change of the stored users, and at least every minute. So it ends when the user is deleted,
  * the password changes or the token expires. Thread-safe.
  */
-public final class Sessions {
+public final class Sessions extends Logins {
   private static final Logger LOG = LoggerFactory.getLogger(Sessions.class);
 
   static final long MAX_AGE_MS = TimeUnit.HOURS.toMillis(12);
@@ -94,8 +95,16 @@ public final class Sessions {
     return failedLogins.sum();
   }
 
-  SaslLogin login() {
-    return login;
+  @Override
+  List<String> methods() {
+    List<String> methods = new ArrayList<>();
+    if (login.takesPasswords()) {
+      methods.add("password");
+    }
+    if (login.takesTokens()) {
+      methods.add("token");
+    }
+    return methods;
   }
 
   /**
@@ -103,6 +112,7 @@ public final class Sessions {
    *
    * @return the session id
    */
+  @Override
   String open(Credential credential, Peer peer, Client client) {
     InetAddress address = client.remote().getAddress();
     limit.begin(address);
@@ -118,6 +128,7 @@ public final class Sessions {
   }
 
   /** Authenticates a script, which sends its credential with each request. */
+  @Override
   KafkaPrincipal authenticate(Credential credential, Peer peer, Client client) {
     // Before the cache, which would tell a right password from a wrong one at any rate.
     InetAddress address = client.remote().getAddress();
@@ -136,6 +147,7 @@ public final class Sessions {
   }
 
   /** The user of a session; empty if it is unknown or has ended. */
+  @Override
   Optional<KafkaPrincipal> find(Object key, Peer peer, Client client) {
     Session session;
     synchronized (this) {
@@ -165,6 +177,7 @@ public final class Sessions {
     }
   }
 
+  @Override
   synchronized void close(Object key) {
     sessions.remove(key);
   }

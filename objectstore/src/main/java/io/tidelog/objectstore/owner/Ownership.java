@@ -2,9 +2,9 @@ package io.tidelog.objectstore.owner;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tidelog.checkpoint.InodeFile;
 import io.tidelog.checkpoint.StateFile;
 import io.tidelog.disk.Disk;
-import io.tidelog.disk.DiskFile;
 import io.tidelog.metadata.NodeIdentity;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -87,8 +87,8 @@ public final class Ownership {
     if (!isCopy()) {
       for (Path directory : directories) {
         try {
-          if (!isOriginal(directory).orElse(false)) {
-            writeIdentity(directory);
+          if (!identityIn(directory).isOriginal().orElse(false)) {
+            identityIn(directory).write();
           }
         } catch (IOException full) {
           // The next startup tries again, and the claims still find most copies.
@@ -114,46 +114,16 @@ public final class Ownership {
     return directories.stream().anyMatch(one -> fileIn(one, use.checkpoint).exists());
   }
 
-  private void writeIdentity(Path directory) throws IOException {
-    StateFile file = fileIn(directory, use.identity);
-    file.remove();
-    try (DiskFile created = disk.create(file.path())) {
-      // Where the identity is the creation time, some systems derive that from the last write.
-      long createdMs = disk.modifiedMs(file.path());
-      disk.setModifiedMs(file.path(), createdMs);
-      created.write(identityOf(file), 0);
-      disk.setModifiedMs(file.path(), createdMs);
-      created.sync();
-    }
-    disk.syncDirectory(directory);
-  }
-
-  private ByteBuffer identityOf(StateFile file) throws IOException {
-    return UTF_8.encode(disk.identityOf(file.path()) + "\n");
-  }
-
-  /** Empty if that is unknown. */
-  private Optional<Boolean> isOriginal(Path directory) {
-    StateFile file = fileIn(directory, use.identity);
-    try {
-      ByteBuffer recorded = file.read();
-      ByteBuffer actual = identityOf(file);
-      return recorded.remaining() > 1 && actual.remaining() > 1
-          ? Optional.of(recorded.equals(actual))
-          : Optional.empty();
-    } catch (IOException missingOrFailed) {
-      return Optional.empty();
-    }
+  private InodeFile identityIn(Path directory) {
+    return new InodeFile(disk, directory.resolve(use.identity), false);
   }
 
   public boolean isCopy() {
     return hasOtherInodes() && progress().isPresent();
   }
 
-  /** The original cannot run without a directory that is still here, so one is enough. */
   private boolean hasOtherInodes() {
-    List<Boolean> known = directories.stream().flatMap(one -> isOriginal(one).stream()).toList();
-    return !known.isEmpty() && !known.contains(true);
+    return InodeFile.areCopies(directories.stream().map(this::identityIn).toList());
   }
 
   /**
@@ -260,7 +230,7 @@ public final class Ownership {
       if (last != null) {
         fileIn(directory, use.takenFrom).replace(markOf(last));
       }
-      writeIdentity(directory);
+      identityIn(directory).write();
     }
   }
 

@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -71,12 +72,15 @@ final class NodeLog implements SchemaLog {
   private final Groups groups;
   private final InstantSource clock;
   private final BooleanSupplier isClosed;
+  private final CopiedFiles copy;
 
   NodeLog(CombinedNode node, Groups groups, InstantSource clock, BooleanSupplier isClosed) {
     this.clock = clock;
     this.node = node;
     this.groups = groups;
     this.isClosed = isClosed;
+    this.copy =
+        new CopiedFiles(node.store().surroundings().disk(), node.store().directories(), clock);
   }
 
   static List<String> linesOf(JsonNode json) {
@@ -162,6 +166,16 @@ final class NodeLog implements SchemaLog {
     return Optional.of(
         new End(
             topic.id().toString(), epoch, await(TIMEOUT_MS, () -> leaderOf(topic).committedEnd())));
+  }
+
+  @Override
+  public OptionalLong ageOfCopyS() {
+    return copy.ageS();
+  }
+
+  @Override
+  public void skippedIdsOfOriginal() {
+    copy.markAsOriginal();
   }
 
   @Override

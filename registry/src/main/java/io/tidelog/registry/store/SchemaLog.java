@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -28,6 +29,17 @@ public interface SchemaLog {
   default boolean hasOldBroker() {
     return false;
   }
+
+  /**
+   * Present if the log's files are a copy, whose original may have given more ids. The value is in
+   * seconds, and is larger each time that the same copy is restored.
+   */
+  default OptionalLong ageOfCopyS() {
+    return OptionalLong.empty();
+  }
+
+  /** The log has committed a mark above those ids, so it no longer counts as a copy. */
+  default void skippedIdsOfOriginal() {}
 
   /**
    * @param offset above all records whose write was acknowledged

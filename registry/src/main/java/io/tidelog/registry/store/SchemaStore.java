@@ -174,7 +174,7 @@ public final class SchemaStore {
   /**
    * A log that was restored, or copied from another topic, may lack ids that clients still have.
    */
-  private static long lastIdOf(Loaded now) {
+  private long lastIdOf(Loaded now) {
     long lastId = Math.max(now.lostLastId, now.subjects.lastId());
     if (now.end == null) {
       return lastId;
@@ -183,10 +183,9 @@ public final class SchemaStore {
     boolean isCopy =
         now.subjects.markWriter() != null
             && !now.subjects.markWriter().startsWith(now.end.topicId());
-    return lastId
-        + (epochs >= EPOCHS_OF_RESTORE
-            ? Subjects.UNKNOWN_IDS + epochs - EPOCHS_OF_RESTORE
-            : isCopy ? Subjects.UNKNOWN_IDS : 0);
+    // What is skipped beyond the unknown ids separates two restores of one copy. Negative: no skip.
+    long extra = Math.max(epochs - EPOCHS_OF_RESTORE, log.ageOfCopyS().orElse(isCopy ? 0 : -1));
+    return extra < 0 ? lastId : lastId + Subjects.UNKNOWN_IDS + extra;
   }
 
   /**
@@ -307,6 +306,9 @@ public final class SchemaStore {
       throw new RegistryException(
           RegistryException.UNAVAILABLE,
           "Another program changed the registry's topic during this write, so its result is in doubt.");
+    }
+    if (log.ageOfCopyS().isPresent()) {
+      log.skippedIdsOfOriginal();
     }
     return after;
   }

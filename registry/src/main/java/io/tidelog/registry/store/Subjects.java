@@ -33,11 +33,7 @@ import org.slf4j.LoggerFactory;
 public final class Subjects {
   private static final Logger LOG = LoggerFactory.getLogger(Subjects.class);
 
-  /**
-   * The ids to skip after records that are gone, because clients may still remember theirs. A
-   * second rollback to the same copy skips to the same ids, unless the first wrote to the backup's
-   * location and the second has taken that over.
-   */
+  /** The ids to skip after records that are gone, because clients may still remember theirs. */
   static final int UNKNOWN_IDS = 10_000;
 
   static final int VERSION_BYTES = 600;

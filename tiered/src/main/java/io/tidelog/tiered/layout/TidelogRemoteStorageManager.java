@@ -83,6 +83,8 @@ public final class TidelogRemoteStorageManager implements RemoteStorageManager {
       }
       Content log = Content.of(localDisk, files.logSegment(), segment.segmentSizeInBytes());
       SegmentKey key = SegmentKey.of(segment);
+      // A segment is in its partition's directory, which is in a data directory.
+      store.restrictLike(List.of(files.logSegment().toAbsolutePath().resolve("../..").normalize()));
       long logCrc = SummedUpload.put(store, key.log(), log);
       store.put(key.indexes(), Content.of(List.copyOf(contents.values())));
       store.put(key.manifest(), Content.of(Manifest.format(segment, logCrc, indexes)));

@@ -166,8 +166,12 @@ final class TierPlanner {
         : view.start();
   }
 
-  /** The last segment that retention.ms and retention.bytes delete, if that raises the start. */
-  Optional<Verdict> expired() throws IOException {
+  /**
+   * The last segment that retention.ms and retention.bytes delete, if that raises the start.
+   *
+   * @param mayExpire whether the backup allows the deletion of the records below an offset
+   */
+  Optional<Verdict> expired(LongPredicate mayExpire) throws IOException {
     List<TimedSegment> all = new ArrayList<>();
     for (Lineage.Piece piece : lineage.pieces()) {
       if (piece.from() < localStart()) {
@@ -177,7 +181,9 @@ final class TierPlanner {
     all.addAll(segments);
     List<Verdict> expired = Retention.deletable(all, offsets, facts.settings, facts.expiryMs);
     int count = expired.size();
-    while (count > 0 && facts.isLost.test(expired.get(count - 1).endOffset() - 1)) {
+    while (count > 0
+        && (facts.isLost.test(expired.get(count - 1).endOffset() - 1)
+            || !mayExpire.test(expired.get(count - 1).endOffset()))) {
       count--;
     }
     return Optional.ofNullable(count == 0 ? null : expired.get(count - 1))

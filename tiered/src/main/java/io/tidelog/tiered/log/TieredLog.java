@@ -296,7 +296,9 @@ final class TieredLog {
     // While it restores ranges, their records may not have expired.
     boolean isRestoring = log.healing().holdsProducers();
     if (isTiered && role.isStillLeader() && !isRestoring) {
-      Optional<Verdict> expired = plan(log.view(), lineage, policy).expired();
+      Optional<Verdict> expired =
+          plan(log.view(), lineage, policy)
+              .expired(end -> services.node.store().mayExpire(log, end));
       expired.ifPresent(last -> log.planStart(last.endOffset()));
       if (expired.isPresent() && log.hasPlannedStart()) {
         // The queued partitions plan first, and share the write of the checkpoint.

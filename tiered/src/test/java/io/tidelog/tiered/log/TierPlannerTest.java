@@ -105,10 +105,10 @@ class TierPlannerTest {
     listed(0, 30, true);
     retentionMs = 1000;
     assertThat(plan().offload()).isPresent();
-    assertThat(plan().expired()).isPresent();
+    assertThat(plan().expired(_ -> true)).isPresent();
     expiryMs = 0;
     assertThat(plan().offload()).isEmpty();
-    assertThat(plan().expired()).isEmpty();
+    assertThat(plan().expired(_ -> true)).isEmpty();
   }
 
   @Test
@@ -146,11 +146,12 @@ class TierPlannerTest {
       throws IOException {
     retentionMs = 1000;
     stable = 29;
-    long end = plan().expired().orElseThrow().endOffset();
+    long end = plan().expired(_ -> true).orElseThrow().endOffset();
     assertThat(end).isGreaterThanOrEqualTo(20);
+    assertThat(plan().expired(backedUp -> backedUp <= 15).orElseThrow().endOffset()).isEqualTo(10);
 
     lost = List.of(new OffsetRange(15, end));
-    assertThat(plan().expired().orElseThrow().endOffset()).isEqualTo(10);
+    assertThat(plan().expired(_ -> true).orElseThrow().endOffset()).isEqualTo(10);
   }
 
   @Test

@@ -31,7 +31,7 @@ export function Login({ methods, onLogin }) {
         <header>
           <img src="/static/logo.svg" alt="" width="44" height="44" />
           <h1>Log in to Tidelog</h1>
-          <p class="muted">Use the credentials of a Kafka client.</p>
+          <p class="muted">${methods.includes('password') ? 'Use the credentials of a Kafka client.' : 'Use the OAuth token of a Kafka client, or the token that tidelog console printed.'}</p>
         </header>
         ${methods.length > 1 && html`<${Segmented} label="Log in with" options=${METHODS} value=${method} onChange=${setMethod} />`}
         ${method === 'password'
