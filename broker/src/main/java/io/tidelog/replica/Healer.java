@@ -63,7 +63,6 @@ import org.slf4j.LoggerFactory;
 public final class Healer {
   private static final Logger LOG = LoggerFactory.getLogger(Healer.class);
   static final long SCAN_MS = 250;
-  static final long TRUST_MS = 60_000;
   private static final long MAX_PAUSE_MS = 8000;
 
   /** For a sole replica whose copies have responded. A store charges for each request. */
@@ -190,10 +189,13 @@ public final class Healer {
     }
   }
 
+  ReplicaReaders readers() {
+    return readers;
+  }
+
   void watch() {
     LogSelection damaged = changes.select("healing", Scope.CONDITION, this::needsTask);
     scheduler.every(SCAN_MS, () -> scan(damaged.current()));
-    scheduler.every(TRUST_MS, this::distrust);
   }
 
   /** The local replicas with offsets that no reachable replica has, and at which reads fail. */
@@ -306,19 +308,6 @@ public final class Healer {
     return partition.isLeader()
         && !partition.isClosed()
         && partition.log().healing().holdsProducers();
-  }
-
-  /** Lets reads find corruption that is newer than their last check. */
-  void distrust() {
-    for (Topic topic : cache.all()) {
-      for (Partition partition : topic.partitions()) {
-        if (partition.isLocal()
-            && !partition.isClosed()
-            && (partition.state().replicas.length > 1 || partition.log().healing().hasCopy())) {
-          partition.log().healing().distrust();
-        }
-      }
-    }
   }
 
   private boolean needsTask(PartitionLog log) {

@@ -88,6 +88,15 @@ public interface Disk {
   /** Opens an existing file for reading. */
   DiskFile openReadOnly(Path file) throws IOException;
 
+  /**
+   * Like {@link #openReadOnly}, but {@link DiskFile#read} bypasses the page cache where the file
+   * system allows that. It then shows what the device holds, and evicts nothing. For one thread.
+   */
+  @Internal
+  default DiskFile openUncached(Path file) throws IOException {
+    return openReadOnly(file);
+  }
+
   /** Reads a small file, or the start of a larger one, into a heap buffer. */
   @Internal
   default ByteBuffer readFirst(Path file, int maxBytes) throws IOException {

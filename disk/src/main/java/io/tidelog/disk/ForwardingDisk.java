@@ -98,6 +98,12 @@ public abstract class ForwardingDisk implements Disk {
 
   @Override
   @Internal
+  public DiskFile openUncached(Path file) throws IOException {
+    return disk.openUncached(file);
+  }
+
+  @Override
+  @Internal
   public ByteBuffer readFirst(Path file, int maxBytes) throws IOException {
     return disk.readFirst(file, maxBytes);
   }

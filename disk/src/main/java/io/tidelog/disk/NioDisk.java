@@ -159,6 +159,14 @@ public final class NioDisk implements Disk {
         : Explained.call(file, () -> NioFile.openReadOnly(file));
   }
 
+  @Override
+  @Internal
+  public DiskFile openUncached(Path file) throws IOException {
+    return windows != null
+        ? windows.openReadOnly(file)
+        : Explained.call(file, () -> UncachedFile.open(file));
+  }
+
   /**
    * Startup reads five such files per partition, and a stream runs far less code than a channel.
    */

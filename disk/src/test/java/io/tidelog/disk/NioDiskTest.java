@@ -28,6 +28,32 @@ class NioDiskTest {
   private final Disk disk = new NioDisk();
 
   @Test
+  void an_uncached_read_returns_any_range_and_leaves_the_page_cache_alone() throws IOException {
+    Path path = root.resolve("sparse");
+    int hole = 8 << 20;
+    byte[] bytes = new byte[1_300_001];
+    Random random = new Random(1);
+    random.nextBytes(bytes);
+    try (DiskFile file = disk.create(path)) {
+      file.write(ByteBuffer.wrap(bytes), hole);
+    }
+
+    try (DiskFile file = disk.openUncached(path)) {
+      for (int i = 0; i < 50; i++) {
+        int from = random.nextInt(bytes.length + 1);
+        ByteBuffer target = ByteBuffer.allocate(random.nextInt(bytes.length));
+        int expected = Math.min(target.capacity(), bytes.length - from);
+        assertThat(file.read(target, hole + from)).isEqualTo(expected);
+        assertThat(target.flip()).isEqualTo(ByteBuffer.wrap(bytes, from, expected));
+      }
+      file.read(ByteBuffer.allocate(10_000), 0);
+      if (List.of("ext4", "xfs").contains(Files.getFileStore(root).type())) {
+        assertThat(disk.isCached(path, 0, 1)).isFalse();
+      }
+    }
+  }
+
+  @Test
   void only_pages_in_memory_are_cached_and_asking_never_changes_the_file() throws IOException {
     Path path = root.resolve("sparse");
     int last = 64 << 20;

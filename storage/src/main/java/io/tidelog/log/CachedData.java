@@ -18,6 +18,8 @@ import java.util.function.BooleanSupplier;
  * or {@linkplain #probe found in the page cache} in the last two seconds. All other data counts as
  * cold. Any number of threads; only {@link #load} takes a lock. If two add a range at once, one
  * range is lost, which costs another load.
+ *
+ * <p>What it loads may come from the disk, so it checks those batches whatever is known of them.
  */
 final class CachedData {
   private static final long TRUSTED_MS = 2000;
@@ -155,19 +157,22 @@ final class CachedData {
     int end = start + slice.sizeBytes();
     Extent extent = extentOf(view, slice);
     Range continued = continuedBy(slice.segment(), offset, start, nowMs);
-    Range range = continued;
-    if (range == null) {
-      if (probe(slice.segment(), offset, start, end, extent)) {
-        return 0; // Only the position was unknown. A loaded range would start a read-ahead.
-      }
-      range = Range.empty(slice.segment(), offset, start, nowMs);
-    } else if (range.to - end >= Math.max(STEP_BYTES, slice.sizeBytes())) {
+    if (continued != null && continued.to - end >= Math.max(STEP_BYTES, slice.sizeBytes())) {
       return 0;
     }
+    if ((continued == null || continued.isProbed)
+        && probe(slice.segment(), offset, start, end, extent)) {
+      return 0; // Nothing is cold. A loaded range would start a read-ahead.
+    }
+    Range range =
+        continued != null ? continued : Range.empty(slice.segment(), offset, start, nowMs);
     int loadedTo = Math.max(end, range.to);
-    long target = (long) loadedTo + Math.min(maxAheadBytes, range.to - range.from);
+    long ahead = Math.min(maxAheadBytes, range.to - range.from);
+    int target = (int) Math.min(loadedTo + ahead, extent.bytes());
+    slice.segment().batches().distrust(range.to, start); // Its read has checked the slice itself.
+    slice.segment().batches().distrust(loadedTo, target);
     try (WritableByteChannel sink = NullChannel.open()) {
-      range = extend(range, end, (int) Math.min(target, extent.bytes()), extent, sink);
+      range = extend(range, end, target, extent, sink);
       replace(continued, range, nowMs);
     } catch (IOException e) {
       // The reader gets this error when it reaches the failing bytes.
@@ -213,6 +218,7 @@ final class CachedData {
     try (WritableByteChannel sink = NullChannel.open()) {
       while (range.to < target && !mustStop.getAsBoolean()) {
         int to = range.to + Math.min(STEP_BYTES, target - range.to);
+        range.segment.batches().distrust(range.to, to);
         Range longer = extend(range, to, to, extent, sink);
         replace(range, longer, clock.millis());
         range = longer;

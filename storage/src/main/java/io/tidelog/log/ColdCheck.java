@@ -1,28 +1,37 @@
 package io.tidelog.log;
 
 import io.tidelog.disk.Internal;
-import io.tidelog.segment.LogPart;
+import io.tidelog.segment.Extent;
 import io.tidelog.segment.Segment;
-import io.tidelog.segment.SoundWalk;
+import io.tidelog.segment.SegmentBatches;
+import io.tidelog.segment.SegmentBatches.Boundary;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 
 /**
- * Checks a log's sealed segments in steps, to find corruption in records that nobody reads. The
- * segment reports it to its owner. Each batch is checked once. Not thread-safe.
+ * Checks once, in steps, what the disk holds of the records that a log has now. That finds
+ * corruption in records that nobody reads. The segment reports it to its owner. Not thread-safe.
  */
 public final class ColdCheck {
   private final PartitionLog log;
+  private final long end;
   private long next;
+
+  /** Null unless the last step has ended inside a segment. A lookup would use the page cache. */
+  private Place place;
+
+  private record Place(Segment segment, Boundary boundary) {}
 
   public ColdCheck(PartitionLog log) {
     this.log = log;
+    this.end = log.view().end();
   }
 
-  /** Whether a sealed segment has bytes that are not checked yet. */
+  /** Whether some of those records are still in the log, and not checked yet. */
   @Internal
   public boolean hasNext() {
     LogView view = log.view();
-    return view.floor(Math.max(next, view.localStart())) < view.segmentCount() - 1;
+    return !log.isClosed() && Math.max(next, view.localStart()) < Math.min(end, view.end());
   }
 
   /**
@@ -35,32 +44,46 @@ public final class ColdCheck {
     LogView view = log.view();
     next = Math.max(next, view.localStart());
     int index = view.floor(next);
-    Segment segment = view.segment(index);
-    if (index == view.segmentCount() - 1 || !segment.pin()) {
+    if (!hasNext()) {
       return 0;
     }
     try {
-      SoundWalk walk = segment.batches().walkFrom(next, view.extent(index));
-      int bytes = 0;
-      int lastAt = -1;
-      while (bytes < maxBytes) {
-        if (!walk.next()) {
-          // Either call reports a gap after the segment, as it does for a read.
-          if (lastAt >= 0) {
-            segment
-                .batches()
-                .soundTo(lastAt, LogPart.AS_FOUND, Integer.MAX_VALUE, view.extent(index));
-          } else if (segment.sizeBytes() == 0) {
-            segment.maxTimestamp();
-          }
-          next = view.endOf(index);
-          return Math.max(bytes, 1);
-        }
-        lastAt = walk.position();
-        bytes += walk.batch().sizeBytes();
-        next = walk.batch().nextOffset();
+      return check(view, index, maxBytes);
+    } catch (IOException e) {
+      if (view.segment(index).isRetired()) {
+        return 0;
       }
-      return bytes;
+      if (!(e instanceof NoSuchFileException)) {
+        throw e;
+      }
+      log.state()
+          .host()
+          .noticed(
+              "another program has deleted %s. Its records cannot be read. Restart to continue without the file"
+                  .formatted(view.segment(index)));
+      next = view.endOf(index);
+      return 1;
+    }
+  }
+
+  private int check(LogView view, int index, int maxBytes) throws IOException {
+    Segment segment = view.segment(index);
+    if (!segment.pin()) {
+      return 0;
+    }
+    try {
+      SegmentBatches batches = segment.batches();
+      Extent extent = view.extent(index);
+      boolean continues = place != null && place.segment == segment;
+      Boundary from = continues ? place.boundary : batches.boundaryAt(next, extent);
+      Boundary to = batches.checkOnDisk(from, maxBytes, extent);
+      if (segment.isRetired()) {
+        return 0; // The check may have read its successor.
+      }
+      boolean isAtEnd = to.position() >= extent.bytes();
+      next = isAtEnd ? view.endOf(index) : to.nextOffset();
+      place = isAtEnd ? null : new Place(segment, to);
+      return Math.max(1, to.position() - from.position());
     } finally {
       segment.unpin();
     }

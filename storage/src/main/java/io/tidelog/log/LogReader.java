@@ -40,15 +40,25 @@ final class LogReader {
    * @param maxBytes most bytes wanted
    * @param upTo where the read stops
    * @param only null, or the data outside of which the read throws {@link WouldBlockException}
+   * @param trusted null, or the data outside of which the read relies on no earlier CRC check
    * @param limit an offset at which the read stops too
    */
-  record Request(long offset, int maxBytes, ReadUpTo upTo, CachedData only, long limit) {
+  record Request(
+      long offset, int maxBytes, ReadUpTo upTo, CachedData only, CachedData trusted, long limit) {
     Request(long offset, int maxBytes, ReadUpTo upTo, CachedData only) {
-      this(offset, maxBytes, upTo, only, Long.MAX_VALUE);
+      this(offset, maxBytes, upTo, only, null, Long.MAX_VALUE);
+    }
+
+    Request from(long later) {
+      return new Request(later, maxBytes, upTo, only, trusted, limit);
     }
 
     Request below(long lower) {
-      return new Request(offset, maxBytes, upTo, only, lower);
+      return new Request(offset, maxBytes, upTo, only, trusted, lower);
+    }
+
+    Request trusting(CachedData cached) {
+      return new Request(offset, maxBytes, upTo, only, cached, limit);
     }
 
     long bound(LogView view) {
@@ -115,6 +125,10 @@ final class LogReader {
           && !request.only.probe(segment, request.offset, from.position, least, extent)) {
         throw new WouldBlockException();
       }
+      if (request.trusted != null) {
+        int coldFrom = Math.max(from.position, request.trusted.cachedTo(segment, request.offset));
+        segment.batches().distrust(coldFrom, least);
+      }
       SegmentBatches.Boundary end;
       try {
         end = endOf(view, index, from, request, prefetched);
@@ -176,10 +190,7 @@ final class LogReader {
     long base = view.segment(index + 1).baseOffset();
     return base >= request.bound(view)
         ? LogSlice.EMPTY
-        : readFrom(
-            view,
-            index + 1,
-            new Request(base, request.maxBytes, request.upTo, request.only, request.limit));
+        : readFrom(view, index + 1, request.from(base));
   }
 
   /**

@@ -9,8 +9,8 @@ import java.util.function.Consumer;
 
 /**
  * Tracks which bytes of a {@code .log} are known to be valid or corrupt. Bytes that this process
- * wrote are valid. Bytes found on disk are valid once their CRC is checked, so each byte is checked
- * at most once, before it is first served.
+ * wrote are valid. Bytes found on disk are valid once their CRC is checked. Both hold until they
+ * are distrusted, which happens every minute, and whenever the broker may read them from the disk.
  *
  * <p>Each run of checked bytes takes a few numbers. Random reads create many runs; beyond {@value
  * #MOST_RUNS} runs, all are forgotten.
@@ -191,6 +191,53 @@ final class CheckedBytes implements SoundWalk.Trust {
   synchronized void distrust(int position) {
     runs = NONE;
     foundBytes = Math.max(foundBytes, position);
+  }
+
+  /** The batches that begin in a range count as not checked yet. A batch begins at its start. */
+  synchronized void distrust(int from, int to) {
+    if (to > foundBytes) {
+      verified(foundBytes, Integer.MAX_VALUE);
+    }
+    int[] now = runs;
+    int[] next = new int[now.length + 2];
+    int count = 0;
+    for (int i = 0; i < now.length; i += 2) {
+      if (now[i] < from) {
+        next[count++] = now[i];
+        next[count++] = Math.min(now[i + 1], from);
+      }
+      if (now[i + 1] > to) {
+        next[count++] = Math.max(now[i], to);
+        next[count++] = now[i + 1];
+      }
+    }
+    runs = Arrays.copyOf(next, count);
+    foundBytes = Math.max(foundBytes, to);
+  }
+
+  /** For a check of what the disk holds now. It relies on no earlier check, and records none. */
+  SoundWalk.Trust ofNothing() {
+    return new SoundWalk.Trust() {
+      @Override
+      public boolean covers(int position, RecordBatch header) {
+        return false;
+      }
+
+      @Override
+      public long lastOffset(int position, RecordBatch header) {
+        return CheckedBytes.this.lastOffset(position, header);
+      }
+
+      @Override
+      public void checkEpoch(int position, RecordBatch header) throws IOException {
+        CheckedBytes.this.checkEpoch(position, header);
+      }
+
+      @Override
+      public DamagedStretch knownAt(int position) {
+        return CheckedBytes.this.knownAt(position);
+      }
+    };
   }
 
   /** The file was truncated, so all later bytes will be written by this process. */

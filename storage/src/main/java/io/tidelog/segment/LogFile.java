@@ -301,6 +301,7 @@ final class LogFile implements DiskFile {
         throw writeBackFailure;
       }
       file.sync();
+      requireAtPath(to);
       if (unconfirmedTo > syncedTo) {
         readBack(file, syncedTo, to);
       }
@@ -315,6 +316,27 @@ final class LogFile implements DiskFile {
       SyncFailedException failed = new SyncFailedException(e.getMessage());
       failed.initCause(e);
       throw failed;
+    }
+  }
+
+  /**
+   * Writes and syncs of a deleted file succeed. A file that has taken its name lacks the later
+   * writes, so the size shows both cases.
+   */
+  void requireAtPath(int writtenBytes) throws IOException {
+    String change;
+    try {
+      if (location.disk().sizeBytes(path()) >= writtenBytes) {
+        return;
+      }
+      change = "replaced or truncated";
+    } catch (NoSuchFileException _) {
+      change = "deleted";
+    }
+    if (!isDetached) { // Read afterwards: the log detaches a file before it renames it.
+      throw new IOException(
+          "another program has %s %s. Put the file back if you have a copy, and restart"
+              .formatted(change, path()));
     }
   }
 

@@ -414,6 +414,16 @@ public final class Segment implements TimedSegment {
   }
 
   /**
+   * Checks that the next startup would find what was appended. Costs one system call.
+   *
+   * @throws IOException if another program has deleted, replaced or truncated the {@code .log}
+   */
+  @Internal
+  public void requireFile() throws IOException {
+    log.requireAtPath(sizeBytes);
+  }
+
+  /**
    * An earlier process has left the bytes from a position on unsynced, and their writeback may have
    * failed. {@link #syncLog} writes them again. Call it before the first append.
    *
@@ -671,6 +681,11 @@ public final class Segment implements TimedSegment {
 
   DiskFile file() {
     return log;
+  }
+
+  /** Opens the log by its name, which belongs to another file once the segment is retired. */
+  DiskFile openUncached() throws IOException {
+    return setting.disk().openUncached(log.path());
   }
 
   /** The highest offset in the index files of a segment that is not open yet, or -1. */

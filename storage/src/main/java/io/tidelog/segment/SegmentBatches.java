@@ -1,5 +1,6 @@
 package io.tidelog.segment;
 
+import io.tidelog.disk.DiskFile;
 import io.tidelog.disk.Internal;
 import io.tidelog.record.RecordBatch;
 import java.io.IOException;
@@ -11,8 +12,8 @@ import java.util.function.LongConsumer;
 
 /**
  * Finds the valid batches of a segment by offset, position and timestamp. Batches that this process
- * did not write get a CRC check on first access, and corrupt ranges are remembered. Thread-safe;
- * the caller holds a pin.
+ * has not written or checked recently get a CRC check on access, and corrupt ranges are remembered.
+ * Thread-safe; the caller holds a pin.
  */
 public final class SegmentBatches {
   private final Segment segment;
@@ -221,6 +222,51 @@ public final class SegmentBatches {
   @Internal
   public void distrust(int position) {
     checked.distrust(position);
+  }
+
+  /** The same for the batches that begin in a range, if it is not empty. One begins at its start. */
+  @Internal
+  public void distrust(int from, int to) {
+    if (from < to) {
+      checked.distrust(from, to);
+    }
+  }
+
+  /**
+   * Checks batches as the disk holds them, whatever the page cache has. Reports what is corrupt,
+   * and a gap after the last batch.
+   *
+   * @param maxBytes the approximate limit, which the last batch may exceed
+   * @return where the check has ended
+   */
+  @Internal
+  public Boundary checkOnDisk(Boundary from, int maxBytes, Extent extent) throws IOException {
+    segment.beforeScan();
+    LogPart part = new LogPart(from.position, extent.bytes(), from.nextOffset, extent.endOffset());
+    Consumer<DamagedStretch> damage =
+        stretch -> {
+          distrust(stretch.part().from(), stretch.part().to());
+          met(stretch);
+        };
+    Boundary end = from;
+    try (DiskFile file = segment.openUncached();
+        WalkWindow window = WalkWindow.borrow()) {
+      SoundWalk walk =
+          SoundWalk.in(window, file, new SoundWalk.Reading(part, checked.ofNothing(), damage))
+              .checking(from.position, (int) Math.min((long) from.position + maxBytes, part.to()));
+      while (end.position < part.to() && end.position - from.position < maxBytes) {
+        if (!walk.next()) {
+          return new Boundary(part.to(), part.endOffset());
+        }
+        end = new Boundary(walk.end(), walk.batch().nextOffset());
+      }
+    }
+    if (part.to() == 0) {
+      segment.maxTimestamp(); // Its indexes may show that it lost data.
+    } else if (end.position == part.to() && end.nextOffset != LogPart.AS_FOUND) {
+      reachedEnd(end.nextOffset, extent);
+    }
+    return end;
   }
 
   /** Makes the check of a batch's CRC also correct its leader epoch. */
@@ -441,6 +487,13 @@ public final class SegmentBatches {
           met(stretch);
           damage.accept(stretch);
         });
+  }
+
+  /** Where {@link #checkOnDisk} begins for the batches from an offset on. */
+  @Internal
+  public Boundary boundaryAt(long offset, Extent extent) throws IOException {
+    int position = start(offset, extent, damage -> {});
+    return new Boundary(position, part(position, extent).firstOffset());
   }
 
   /** The start position of a walk over all batches from an offset on. */

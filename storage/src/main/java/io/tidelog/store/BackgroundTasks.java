@@ -17,6 +17,9 @@ import java.util.function.Supplier;
 final class BackgroundTasks {
   static final long PRODUCER_EXPIRY_INTERVAL_MS = 600_000;
 
+  /** A disk can change what this process has written or checked, so reads check it again. */
+  static final long TRUST_MS = 60_000;
+
   /** Less than this is not worth an fsync of its own. */
   private static final int MAX_UNCONFIRMED_BYTES = 1 << 20;
 
@@ -70,7 +73,14 @@ final class BackgroundTasks {
         settings.retentionCheckIntervalMs(), () -> retention.run(due(Task.RETENTION, logs.get())));
     scheduler.every(settings.flushCheckIntervalMs(), this::flushDue);
     scheduler.every(settings.checkpointIntervalMs(), this::checkpoint);
+    scheduler.every(TRUST_MS, this::distrust);
     expireProducersEvery(PRODUCER_EXPIRY_INTERVAL_MS);
+  }
+
+  private void distrust() {
+    for (PartitionLog log : logs.get()) {
+      log.healing().distrust();
+    }
   }
 
   void expireProducersEvery(long intervalMs) {

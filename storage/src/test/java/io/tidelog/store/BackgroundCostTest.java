@@ -92,7 +92,7 @@ class BackgroundCostTest {
       fill(lab.orders(), 40, 10 * KIB);
 
       lab.store.scrub(KIB);
-      lab.scheduler.advanceMs(30_000);
+      lab.scheduler.advanceMs(Scrub.FIRST_PASS_MS + 30_000);
 
       assertThat(readBytes).isBetween(20L * KIB, 45L * KIB);
     }

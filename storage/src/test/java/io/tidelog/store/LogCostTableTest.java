@@ -340,7 +340,9 @@ class LogCostTableTest {
 
     private Cost scrub() throws IOException {
       store.scrub(BYTES_PER_SECOND);
-      return busiestSecond(() -> clock.millis() < START_MS + 10_000);
+      scheduler.advanceMs(Scrub.FIRST_PASS_MS - 1_000);
+      long endMs = clock.millis() + 10_000;
+      return busiestSecond(() -> clock.millis() < endMs);
     }
 
     private Cost busiestSecond(BooleanSupplier continues) throws IOException {

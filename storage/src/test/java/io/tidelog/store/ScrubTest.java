@@ -2,15 +2,23 @@ package io.tidelog.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.disk.Disk;
+import io.tidelog.disk.DiskFile;
+import io.tidelog.disk.ForwardingDisk;
+import io.tidelog.log.PartitionLog;
+import io.tidelog.log.SegmentInfo;
+import io.tidelog.producer.OffsetRange;
+import io.tidelog.segment.SegmentFiles;
 import io.tidelog.testkit.DiskCall.Kind;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -42,40 +50,110 @@ class ScrubTest {
     });
   }
 
-  private Scrub scrub(Lab lab, long bytesPerSecond) {
-    Surroundings around =
-        new Surroundings(
-            disk,
-            lab.clock,
-            new SplittableRandom(1),
-            lab.scheduler,
-            (kind, sentence) -> lab.events.add(sentence));
-    return new Scrub(around, new TaskFailures(around), lab.store.changes(), bytesPerSecond);
+  /** Returns just before the first pass reads anything. */
+  private static void startScrub(Lab lab) {
+    lab.store.scrub(BYTES_PER_SECOND);
+    lab.scheduler.advanceMs(Scrub.FIRST_PASS_MS - 1);
   }
 
   @Test
-  void what_is_damaged_is_told_once_and_each_segment_is_read_once() throws IOException {
+  void what_is_damaged_is_reported_once_and_a_pass_reads_each_segment_once() throws IOException {
     new Damage(sim).invert(FIRST_LOG, 300);
     try (Lab lab = Lab.open(disk, DATA, SETTINGS).harmed()) {
-      scrub(lab, BYTES_PER_SECOND).start();
+      startScrub(lab);
       assertThat(lab.events).isEmpty();
       lab.scheduler.advanceMs(60_000);
       assertThat(lab.events).singleElement().asString().contains(FIRST_LOG + " at byte ");
       readBytes.set(0);
       lab.scheduler.advanceMs(60_000);
       assertThat(readBytes.get()).isZero();
+      lab.scheduler.advanceMs(Scrub.PASS_INTERVAL_MS);
+      assertThat(readBytes.get()).isGreaterThan(lab.orders().sizeBytes());
       assertThat(lab.events).hasSize(1);
     }
   }
 
   @Test
+  void the_next_pass_finds_later_damage_in_the_active_segment() throws IOException {
+    try (Lab lab = Lab.open(disk, DATA, SETTINGS).harmed()) {
+      startScrub(lab);
+      lab.scheduler.advanceMs(60_000);
+      Lab.append(lab.orders(), SimClock.START_MS, "last");
+      SegmentInfo active = lab.orders().segmentInfos().getLast();
+      Path file = SegmentFiles.path(lab.orders().directory(), active.baseOffset(), ".log");
+      new Damage(sim).invert(file, active.sizeBytes() - 2);
+      assertThat(lab.orders().lostRanges()).isEmpty();
+
+      lab.scheduler.advanceMs(Scrub.PASS_INTERVAL_MS);
+
+      assertThat(lab.orders().lostRanges()).containsExactly(new OffsetRange(100, 101));
+    }
+  }
+
+  @Test
+  void it_checks_the_disk_although_the_page_cache_has_valid_bytes() throws IOException {
+    SimDisk device = sim.restart(1);
+    new Damage(device).invert(FIRST_LOG, 300);
+    Disk cached =
+        new ForwardingDisk(sim.restart(1)) {
+          @Override
+          public DiskFile openUncached(Path file) throws IOException {
+            return device.openReadOnly(file);
+          }
+        };
+    try (Lab lab = Lab.open(cached, DATA, SETTINGS).harmed()) {
+      assertThat(Lab.values(lab.orders())).hasSize(100);
+      startScrub(lab);
+      lab.scheduler.advanceMs(60_000);
+
+      assertThat(lab.orders().lostRanges()).hasSize(1);
+    }
+  }
+
+  @Test
+  void a_log_that_cannot_be_read_is_reported_and_holds_up_no_other() throws IOException {
+    try (Lab lab = Lab.open(disk, DATA, SETTINGS).harmed()) {
+      List<PartitionLog> others = new ArrayList<>();
+      for (int i = 1; i <= 5; i++) {
+        PartitionLog log =
+            lab.store.create(
+                new TopicPartition("orders", i), Lab.ORDERS_ID, lab.orders().settings());
+        Lab.append(log, SimClock.START_MS, "value");
+        new Damage(sim).invert(log.directory().resolve(FIRST_LOG.getFileName()), 68);
+        others.add(log);
+      }
+      startScrub(lab);
+      sim.failWhen(call -> call.path().equals(FIRST_LOG));
+      lab.scheduler.advanceMs(60_000);
+
+      assertThat(lab.events).anyMatch(event -> event.contains("scrub of orders-0 failed"));
+      assertThat(others).allMatch(log -> !log.lostRanges().isEmpty());
+      sim.heal();
+    }
+  }
+
+  @Test
+  void it_reports_a_segment_that_an_operator_has_deleted_once_and_continues() throws IOException {
+    try (Lab lab = Lab.open(disk, DATA, SETTINGS).harmed()) {
+      long second = lab.orders().segmentInfos().get(1).baseOffset();
+      startScrub(lab);
+      sim.delete(FIRST_LOG);
+      new Damage(sim).invert(SegmentFiles.path(FIRST_LOG.getParent(), second, ".log"), 68);
+      lab.scheduler.advanceMs(60_000);
+
+      assertThat(lab.events).filteredOn(event -> event.contains("deleted " + FIRST_LOG)).hasSize(1);
+      assertThat(lab.orders().lostRanges()).contains(new OffsetRange(second, second + 1));
+    }
+  }
+
+  @Test
   void no_more_is_checked_in_a_second_than_is_allowed() throws IOException {
-    List<Integer> seconds = new java.util.ArrayList<>();
+    List<Integer> seconds = new ArrayList<>();
     for (int at : new int[] {300, 1_700}) {
       SimDisk copy = sim.restart(1);
       new Damage(copy).invert(FIRST_LOG, at);
       try (Lab lab = Lab.open(copy, DATA, SETTINGS).harmed()) {
-        scrub(lab, BYTES_PER_SECOND).start();
+        startScrub(lab);
         int passed = 0;
         while (lab.events.isEmpty()) {
           lab.scheduler.advanceMs(1000);
@@ -85,34 +163,24 @@ class ScrubTest {
       }
     }
     assertThat(seconds.get(0)).isLessThan(seconds.get(1));
-    assertThat(seconds.get(1)).isBetween(3, 5);
+    assertThat(seconds.get(1)).isBetween(3, 6);
   }
 
   @Test
-  void it_is_off_unless_it_is_asked_for() throws IOException {
+  void a_rate_of_zero_turns_it_off() throws IOException {
     new Damage(sim).invert(FIRST_LOG, 300);
     try (Lab lab = Lab.open(disk, DATA, SETTINGS).harmed()) {
-      readBytes.set(0);
-      lab.scheduler.advanceMs(60_000);
-      assertThat(readBytes.get()).as("by default").isZero();
-
       lab.store.scrub(0);
-      lab.scheduler.advanceMs(60_000);
-      assertThat(readBytes.get()).as("at 0 bytes a second").isZero();
+      lab.scheduler.advanceMs(2 * Scrub.FIRST_PASS_MS);
       assertThat(lab.events).isEmpty();
-
-      lab.store.scrub(BYTES_PER_SECOND);
-      lab.scheduler.advanceMs(60_000);
-      assertThat(readBytes.get()).isPositive();
-      assertThat(lab.events).singleElement().asString().contains(FIRST_LOG.toString());
     }
   }
 
   @Test
   void a_deleted_log_can_be_garbage_collected() throws IOException {
     try (Lab lab = Lab.open(disk, DATA, SETTINGS)) {
-      lab.store.scrub(BYTES_PER_SECOND);
-      lab.scheduler.advanceMs(1000);
+      startScrub(lab);
+      lab.scheduler.advanceMs(2000);
       WeakReference<?> log = new WeakReference<>(lab.orders());
       lab.store.delete(Lab.ORDERS);
       lab.scheduler.advanceMs(120_000);

@@ -85,6 +85,11 @@ public final class CountingDisk extends ForwardingDisk {
   }
 
   @Override
+  public DiskFile openUncached(Path file) throws IOException {
+    return new CountingFile(super.openUncached(file));
+  }
+
+  @Override
   public ByteBuffer readFirst(Path file, int maxBytes) throws IOException {
     ByteBuffer bytes = super.readFirst(file, maxBytes);
     count(file, bytes.remaining(), 0);

@@ -14,7 +14,7 @@ import java.util.Set;
 public final class ReplicaAdvice {
   /** A sentence without its full stop. */
   public static final String TEXT =
-      "this is a replica, so start the node instead of repairing it: it restores lost offsets from another replica when startup or a read finds them. A follower reads only what is asked of it, so set tidelog.scrub.bytes.per.second or open the records in its console. If no replica has them, run tidelog cluster give-up";
+      "this is a replica, so start the node instead of repairing it: it restores lost offsets from another replica when startup, a read or the scrub finds them. To have them found at once, open the records in its console. If no replica has them, run tidelog cluster give-up";
 
   private static final Set<FindingKind> OF_LOST_RECORDS =
       EnumSet.of(
