@@ -6,12 +6,10 @@ import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.Limits;
 import io.tidelog.disk.Disk;
-import io.tidelog.log.LogLosses;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.metadata.Ids;
 import io.tidelog.metrics.TopicTraffic;
-import io.tidelog.producer.OffsetRange;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.NewPartition;
@@ -172,33 +170,6 @@ final class LocalLogs {
     log.limitProducers(limits.producerStates());
     log.limitSegments(limits.segments());
     return log;
-  }
-
-  /** Deletes the logs of replicas that have moved to other brokers. */
-  void deleteReassigned(List<PartitionLog> reassigned) {
-    if (reassigned.isEmpty()) {
-      return;
-    }
-    List<TopicPartition> names = reassigned.stream().map(PartitionLog::topicPartition).toList();
-    LOG.info("Deleting the replicas of {}, which are no longer assigned to this broker", names);
-    for (PartitionLog log : reassigned) {
-      LogLosses losses = log.losses();
-      if (!losses.all().isEmpty()) {
-        LOG.warn(
-            "{} has a loss that nobody gave up. Health stops reporting it, because only this replica had it on record. Lost: {}, reused: {}{}",
-            log.topicPartition(),
-            losses.skipped().stream().map(OffsetRange::describe).toList(),
-            losses.reused().stream().map(OffsetRange::describe).toList(),
-            losses.hasRestarted()
-                ? ", restarted at offset " + losses.restartedAt().orElseThrow()
-                : "");
-      }
-    }
-    try {
-      store.deleteAll(names);
-    } catch (IOException e) {
-      LOG.error("Could not delete {}: {}. The deletion will be retried.", names, e.getMessage());
-    }
   }
 
   /**

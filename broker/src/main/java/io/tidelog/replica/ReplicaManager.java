@@ -57,6 +57,7 @@ public final class ReplicaManager implements Closeable {
   private final DynamicStoreConfig storeConfig;
   private final Roles roles;
   private final Healer healer;
+  private final RemovedReplicas removed;
   private final ReplicationThrottle leaderThrottle;
   private final ReplicationThrottle followerThrottle;
   private final List<ReplicaListener> listeners = new CopyOnWriteArrayList<>();
@@ -95,6 +96,7 @@ public final class ReplicaManager implements Closeable {
     this.roles = new Roles(cache, around, control);
     this.healer =
         new Healer(cache, store.changes(), control, scheduler, roles::nowMs, this::giveRolesSoon);
+    this.removed = new RemovedReplicas(cache, store, scheduler, healer.readers());
     this.leaderThrottle = new ReplicationThrottle("leader", nodeId, roles::nowMs);
     this.followerThrottle = new ReplicationThrottle("follower", nodeId, roles::nowMs);
   }
@@ -184,7 +186,7 @@ public final class ReplicaManager implements Closeable {
             .map(topic -> configure(topic, image))
             .toList();
     createLogs(topics);
-    List<PartitionLog> reassigned = new ArrayList<>();
+    List<Partition> reassigned = new ArrayList<>();
     for (Configured topic : topics) {
       Topic old = cache.find(topic.topic.id()).orElse(null);
       Topic next = withRoles(old, topic);
@@ -193,7 +195,7 @@ public final class ReplicaManager implements Closeable {
       announce(old, next, reassigned);
     }
     listeners.forEach(listener -> listener.published(image));
-    logs.deleteReassigned(reassigned);
+    removed.remove(reassigned);
   }
 
   private Configured configure(TopicImage topic, MetadataImage image) {
@@ -315,8 +317,8 @@ public final class ReplicaManager implements Closeable {
     return topic == null ? null : topic.partition(index).orElse(null);
   }
 
-  /** Notifies the listeners of a topic's new roles, and collects the logs that it has lost. */
-  private void announce(Topic old, Topic topic, List<PartitionLog> reassigned) {
+  /** Notifies the listeners of a topic's new roles, and collects the replicas that it has lost. */
+  private void announce(Topic old, Topic topic, List<Partition> reassigned) {
     for (Partition partition : topic.partitions()) {
       Partition before = partitionOf(old, partition.index());
       if (Roles.continues(before, partition)) {
@@ -326,7 +328,7 @@ public final class ReplicaManager implements Closeable {
         listeners.forEach(listener -> announce(listener, topic, partition));
       } else if (before != null && before.isLocal()) {
         listeners.forEach(listener -> listener.removed(topic, before));
-        reassigned.add(before.log());
+        reassigned.add(before);
       }
     }
   }

@@ -48,7 +48,7 @@ public record LostRangeTag(long end, int leaderEpoch) {
   }
 
   /** The tag of a response, or null. */
-  static LostRangeTag of(PartitionData response) {
+  public static LostRangeTag of(PartitionData response) {
     for (RawTaggedField field : response.unknownTaggedFields()) {
       if (field.tag() == TAG && field.size() == BYTES) {
         ByteBuffer bytes = ByteBuffer.wrap(field.data());
