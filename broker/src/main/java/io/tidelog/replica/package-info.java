@@ -9,7 +9,7 @@
  * io.tidelog.replica.MetadataCache}. {@code MetadataPublisher} fills it on a single node, and
  * {@link io.tidelog.replica.ReplicaManager} in a cluster.
  *
- * <p>Uses: checkpoint, config, controller, disk, log, metadata, metrics, pace, producer,
+ * <p>Uses: checkpoint, config, controller, disk, log, metadata, metrics, pace, producer, record,
  * replication, security.acl, store, segment, Kafka's image classes, slf4j.
  *
  * <p>Threads: any thread may read the cache. After startup only the controller's thread changes it

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -24,7 +25,22 @@ class ChangedByteTest extends WithHeldWork {
       client.produce(topic, 0, Batches.sized(1, 100_000));
     }
     client.limits(110_000, 110_000);
-    letDataGoCold();
+  }
+
+  private void change(int batch) throws IOException {
+    var path = broker.log(topic, 0).directory().resolve("00000000000000000000.log");
+    try (DiskFile file = disk.open(path)) {
+      file.write(ByteBuffer.wrap(new byte[] {-7, -7}), file.sizeBytes() / BATCHES * batch + 500);
+    }
+  }
+
+  @Test
+  void a_loop_leaves_the_record_of_a_corrupt_batch_to_a_worker() throws IOException {
+    change(0);
+    broker.log(topic, 0).healing().distrust();
+
+    assertThat(client.fetch(topic, 0, 0).errorCode()).isEqualTo(Errors.CORRUPT_MESSAGE.code());
+    assertThat(workerCalls).anyMatch(call -> call.contains("corrupt-offsets-checkpoint"));
   }
 
   /** A worker reads the first batches, and the read-ahead loads the later ones. */
@@ -32,10 +48,8 @@ class ChangedByteTest extends WithHeldWork {
   @ValueSource(ints = {0, 1, 2, 3, 20, BATCHES - 1})
   void a_batch_that_comes_from_the_disk_is_checked_before_it_is_sent(int changed)
       throws IOException {
-    var path = broker.log(topic, 0).directory().resolve("00000000000000000000.log");
-    try (DiskFile file = disk.open(path)) {
-      file.write(ByteBuffer.wrap(new byte[] {-7, -7}), file.sizeBytes() / BATCHES * changed + 500);
-    }
+    letDataGoCold();
+    change(changed);
 
     for (long offset = 0; offset < changed; offset++) {
       assertThat(Batches.offsets(client.fetch(topic, 0, offset))).containsExactly(offset);

@@ -1,5 +1,6 @@
 package io.tidelog.segment;
 
+import io.tidelog.disk.NonBlocking;
 import io.tidelog.record.RecordBatch;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -164,6 +165,9 @@ final class CheckedBytes implements SoundWalk.Trust {
 
   /** Records a corrupt range, and reports it if it is new. */
   void met(DamagedStretch stretch) {
+    if (knownAt(stretch.part().from()) == null) {
+      NonBlocking.check(); // The log syncs its record of the range.
+    }
     if (isNew(stretch)) {
       told.accept(stretch.toString());
     }

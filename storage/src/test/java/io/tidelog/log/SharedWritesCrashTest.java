@@ -46,7 +46,7 @@ class SharedWritesCrashTest {
         List<Offer> offers = append(lab.orders(), 20);
         assertThat(calls)
             .filteredOn(kind -> kind != DiskCall.Kind.READ)
-            .containsExactly(DiskCall.Kind.WRITE, DiskCall.Kind.SYNC);
+            .containsExactly(DiskCall.Kind.WRITE, DiskCall.Kind.SYNC, DiskCall.Kind.SIZE);
         assertThat(offers.get(19).outcome().baseOffset()).isEqualTo(20);
       }
     }

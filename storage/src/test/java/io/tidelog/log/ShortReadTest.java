@@ -113,6 +113,7 @@ class ShortReadTest {
 
   @Test
   void a_file_that_somebody_has_truncated_is_an_error() throws IOException {
+    log.flush();
     log.tryRead(0, 8000, ReadUpTo.HIGH_WATERMARK).release();
     Path path = log.view().segment(0).path(SegmentFiles.LOG);
     try (DiskFile file = lab.harmed().disk.open(path)) {

@@ -340,7 +340,7 @@ class LogCostTableTest {
 
     private Cost scrub() throws IOException {
       store.scrub(BYTES_PER_SECOND);
-      scheduler.advanceMs(Scrub.FIRST_PASS_MS - 1_000);
+      scheduler.advanceMs(Scrub.FIRST_PASS_MS);
       long endMs = clock.millis() + 10_000;
       return busiestSecond(() -> clock.millis() < endMs);
     }
