@@ -224,7 +224,9 @@ public final class SegmentBatches {
     checked.distrust(position);
   }
 
-  /** The same for the batches that begin in a range, if it is not empty. One begins at its start. */
+  /**
+   * The same for the batches that begin in a range, if it is not empty. One begins at its start.
+   */
   @Internal
   public void distrust(int from, int to) {
     if (from < to) {
