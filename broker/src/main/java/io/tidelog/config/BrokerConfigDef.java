@@ -251,10 +251,10 @@ public final class BrokerConfigDef {
     number(
         "tidelog.scrub.bytes.per.second",
         LONG,
-        "0",
+        "8388608",
         0,
         1L << 40,
-        "The rate at which sealed segments are read and checked in the background, each once after startup. 0 turns this off.");
+        "The rate at which all logs are read from the disk and checked in the background, five minutes after startup and then daily. 0 turns this off.");
   }
 
   private void listeners() {

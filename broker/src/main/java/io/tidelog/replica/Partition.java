@@ -456,7 +456,7 @@ public sealed interface Partition
   }
 
   default LogSlice read(long offset, int maxBytes, ReadUpTo bound) throws IOException {
-    return log().read(offset, maxBytes, bound);
+    return log().readChecked(offset, maxBytes, bound);
   }
 
   default int load(LogSlice slice, long offset, int maxAheadBytes) {

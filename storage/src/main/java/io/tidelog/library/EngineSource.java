@@ -79,6 +79,13 @@ record EngineSource(PartitionLog log, OffsetWaiter waiter, Encoders encoders) im
     }
     for (int position = 0; position < batches.limit(); ) {
       RecordBatch batch = RecordBatch.at(batches, position);
+      if (!batch.isComplete() || batch.crc() != batch.computeCrc()) {
+        log.healing().distrust(); // It has changed since its last check. The next read reports it.
+        if (position == 0) {
+          read(offset, maxBytes, sink);
+        }
+        return;
+      }
       if (!sink.take(batch, isAborted(batch, slice.aborted()))) {
         return;
       }

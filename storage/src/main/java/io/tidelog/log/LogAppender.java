@@ -24,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class LogAppender {
+  private static final long FILE_CHECK_INTERVAL_MS = 1000;
+
   private final LogState state;
   private final Admission admission;
   private final CachedData cached;
@@ -31,6 +33,9 @@ final class LogAppender {
 
   @GuardedBy("lock")
   private final RollRule rollRule;
+
+  @GuardedBy("lock")
+  private long fileCheckedMs;
 
   /** Empty if the log syncs none. */
   private volatile Optional<Decisions> decisions = Optional.empty();
@@ -188,6 +193,7 @@ final class LogAppender {
         "base offset of an appended batch == end offset",
         batch.baseOffset(),
         before.end());
+    requireFile(before.active());
     if (state.replication.kind() == Kind.FOLLOWER) {
       // The first epoch also records the log start offset.
       state.epochs.learn(
@@ -221,6 +227,24 @@ final class LogAppender {
     }
     state.syncs.appended(batch.sizeBytes());
     return Appended.now(batch, before.start());
+  }
+
+  /** Each sync checks that the file still exists, but these acknowledgements wait for none. */
+  @GuardedBy("lock")
+  private void requireFile(Segment active) throws IOException {
+    if (state.settings().durability() == Durability.FSYNC) {
+      return;
+    }
+    long nowMs = state.nowMs();
+    if (Math.abs(nowMs - fileCheckedMs) >= FILE_CHECK_INTERVAL_MS) {
+      try {
+        active.requireFile();
+      } catch (IOException e) {
+        state.fail(e);
+        throw e;
+      }
+      fileCheckedMs = nowMs;
+    }
   }
 
   /** Commits, flushes and notifies, outside the lock. */

@@ -364,6 +364,13 @@ public final class PartitionLog implements Appender {
     return state.lost.restores() ? healing.read(reader, now, request) : reader.read(now, request);
   }
 
+  /** Like {@link #read}, and checks each batch again that is not known to be in the page cache. */
+  @Internal
+  public LogSlice readChecked(long offset, int maxBytes, ReadUpTo upTo) throws IOException {
+    return query(
+        now -> read(now, new LogReader.Request(offset, maxBytes, upTo, null).trusting(cached)));
+  }
+
   /** Like {@link #read}, but empty if the first batch does not fit in {@code maxBytes}. */
   public LogSlice readWithin(long offset, int maxBytes, ReadUpTo upTo) throws IOException {
     LogSlice slice = read(offset, maxBytes, upTo);

@@ -553,9 +553,9 @@ public final class LogStore implements Closeable {
     return logSurroundings.host().syncService().pendingMs();
   }
 
-  /** Starts checking sealed segments in the background at this rate; 0 disables it. */
+  /** Starts checking all logs in the background at this rate; 0 disables it. */
   public void scrub(long bytesPerSecond) {
-    new Scrub(around, failures, changes, bytesPerSecond).start();
+    new Scrub(around, failures, logs, bytesPerSecond).start();
   }
 
   /** Looks for idle producers more often than the default, which is every ten minutes. */
@@ -657,6 +657,14 @@ public final class LogStore implements Closeable {
     requireOpen();
     forget(strays.stream().map(PartitionLog::topicPartition).toList());
     return removal.setAside(strays);
+  }
+
+  /** Deletes a directory that {@link #setAside} has returned, if it still exists. */
+  @Internal
+  public void deleteAside(Path aside) throws IOException {
+    if (around.disk().exists(aside)) {
+      DeletedFolder.remove(around.disk(), aside);
+    }
   }
 
   private void forget(Collection<TopicPartition> gone) throws IOException {
