@@ -280,6 +280,16 @@ final class LogFile implements DiskFile {
     }
   }
 
+  /** Durably changes written bytes. A rewrite beside it could put the old ones back. */
+  void overwrite(ByteBuffer bytes, long position) throws IOException {
+    synchronized (syncing) {
+      try (DiskFile file = location.disk().open(path())) {
+        file.write(bytes, position);
+        file.sync();
+      }
+    }
+  }
+
   /** Appends are beyond these bytes, and no truncation runs beside a sync. */
   private void rewriteInherited(DiskFile file) throws IOException {
     int to = inheritedTo;

@@ -349,11 +349,8 @@ public final class Segment implements TimedSegment {
     if (isRetired || batchAt(position).leaderEpoch() != header.leaderEpoch()) {
       return;
     }
-    try (DiskFile file = setting.disk().open(log.path())) {
-      ByteBuffer field = ByteBuffer.allocate(Integer.BYTES).putInt(0, epoch);
-      file.write(field, (long) position + RecordBatch.PARTITION_LEADER_EPOCH_AT);
-      file.sync();
-    }
+    ByteBuffer field = ByteBuffer.allocate(Integer.BYTES).putInt(0, epoch);
+    log.overwrite(field, (long) position + RecordBatch.PARTITION_LEADER_EPOCH_AT);
     setting
         .repairs()
         .accept(
