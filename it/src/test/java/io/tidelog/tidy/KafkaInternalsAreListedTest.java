@@ -46,6 +46,7 @@ class KafkaInternalsAreListedTest {
           "PolicyLoader",
           "StorageManagers",
           "TidelogExtension",
+          "UncachedFile",
           "UnresolvedZstd");
 
   private static final Pattern KAFKA_PACKAGE =

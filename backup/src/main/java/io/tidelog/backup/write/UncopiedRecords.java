@@ -15,6 +15,7 @@ import io.tidelog.store.Surroundings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -58,7 +59,7 @@ public final class UncopiedRecords implements ExpiryGuard {
     if (endOffset <= from || minFreePercent >= 100 || !BackupAgent.copies(id.topic())) {
       return true;
     }
-    if (isNearlyFull(log.directory().getParent())) {
+    if (isNearlyFull(Objects.requireNonNull(log.directory().getParent()))) {
       waits.remove(id);
       LOG.warn(
           "Retention deletes the offsets {} to {} of {} although the backup may lack them, because less than {} % of the disk is free ({})",

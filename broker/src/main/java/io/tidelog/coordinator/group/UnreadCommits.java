@@ -110,9 +110,9 @@ final class UnreadCommits {
             .add(new TopicPartition(key.topic(), key.partition()));
       }
     }
-    return byGroup.keySet().stream()
-        .flatMap(this::commitsOf)
-        .filter(commit -> byGroup.get(commit.group).contains(commit.partition))
+    return byGroup.entrySet().stream()
+        .flatMap(group ->
+            commitsOf(group.getKey()).filter(commit -> group.getValue().contains(commit.partition)))
         .toList();
   }
 

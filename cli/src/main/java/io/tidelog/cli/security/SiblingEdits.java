@@ -107,7 +107,9 @@ record SiblingEdits(Path file, Map<String, Optional<String>> shared, Set<String>
         .filter(line -> !shared.containsKey(line.split("=", 2)[0]))
         .forEach(line -> text.append(line).append('\n'));
     if (shared.values().stream().anyMatch(Optional::isPresent)) {
-      text.append("\n# As in the file of ").append(file.getParent().getFileName()).append(".\n");
+      text.append("\n# As in the file of ")
+          .append(file.getName(file.getNameCount() - 2))
+          .append(".\n");
     }
     shared.forEach((name, value) ->
         value.ifPresent(set ->
@@ -136,7 +138,7 @@ record SiblingEdits(Path file, Map<String, Optional<String>> shared, Set<String>
     first.note(notes, "Copied your changes in %s: %s.", first.shared.keySet());
     first.note(notes, "Not copied from %s, because they describe that node: %s.", first.local);
     first.note(notes, "The other nodes' files differ from %s, so check: %s.", differing);
-    return notes;
+    return List.copyOf(notes);
   }
 
   /** Names no value, because it may be a password. */
