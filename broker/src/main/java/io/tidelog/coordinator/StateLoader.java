@@ -106,7 +106,10 @@ public final class StateLoader<U> implements CoordinatorLoader<U> {
       target.settled().complete(null);
       return;
     }
-    if (cause instanceof LostOffsetsException lost && hasNoBytes(lost.stretch().part())) {
+    Partition partition = target.partition();
+    if (cause instanceof LostOffsetsException lost
+        && hasNoBytes(lost.stretch().part())
+        && !partition.isLostEverywhere(lost.stretch().part().firstOffset())) {
       // An elected replica restores its last records after any crash. Clients wait for the load.
       LOG.info(
           "The coordinator of {} waits until its missing offsets are restored",
@@ -116,9 +119,13 @@ public final class StateLoader<U> implements CoordinatorLoader<U> {
     }
     if (!(cause instanceof NotLeaderOrFollowerException)) {
       LOG.error(
-          "Could not load the coordinator state from {}, so its groups or transactions are unavailable: {}",
-          target.partition().topicPartition(),
-          cause.getMessage());
+          "Could not load the coordinator state from {}, so its groups or transactions are unavailable: {}{}",
+          partition.topicPartition(),
+          cause.getMessage(),
+          cause instanceof LostOffsetsException lost && !hasNoBytes(lost.stretch().part())
+              ? ". Restore them, or accept the loss with `tidelog cluster give-up %s --partition %d`"
+                  .formatted(partition.topicPartition().topic(), partition.index())
+              : "");
     }
     result.completeExceptionally(cause);
     target.settled().complete(null);

@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replays one log into a coordinator's state. It skips a corrupt range only if no replica or stored
- * copy may have it. Used once, by one thread.
+ * Replays one log into a coordinator's state. It stops at a lost range until that is restored or
+ * given up, because skipping it would move committed offsets back. Used once, by one thread.
  *
  * <p>The coordinator keeps a snapshot of every state between the committed and the written offset.
  * To bound the heap, the replay commits every {@value #COMMIT_INTERVAL} offsets and at the high
@@ -48,6 +48,7 @@ public final class StateReplay<U> {
   private long committed;
   private long recordCount;
   private long sizeBytes;
+  private boolean hasPassedFiller;
 
   StateReplay(
       Partition partition,
@@ -70,8 +71,12 @@ public final class StateReplay<U> {
     return run(partition.offsets().start(), wanted);
   }
 
-  /** Passes each record of a log and its offset to a reader, starting at an offset. */
-  public static <U> void read(
+  /**
+   * Passes each record of a log and its offset to a reader, starting at an offset.
+   *
+   * @return whether it has passed offsets that were given up
+   */
+  public static <U> boolean read(
       Partition partition, long from, Deserializer<U> records, ObjLongConsumer<U> reader)
       throws IOException {
     CoordinatorPlayback<U> playback =
@@ -90,11 +95,11 @@ public final class StateReplay<U> {
           @Override
           public void updateLastCommittedOffset(long offset) {}
         };
-    if (!new StateReplay<>(partition, playback, records, READ_BYTES)
-            .run(from, () -> !partition.isFenced())
-        || partition.isFenced()) {
+    StateReplay<U> replay = new StateReplay<>(partition, playback, records, READ_BYTES);
+    if (!replay.run(from, () -> !partition.isFenced()) || partition.isFenced()) {
       throw Errors.NOT_COORDINATOR.exception();
     }
+    return replay.hasPassedFiller;
   }
 
   private boolean run(long from, BooleanSupplier wanted) throws IOException {
@@ -115,7 +120,7 @@ public final class StateReplay<U> {
     return true;
   }
 
-  /** Replays the next batches. Returns the offset after them, or after the corrupt range. */
+  /** Replays the next batches. Returns the offset after them. */
   private long replayFrom(long from, long end) throws IOException {
     long offset = from;
     try {
@@ -131,16 +136,8 @@ public final class StateReplay<U> {
       }
       return read.sizeInBytes() == 0 ? end : offset;
     } catch (LostOffsetsException lost) {
-      // A replica outside the ISR counts too: skipping a range would move committed offsets back.
-      if (mayBeRestored(lost)) {
-        lostAt = from;
-        throw lost;
-      }
-      LOG.error(
-          "Skipped a corrupt range while loading {}: {}",
-          partition.topicPartition(),
-          lost.getMessage());
-      return Math.min(lost.stretch().part().endOffset(), end);
+      lostAt = from;
+      throw lost;
     }
   }
 
@@ -153,13 +150,8 @@ public final class StateReplay<U> {
           .release();
       return false;
     } catch (IOException | RuntimeException e) {
-      return e instanceof LostOffsetsException lost && mayBeRestored(lost);
+      return e instanceof LostOffsetsException;
     }
-  }
-
-  private boolean mayBeRestored(LostOffsetsException lost) {
-    return partition.state().replicas.length > 1
-        || !partition.isLostEverywhere(lost.stretch().part().firstOffset());
   }
 
   private MemoryRecords read(long offset) throws IOException {
@@ -178,6 +170,10 @@ public final class StateReplay<U> {
   }
 
   private void replay(RecordBatch batch) {
+    hasPassedFiller |=
+        batch.maxTimestamp() == RecordBatch.NO_TIMESTAMP
+            && !batch.hasProducerId()
+            && !batch.iterator().hasNext();
     for (Record entry : batch) {
       recordCount++;
       try {

@@ -448,7 +448,7 @@ public final class Reporter {
 
   private Optional<Damage> damageOf(Partition replica) {
     LogHealing healing = replica.log().healing();
-    if (node.cluster().isEmpty() && healing.awaited().isEmpty() && !healing.awaitsEnd()) {
+    if (node.cluster().isEmpty() && !replica.log().awaitsRestore() && !healing.awaitsEnd()) {
       int ranges =
           replica.log().segmentInfos().stream().mapToInt(SegmentInfo::knownCorruptRanges).sum();
       String what = ranges == 1 ? "a corrupt range" : ranges + " corrupt ranges";

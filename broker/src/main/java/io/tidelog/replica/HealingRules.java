@@ -59,7 +59,7 @@ final class HealingRules {
    * What follows a round. Offsets that are neither given up nor skipped are fetched again later.
    *
    * @param serves whether a log stops waiting for a stored copy to show where it ended
-   * @param skips whether reads pass the rest of the missing offsets, which health still reports
+   * @param skips whether no source has the other missing offsets; see {@code skipUnavailable}
    */
   record Verdict(boolean serves, OffsetRanges givesUp, boolean skips) {}
 

@@ -2,6 +2,7 @@ package io.tidelog.replica;
 
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.Offer;
+import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.producer.TransactionGuard;
 import io.tidelog.segment.LostOffsetsException;
@@ -28,7 +29,9 @@ record LocalLeader(Partition partition, Scheduler scheduler) implements Partitio
 
   @Override
   public boolean hasLostRecords() {
-    return !partition.log().losses().damage().isEmpty();
+    PartitionLog log = partition.log();
+    return !log.losses().damage().isEmpty()
+        || log.lostRanges().stream().anyMatch(range -> log.healing().isFinalAt(range.start()));
   }
 
   @Override

@@ -145,9 +145,13 @@ final class BrokerSweep {
       Files files = new Files(before, SweptDirectory.files(disk.snapshot())); // The broker runs.
       Start start = new Start(broker, damage, files, events);
       for (String name : ServedRecords.topics()) {
+        GivenUp.missingIn(broker, name);
         check(start, name, offline.get(name), faults);
       }
       if (damage.topic().startsWith("__") || damage.topic().isEmpty()) {
+        GivenUp.allIn(broker, "__transaction_state");
+        GivenUp.allIn(broker, "__consumer_offsets");
+        scheduler.runAll();
         checkCoordinated(start, faults);
       }
     } catch (BrokerStartException refused) {

@@ -89,6 +89,13 @@ final class CoordinatedState {
     return said;
   }
 
+  /** Waits until the transaction coordinator has loaded its state. */
+  static void awaitTransactions(TestBroker broker) throws IOException {
+    try (RawClient wire = broker.connect()) {
+      patiently(() -> transaction(wire, TRANSACTIONAL_IDS.getFirst()));
+    }
+  }
+
   private interface Question {
     String ask() throws IOException;
   }

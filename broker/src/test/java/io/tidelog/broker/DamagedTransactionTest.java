@@ -360,6 +360,10 @@ class DamagedTransactionTest {
     if (broker.topics().all().isEmpty()) {
       broker.create("orders", 1, APPEND_TIME);
     }
+    GivenUp.allIn(broker, "__consumer_offsets");
+    if (GivenUp.allIn(broker, "__transaction_state")) {
+      CoordinatedState.awaitTransactions(broker);
+    }
     Transactions transactions = broker.broker().internals().transactions();
     for (Topic topic : broker.topics().all()) {
       Partition partition = topic.partitions().get(0);

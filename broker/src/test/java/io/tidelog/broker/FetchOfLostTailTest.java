@@ -8,6 +8,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -34,7 +35,13 @@ class FetchOfLostTailTest extends WithBroker {
   }
 
   @Test
+  void a_fetch_of_a_lost_offset_fails_until_the_loss_is_accepted() throws IOException {
+    assertThat(client.fetch(topic, 0, 5).errorCode()).isEqualTo(Errors.CORRUPT_MESSAGE.code());
+  }
+
+  @Test
   void a_fetch_returns_only_batches_that_are_on_disk() throws IOException {
+    GivenUp.missingIn(broker, "orders");
     PartitionData first = client.fetch(topic, 0, 0);
     assertThat(Batches.offsets(first)).containsExactly(0L, 1L, 2L, 3L, 4L);
     assertThat(Batches.batchSizes(first)).hasSize(1);
@@ -48,6 +55,7 @@ class FetchOfLostTailTest extends WithBroker {
 
   @Test
   void a_fetch_of_a_lost_offset_waits_and_gets_the_next_append() throws IOException {
+    GivenUp.missingIn(broker, "orders");
     client.waiting(LONG_MS, 1).wire().send(client.fetchRequest(topic, 0, 5));
     try (DataClient other = broker.dataClient()) {
       // The broker has one event loop, so it has read the fetch when this returns.

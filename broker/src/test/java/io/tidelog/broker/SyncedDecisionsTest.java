@@ -333,6 +333,7 @@ class SyncedDecisionsTest {
       if (broker.topics().all().isEmpty()) {
         broker.create(ORDERS);
       }
+      GivenUp.allIn(broker, STATES);
       disk.failWhen(this::noteSync);
       transactions = broker.broker().internals().transactions();
       producer = new TransactionClient(broker.connect(), "id", version);

@@ -3,6 +3,7 @@ package io.tidelog.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tidelog.segment.LostOffsetsException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -60,7 +61,7 @@ class StateReplayTest {
   }
 
   @Test
-  void what_is_lost_with_damage_is_passed_over_and_all_else_counts() throws IOException {
+  void a_replay_stops_at_a_corrupt_batch() throws IOException {
     Path file;
     int secondBatch;
     try (OffsetsLog offsets = new OffsetsLog(directory, Map.of())) {
@@ -74,15 +75,11 @@ class StateReplayTest {
     bytes[secondBatch + 1_000] ^= 1;
     Files.write(file, bytes);
     try (OffsetsLog offsets = OffsetsLog.reopen(directory)) {
-      assertThat(replay(offsets).run(() -> true)).isTrue();
+      assertThatThrownBy(() -> replay(offsets).run(() -> true))
+          .isInstanceOf(LostOffsetsException.class);
     }
     assertThat(playback.offsets)
-        .containsExactlyElementsOf(
-            LongStream.concat(LongStream.range(0, 100), LongStream.range(200, 300))
-                .boxed()
-                .toList());
-    assertThat(playback.written).isEqualTo(300);
-    assertThat(playback.committed).containsExactly(300L);
+        .containsExactlyElementsOf(LongStream.range(0, 100).boxed().toList());
   }
 
   @Test

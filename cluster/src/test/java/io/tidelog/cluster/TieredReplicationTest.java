@@ -120,9 +120,17 @@ class TieredReplicationTest {
       cluster.start(3);
       produce(17, 18);
       assertThat(partitionOn(3).offsets().end()).isEqualTo(18);
+      OffsetRange lost = new OffsetRange(15, 17);
+      until(() -> partitionOn(3).log().lostRanges().equals(List.of(lost)));
+      cluster
+          .broker(3)
+          .internals()
+          .node()
+          .healer()
+          .giveUp(partitionOn(3).topicPartition(), lost)
+          .get();
       assertThat(consumeAll())
           .isEqualTo(Stream.concat(values(0, 15).stream(), values(17, 18).stream()).toList());
-      assertThat(partitionOn(3).log().losses().skipped()).containsExactly(new OffsetRange(15, 17));
 
       cluster.admin().deleteTopics(List.of("orders")).all().get();
       until(() -> {

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,13 +38,24 @@ class ReleasedLossesIT {
   void the_same_losses_are_reported_and_the_same_records_served_also_after_a_restart(
       Release release, String name) throws Exception {
     DamagedNode files = new DamagedNode(release.extract(name + ".zip", directory));
-    List<String> losses = release.lines(name + "-findings.txt");
+    SortedSet<String> losses = new TreeSet<>(release.lines(name + "-findings.txt"));
+    // With a backup, the release has recorded that consumers skip the missing segment.
+    boolean stopsConsumers = name.equals("losses") && losses.remove("offsets-lost in missing");
+    if (stopsConsumers) {
+      losses.addAll(List.of("offsets-unavailable in missing", "offsets-unavailable is failed"));
+    }
     for (int startup = 0; startup < 2; startup++) {
       try (Node node = files.start()) {
         Release.eventually()
-            .untilAsserted(() -> assertThat(DamagedNode.losses(node)).isEqualTo(losses));
-        assertThat(DamagedNode.served(node)).isEqualTo(release.lines(name + "-served.txt"));
+            .untilAsserted(
+                () -> assertThat(DamagedNode.losses(node)).isEqualTo(List.copyOf(losses)));
         release.assertKept(name + "-output.txt", Cli.output(DamagedNode.COMMANDS, node));
+        if (startup == 1) {
+          node.run("cluster give-up missing --partition 0 --execute");
+        }
+        if (startup == 1 || !stopsConsumers) {
+          assertThat(DamagedNode.served(node)).isEqualTo(release.lines(name + "-served.txt"));
+        }
       }
     }
   }

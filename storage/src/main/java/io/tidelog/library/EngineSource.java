@@ -10,6 +10,8 @@ import io.tidelog.log.ReadUpTo;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.segment.AbortedTransaction;
+import io.tidelog.segment.LogPart;
+import io.tidelog.segment.LostOffsetsException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -64,6 +66,11 @@ record EngineSource(PartitionLog log, OffsetWaiter waiter, Encoders encoders) im
         return; // The records were deleted meanwhile.
       }
       throw e;
+    } catch (LostOffsetsException lost) {
+      LogPart part = lost.stretch().part();
+      throw log.isMissing(part.firstOffset())
+          ? RecordReader.Unreadable.missing(directory(), part.firstOffset(), part.endOffset())
+          : lost;
     } catch (LogClosedException e) {
       throw Log.failure(e);
     }

@@ -103,11 +103,11 @@ record FileSource(ReadOnlyPartition partition, Isolation isolation, ReadOnlyDire
 
     /** No broker or cursor is there to report a lost segment, so the read does. */
     private void requireIntended(long from, long to) throws IOException {
-      if (!owner.mayBeCompacted(FileSource.this) && !partition.isGivenUp(from, to)) {
-        throw new RecordReader.Unreadable(
-            "Cannot read %s: offsets %d to %d are missing, and the log is not compacted. Run tidelog verify, or move past them with skipCorrupt()."
-                .formatted(directory(), from, to - 1),
-            to);
+      long baseOffset = partition.segmentOf(from).baseOffset();
+      boolean isLoss =
+          partition.files().isLoss(baseOffset, from, to) || !owner.mayBeCompacted(FileSource.this);
+      if (isLoss && !partition.isGivenUp(from, to)) {
+        throw RecordReader.Unreadable.missing(directory(), from, to);
       }
     }
 

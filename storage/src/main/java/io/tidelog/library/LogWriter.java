@@ -42,7 +42,6 @@ final class LogWriter {
     this.trimmer = trimmer;
     this.pending = new PendingAppends(log, shared.completions());
     this.policy = policy;
-    log.preventGaps();
   }
 
   /** Appends, and returns the first offset when the records are as durable as the log requires. */

@@ -7,6 +7,7 @@ import io.tidelog.record.RecordCursor;
 import io.tidelog.segment.LostOffsetsException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Iterator;
@@ -70,6 +71,13 @@ public final class RecordReader implements Iterable<LogRecord> {
     Unreadable(String message, long nextOffset) {
       super(message);
       this.nextOffset = nextOffset;
+    }
+
+    static Unreadable missing(Path directory, long from, long to) {
+      return new Unreadable(
+          "Cannot read %s: offsets %d to %d are missing. Restore their files, accept the loss with `tidelog repair`, or move past them with skipCorrupt()."
+              .formatted(directory, from, to - 1),
+          to);
     }
 
     Unreadable(String message, InvalidBatchException cause, long nextOffset) {
@@ -162,7 +170,8 @@ public final class RecordReader implements Iterable<LogRecord> {
   }
 
   /**
-   * Moves past the corrupt records at the position, after a read has thrown. They stay in the file.
+   * Moves past the corrupt or missing records at the position, after a read has thrown. It changes
+   * no file.
    *
    * @return the number of offsets that were skipped; 0 if the next record is not corrupt
    * @throws IOException if reading fails for another reason

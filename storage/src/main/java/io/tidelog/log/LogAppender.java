@@ -40,8 +40,6 @@ final class LogAppender {
   /** Empty if the log syncs none. */
   private volatile Optional<Decisions> decisions = Optional.empty();
 
-  private volatile boolean preventsGaps;
-
   LogAppender(LogState state, Admission admission, CachedData cached) {
     this.state = state;
     this.admission = admission;
@@ -389,7 +387,11 @@ final class LogAppender {
   @GuardedBy("lock")
   private void seal(LogView before) throws IOException {
     Segment sealed = before.active();
-    if (preventsGaps && state.mayHaveGaps()) {
+    // After a power cut, the lost end of a segment would look like compaction. A replica needs no
+    // sync: it compacts only below its saved recovery point, and truncates at any later gap.
+    if (!state.replication.isReplica()
+        && state.flusher.syncedEnd() < before.end()
+        && state.mayHaveGaps()) {
       try {
         Flusher.orFail(sealed::syncLog);
         Flusher.orFail(() -> state.disk().syncDirectory(before.directory()));
@@ -418,10 +420,6 @@ final class LogAppender {
     } catch (DiskFullException full) {
       // Retention must be able to roll, and the next flush saves them.
     }
-  }
-
-  void preventGaps() {
-    preventsGaps = true;
   }
 
   void rollIfNotEmpty() throws IOException {

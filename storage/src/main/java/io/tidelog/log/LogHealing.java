@@ -2,6 +2,7 @@ package io.tidelog.log;
 
 import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.checkpoint.SideFile;
+import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Internal;
 import io.tidelog.disk.NonBlocking;
 import io.tidelog.log.LossState.End;
@@ -16,7 +17,6 @@ import io.tidelog.segment.Segment;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.segment.SoundWalk;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -32,9 +32,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * The lost ranges of a log: offsets that it should have, and that are corrupt or missing.
  * Thread-safe.
  *
- * <p>Its invariant: <b>no read passes a lost range.</b> The only replica of a partition, as on a
- * single node, is the exception: reads skip what is missing, unless a backup or a remote store may
- * still have it. {@link LogLosses} records the skipped offsets.
+ * <p>Its invariant: <b>no read passes a lost range until somebody has accepted the loss</b>,
+ * however many replicas the partition has. The exception is {@link LogLosses#skipLostStart}.
  */
 @Internal
 public final class LogHealing {
@@ -101,13 +100,18 @@ public final class LogHealing {
   }
 
   private boolean isAwaited(OffsetRange range) {
+    return !isSole() || (hasCopy() && (range == null || hasMissingIn(range) || !isInNoCopy(range)));
+  }
+
+  private boolean isInNoCopy(OffsetRange range) {
     Search last = search;
-    return !isSole()
-        || (hasCopy()
-            && (range == null
-                || hasMissingIn(range)
-                || !last.silent().isEmpty()
-                || !last.covers(range)));
+    return !hasCopy() || (last.silent().isEmpty() && last.covers(range));
+  }
+
+  /** The missing offsets of the only replica that no stored copy can supply. */
+  OffsetRanges missingEverywhere() {
+    List<OffsetRange> unavailable = ranges().stream().filter(this::isInNoCopy).toList();
+    return lost.missingHereOnly(log.view().start()).intersect(unavailable);
   }
 
   /** Whether a transaction that may have lost its marker here has yet to ask its coordinator. */
@@ -123,9 +127,10 @@ public final class LogHealing {
 
   /** Whether the only replica has failed to read an offset for good. */
   public boolean isFinalAt(long offset) {
+    long local = Math.max(offset, log.view().localStart());
+    OffsetRange range = rangeAfter(local);
     return isSole()
-        && (!hasCopy()
-            || (!awaitsAfter(offset) && isLost(Math.max(offset, log.view().localStart()))));
+        && (!hasCopy() || (range != null && range.start() <= local && isInNoCopy(range)));
   }
 
   /** Whether a backup or a remote store may have the log's records. */
@@ -288,22 +293,12 @@ public final class LogHealing {
     return lost.isSole();
   }
 
-  /** Sets whether the partition has no other replica. Reads then skip its missing offsets. */
+  /** Sets whether the partition has no other replica. */
   public void setSole(boolean isSole) throws IOException {
     awaitsEnd = awaitsEnd && isSole;
-    if (lost.setSole(isSole, log.view().end()) && !log.losses().skipped().isEmpty()) {
-      log.losses().recheck();
-      reportSkipped(log.losses().skipped(), "no other replica");
-    }
-  }
-
-  private void reportSkipped(List<OffsetRange> ranges, String source) {
-    for (OffsetRange range : ranges) {
-      log.surroundings()
-          .host()
-          .noticed(
-              "%s has %s that could supply %s; consumers skip these records"
-                  .formatted(log.topicPartition(), source, range.describe()));
+    if (lost.setSole(isSole, log.view().end())
+        && !log.losses().skipped().plus(ranges()).isEmpty()) {
+      skipUnavailable();
     }
   }
 
@@ -367,40 +362,12 @@ public final class LogHealing {
   }
 
   /**
-   * Whether a transaction that is open before a range would get the outcome of a later marker. Its
-   * own marker may be in the range, and healing may have just restored records that it aborted.
+   * Settles the offsets that the only replica lacks, and that no copy has. Reads continue if an
+   * operator has put their files back, or if they were the start of the log. Otherwise they stop.
    */
-  private boolean mayJoinTransactions(OffsetRange range) throws IOException {
-    Set<Long> open = new HashSet<>();
-    for (ProducerState producer : producersAt(range.start())) {
-      if (producer.transactionStart().isPresent()) {
-        open.add(producer.producerId());
-      }
-    }
-    if (!open.isEmpty()) {
-      log.abortedByScanning(range.start(), range.start() + 1).stream()
-          .filter(aborted -> aborted.lastOffset() < range.end())
-          .forEach(aborted -> open.remove(aborted.producerId()));
-    }
-    return !nextOutcomes(open, range.end()).isEmpty();
-  }
-
-  /**
-   * Lets the reads of the only replica continue where the latest search has found no copy, unless
-   * that could change the outcome of a transaction.
-   */
-  public void skipUnavailable() throws IOException {
-    Search last = search;
-    BrokenInvariant.check(last.silent().isEmpty(), "reads skip only what every source lacks");
-    List<OffsetRange> missing = new ArrayList<>();
-    for (OffsetRange range : lost.skipped(0).intersect(last.ranges())) {
-      if (!hasCopy() || !mayJoinTransactions(range)) {
-        missing.add(range);
-      }
-    }
-    lost.skip(missing);
+  public void skipUnavailable() {
     log.losses().recheck();
-    reportSkipped(log.losses().skipped().intersect(missing), "no copy");
+    log.losses().skipLostStart(missingEverywhere());
     log.notifyListeners();
   }
 
@@ -438,10 +405,11 @@ public final class LogHealing {
   LogSlice read(LogReader reader, LogView view, LogReader.Request request) throws IOException {
     long offset = request.offset();
     // A corrupt range ends a read anyway, but it may hold the marker of an earlier record.
-    boolean needsOutcomes = request.upTo() == ReadUpTo.LAST_STABLE_OFFSET && awaitsAfter(offset);
+    boolean isCommitted = request.upTo() == ReadUpTo.LAST_STABLE_OFFSET;
+    boolean needsOutcomes = isCommitted && awaitsAfter(offset);
     long restoresBefore = restores();
     OffsetRange next = needsOutcomes ? rangeAfter(offset) : lost.missingAfter(offset);
-    LogSlice slice = readBefore(next, needsOutcomes, reader, view, request);
+    LogSlice slice = readBefore(next, isCommitted, reader, view, request);
     if (slice != null
         && needsOutcomes
         && (!Objects.equals(next, rangeAfter(offset)) || restoresBefore != restores())) {
@@ -480,17 +448,26 @@ public final class LogHealing {
   private LostOffsetsException lostAt(LogView view, long from, long to) {
     Segment segment = view.segment(view.floor(from));
     int size = segment.sizeBytes();
+    TopicPartition name = log.topicPartition();
+    String advice =
+        "%s cannot be read. %s, or accept the loss with `tidelog cluster give-up %s --partition %d`"
+            .formatted(
+                new OffsetRange(from, to).describe(),
+                lost.restores() ? "Wait until they are restored" : "Restore the files",
+                name.topic(),
+                name.partition());
     return new LostOffsetsException(
         new DamagedStretch(
             segment.path(SegmentFiles.LOG),
             new LogPart(size, size, from, to),
             "records are lost and have not been restored "
-                + (isSole() ? "yet" : "from another replica yet")));
+                + (isSole() ? "yet" : "from another replica yet")),
+        advice);
   }
 
   /** The record that a search by time was looking for may be in a lost range before its result. */
   OffsetAtTime notPastLost(OffsetAtTime found) {
-    OffsetRange before = awaitsAfter(found.offset() - 1) ? rangeAfter(found.offset() - 1) : null;
+    OffsetRange before = rangeAfter(found.offset() - 1);
     return before == null || before.end() != found.offset()
         ? found
         : new OffsetAtTime(before.start(), found.timestampMs(), log.epochAt(before.start()));

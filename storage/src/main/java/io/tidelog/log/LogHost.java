@@ -117,6 +117,12 @@ public interface LogHost {
     return false;
   }
 
+  /** Whether the run that crashed had synced this log up to its checkpointed high watermark. */
+  @Internal
+  default boolean hadSyncedCommits(Path folder, TopicPartition partition) {
+    return false;
+  }
+
   /** Runs the syncs of the logs. The default uses the threads of {@link #later}. */
   @Internal
   default SyncService syncService() {

@@ -30,13 +30,13 @@ public final class LogLosses {
     this.lost = lost;
   }
 
-  /** What the partition lost while this was its only replica, unless somebody has accepted it. */
+  /** The losses at which no local read stops, unless somebody has accepted them. */
   public OffsetRanges skipped() {
     return skippedNow().plus(lost.state().get(SideFile.SKIPPED).from(log.view().start()));
   }
 
   private OffsetRanges skippedNow() {
-    OffsetRanges missing = lost.skipped(log.view().start());
+    OffsetRanges missing = lost.missingHereOnly(log.view().start());
     return missing.isEmpty() ? missing : missing.minus(log.lostRanges());
   }
 
@@ -45,16 +45,39 @@ public final class LogLosses {
     remoteGaps = gaps;
   }
 
-  /** The gaps in the remote log at which consumers stop, because another replica may have them. */
+  /** The gaps in the remote log at which consumers stop. The only replica skips a lost start. */
   public OffsetRanges blockingGaps() {
-    return lost.isSole()
-        ? OffsetRanges.NONE
-        : remoteGaps.minus(lost.state().accepted()).from(log.view().start());
+    long start = log.view().start();
+    OffsetRanges gaps = remoteGaps.minus(lost.state().accepted()).from(start);
+    boolean skipsFirst = lost.isSole() && !gaps.isEmpty() && gaps.get(0).start() == start;
+    return skipsFirst ? gaps.from(gaps.get(0).end()) : gaps;
   }
 
   /** Durably adds a range to {@link #skipped}, where it stays if the partition gets replicas. */
   public void skip(OffsetRange range) throws IOException {
     lost.skip(unaccepted(range));
+  }
+
+  /**
+   * Lets reads skip the first segments of the log if they are missing, because operators delete old
+   * segments to free space. An empty segment stands in for them.
+   *
+   * @param unavailable the offsets that no source has
+   */
+  void skipLostStart(List<OffsetRange> unavailable) {
+    LogView view = log.view();
+    OffsetRanges missing = lost.missingHereOnly(view.start()).intersect(unavailable);
+    OffsetRange first = missing.firstAfter(view.start());
+    if (first != null && first.start() <= view.start() && view.publishedBytes(0) == 0) {
+      record(() -> {
+        lost.skip(List.of(first));
+        log.surroundings()
+            .host()
+            .noticed(
+                "%s has lost %s at the start of its log; consumers skip these records"
+                    .formatted(log.topicPartition(), first.describe()));
+      });
+    }
   }
 
   /** Whether a range is durably recorded as skipped or as given up. */
@@ -181,7 +204,7 @@ public final class LogLosses {
   }
 
   void deletedBelow(long start) {
-    if (lost.skips()) {
+    if (lost.isOnlyReplica()) {
       record(() -> lost.deletedBelow(start));
     }
     record(() -> lost.forgetRestartIn(OffsetRanges.of(0, start)));
@@ -201,8 +224,12 @@ public final class LogLosses {
   private void takeBackReturned() throws IOException {
     unchecked = lost.state().get(SideFile.CORRUPT);
     OffsetRanges wasCorrupt = validIn(unchecked);
-    // What is not skipped is left to healing, which also rebuilds the state of the producers.
-    OffsetRanges wasMissing = validIn(lost.skips() ? skipped() : OffsetRanges.NONE);
+    // What a source may supply is left to healing, which also rebuilds the state of the producers.
+    OffsetRanges wasMissing =
+        validIn(
+            lost.isOnlyReplica()
+                ? skipped().plus(log.healing().missingEverywhere())
+                : OffsetRanges.NONE);
     OffsetRanges returned = wasCorrupt.plus(wasMissing).minus(LostRanges.corruptIn(log.view()));
     if (!returned.isEmpty()) {
       log.state().exclusively(new ReturnedBatches(log, returned)::rebuildDerivedFiles);
@@ -225,7 +252,7 @@ public final class LogLosses {
     record(() -> {
       LogView view = log.view();
       lost.change(SideFile.CORRUPT, known -> LostRanges.corruptIn(view).plus(unchecked));
-      for (int i = 0; lost.skips() && i < view.segmentCount(); i++) {
+      for (int i = 0; lost.isOnlyReplica() && i < view.segmentCount(); i++) {
         long from = view.segment(i).takeLostTail();
         if (from >= 0) {
           missing(from, view.endOf(i));

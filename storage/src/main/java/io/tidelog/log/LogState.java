@@ -297,14 +297,20 @@ final class LogState {
     try {
       LogView flushed = openView();
       syncs.trackFlush(() -> flusher.flush(flushed));
-      if (lost.state().hasCopy() && mayHaveGaps()) {
-        lost.hasSegments(flushed);
-      }
+      listSegments(flushed);
       flushFailure = Optional.empty();
     } catch (IOException e) {
       throw flushFailed(e);
     } finally {
       flushLock.unlock();
+    }
+  }
+
+  /** Lets startup tell a missing segment from compaction. */
+  private void listSegments(LogView flushed) throws IOException {
+    // Not for every log: mayHaveGaps can wait for a write of the cleaner's checkpoint.
+    if (settings.compacts() || lost.listsSegments() || (lost.state().hasCopy() && mayHaveGaps())) {
+      lost.hasSegments(flushed);
     }
   }
 
@@ -421,6 +427,7 @@ final class LogState {
     closeIfSyncFails(() -> {
       flusher.finish(view, this::commitSynced);
       lost.keepCrashEnd(view.stable());
+      listSegments(view);
     });
   }
 

@@ -56,11 +56,10 @@ public record LossState(
     return get(SideFile.LOST);
   }
 
-  /** The missing offsets that no read may pass, because a source may still have them. */
+  /** The missing offsets that no read may pass. Replicas also wait for a {@link Filler}. */
   OffsetRanges unreadable() {
     return switch (replicas) {
-      case NOT_YET_KNOWN -> missing();
-      case ONE -> hasCopy ? missing() : OffsetRanges.NONE;
+      case NOT_YET_KNOWN, ONE -> missing();
       case SEVERAL -> missing().isEmpty() ? accepted() : missing().plus(accepted());
     };
   }

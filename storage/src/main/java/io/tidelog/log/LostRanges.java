@@ -197,6 +197,10 @@ public final class LostRanges {
     }
   }
 
+  boolean listsSegments() {
+    return !state.get(SideFile.SEGMENTS).isEmpty();
+  }
+
   /** The highest offset in {@code [from, to)} at which a segment is recorded to begin, or -1. */
   public long lastSegmentIn(long from, long to) {
     OffsetRanges bases = state.get(SideFile.SEGMENTS).from(from).below(to);
@@ -236,6 +240,16 @@ public final class LostRanges {
     }
   }
 
+  /** Records that a log without a source has lost flushed records after its end. */
+  public synchronized void continueAt(long end) throws IOException {
+    long first = Math.min(end, state.restartedAt().orElse(end));
+    try {
+      recordRestartAt(first);
+    } catch (DiskFullException full) {
+      publish(state.withRestartAt(OptionalLong.of(first)));
+    }
+  }
+
   synchronized void recordRestartAt(long offset) throws IOException {
     commit(SideFile.RESTARTED, state.withRestartAt(OptionalLong.of(offset)));
   }
@@ -251,7 +265,7 @@ public final class LostRanges {
     return isReplica;
   }
 
-  /** Whether missing offsets may be restored, so that startup must find them before any read. */
+  /** Whether another replica or a stored copy may restore missing offsets. */
   public boolean restores() {
     return isReplica || state.hasCopy();
   }
@@ -331,9 +345,9 @@ public final class LostRanges {
     note(state.missing().from(start), state.accepted(), state.end());
   }
 
-  /** Returns whether reads have begun to skip the missing ranges. */
+  /** Returns whether the log has just become the only replica. */
   public synchronized boolean setSole(boolean sole, long logEnd) throws IOException {
-    boolean wasSole = skips();
+    boolean wasSole = isOnlyReplica();
     boolean losesEnd = sole && state.end() == End.UNKNOWN;
     if (losesEnd && state.hasCopy() && crashEnd > 0) {
       // The copy may restore all that is known to be missing, and hide that there was more.
@@ -342,15 +356,13 @@ public final class LostRanges {
     publish(state.withSources(sole ? Replicas.ONE : Replicas.SEVERAL, state.hasCopy()));
     if (losesEnd) {
       endsAt(logEnd);
-    } else if (wasSole && !sole && !state.hasCopy()) {
-      skip(state.missing().below(logEnd)); // A new replica cannot have them.
     }
     return sole && !wasSole;
   }
 
   /** The missing ranges that no other replica can have, in a log with this start offset. */
-  OffsetRanges skipped(long start) {
-    return skips() ? missingFrom(start) : OffsetRanges.NONE;
+  OffsetRanges missingHereOnly(long start) {
+    return isOnlyReplica() ? missingFrom(start) : OffsetRanges.NONE;
   }
 
   /** A single node that loses its first segments starts after them. That deletes nothing. */
@@ -361,7 +373,7 @@ public final class LostRanges {
   }
 
   /** Whether it is known that no other replica exists. */
-  boolean skips() {
+  boolean isOnlyReplica() {
     return state.replicas() == Replicas.ONE;
   }
 
@@ -369,7 +381,7 @@ public final class LostRanges {
     return state.replicas() != Replicas.SEVERAL;
   }
 
-  /** Lets reads skip missing ranges that no source has. They stay a loss until it is accepted. */
+  /** Lets reads skip missing ranges. They stay a loss until it is accepted. */
   synchronized void skip(List<OffsetRange> ranges) throws IOException {
     change(SideFile.SKIPPED, known -> known.plus(ranges));
     accept(ranges);

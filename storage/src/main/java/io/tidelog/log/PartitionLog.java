@@ -331,13 +331,10 @@ public final class PartitionLog implements Appender {
     return appender.hasBlockedWrite();
   }
 
-  /**
-   * Ensures that a power cut loses only the log's last records. Recovery cannot tell the lost end
-   * of a segment from compaction, so a compacted log then syncs each segment before it rolls.
-   */
+  /** Records the segments of a log that may have gaps. They must all be durable. */
   @Internal
-  public void preventGaps() {
-    appender.preventGaps();
+  public void listSegments() throws IOException {
+    state.lost.hasSegments(view());
   }
 
   /** Rolls unless the active segment is empty. */
@@ -361,7 +358,7 @@ public final class PartitionLog implements Appender {
   }
 
   private LogSlice read(LogView now, LogReader.Request request) throws IOException {
-    return state.lost.restores() ? healing.read(reader, now, request) : reader.read(now, request);
+    return healing.read(reader, now, request);
   }
 
   /** Like {@link #read}, and checks each batch again that is not known to be in the page cache. */

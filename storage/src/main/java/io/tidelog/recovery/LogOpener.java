@@ -13,7 +13,6 @@ import io.tidelog.log.LostRanges;
 import io.tidelog.log.OutOfService;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.RecoveryReplay;
-import io.tidelog.log.ReplicaHost;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.producer.ProducerSnapshots;
 import io.tidelog.segment.Segment;
@@ -29,9 +28,9 @@ import java.util.function.Consumer;
 /**
  * Opens the log in a partition directory.
  *
- * <p>After a clean shutdown it reads only the batches after the last index entry. After an unclean
- * one, {@link LogRecovery} rereads the segments from the recovery point on. Leader epochs, producer
- * state and transaction indexes are then brought up to the log end offset.
+ * <p>After a clean shutdown it reads only the batches after each segment's last index entry. After
+ * an unclean one, {@link LogRecovery} rereads the segments from the recovery point on. Leader
+ * epochs, producer state and transaction indexes are then brought up to the log end offset.
  */
 public final class LogOpener {
   private LogOpener() {}
@@ -104,8 +103,7 @@ public final class LogOpener {
     // Only the remote log shows what a tiered log lacks before its first segment.
     long localFrom =
         isTiered(settings, listing) && !listing.logs().isEmpty() ? listing.logs().first() : 0;
-    LossReport losses =
-        new LossReport(around.disk(), identity.directory(), state, warnings, lost, localFrom);
+    LossReport losses = new LossReport(around.disk(), identity, state, warnings, lost, localFrom);
     EpochRecovery epochRecovery = EpochRecovery.open(directory, warnings);
     if (known.stop() != KnownState.Stop.CLEAN && !listing.logs().isEmpty()) {
       epochRecovery.syncStart(around.disk(), listing.logs().first());
@@ -127,10 +125,9 @@ public final class LogOpener {
         aborted.found(base);
       }
     }
+    boolean mayHaveGaps = listing.logs().size() > 1 && mayHaveGaps(identity, around, settings);
     Map<Long, Long> indexed =
-        lost.restores() && listing.logs().size() > 1 && mayHaveGaps(identity, around, settings)
-            ? MissingRanges.lastIndexedOffsets(setting, listing.logs())
-            : null;
+        mayHaveGaps ? MissingRanges.lastIndexedOffsets(setting, listing.logs()) : null;
     List<Segment> segments = openSegments(setting, listing.logs());
     try {
       Leftovers.remove(listing, state, losses, new LostMarkers(producers, segments));
@@ -169,25 +166,17 @@ public final class LogOpener {
         producers.commitTo(highWatermark);
       }
       producers.restoreAfter(replay, segments, offsets, cutoffMs, warnings);
-      if (lost.restores()) {
-        MissingRanges.findGaps(segments, start, indexed, lost, losses);
-      }
+      MissingRanges.findGaps(segments, start, indexed, lost, losses);
       lost.retain(new OffsetRange(logStart, end));
+      boolean flushedCommits = flushedCommits(identity, around, settings);
       if (!isClean && known.highWatermark() > end) {
-        losses.lostUnflushed();
+        losses.endsBelowHighWatermark(end, flushedCommits);
       }
       if (lost.restores()) {
-        // In fsync mode the high watermark proves no flush: a follower that catches up raises it
-        // first.
-        boolean flushesCommits =
-            settings.durability() == Durability.FSYNC
-                && around.host().replicaHost().filter(ReplicaHost::forcesFsync).isEmpty();
-        MissingRanges.checkEnd(lost, offsets, known, flushesCommits, epochRecovery.wasRead());
-        if (!lost.isReplica()) {
-          lost.setSole(true, end);
-        }
-      } else if (!settings.compacts()) {
-        losses.watchForGaps(segments, partition);
+        MissingRanges.checkEnd(lost, offsets, known, flushedCommits, epochRecovery.wasRead());
+      }
+      if (!lost.isReplica()) {
+        lost.setSole(true, end);
       }
       epochRecovery.guessIfUnknown(segments, offsets, logStart, lost);
       long durableTo = isClean ? end : Math.min(state.recoveryPoint(), end);
@@ -198,7 +187,10 @@ public final class LogOpener {
               settings,
               new LogContents(
                   segments, logStart, end, durableTo, epochs, producers, highWatermark, lost));
-      log.losses().recheck();
+      log.healing().skipUnavailable();
+      if (isClean && mayHaveGaps) {
+        log.listSegments(); // Kafka has left no list, and an idle log is never flushed.
+      }
       return log;
     } catch (IOException | RuntimeException e) {
       for (Segment segment : segments) {
@@ -233,6 +225,18 @@ public final class LogOpener {
                 identity.topicPartition(),
                 ProducerSnapshots.among(List.of(), around.disk(), directory)));
     return new OutOfService(identity, around, settings).because(why, contents);
+  }
+
+  /** Whether the run that crashed had flushed the records below its high watermark. */
+  private static boolean flushedCommits(
+      PartitionLog.Identity identity, LogSurroundings around, LogSettings settings) {
+    // In fsync mode a follower that catches up raises its high watermark before it flushes.
+    return around
+        .host()
+        .replicaHost()
+        .map(host -> settings.durability() == Durability.FSYNC && !host.forcesFsync())
+        .orElseGet(
+            () -> around.host().hadSyncedCommits(identity.directory(), identity.topicPartition()));
   }
 
   private static boolean isTiered(LogSettings settings, Listing listing) {

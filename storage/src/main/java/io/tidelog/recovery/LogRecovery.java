@@ -367,7 +367,7 @@ final class LogRecovery {
   private long continueAfterLoss(long end) throws IOException {
     Segment last = last();
     if (known.start() < end) {
-      losses.endsEarly(lastScan().nextOffset(), end);
+      losses.endsEarly(lastScan().nextOffset(), end, lastScan().tail().isPresent());
     }
     // Its .txnindex may be the only record of aborts in earlier segments. A replica refills it.
     if (last.sizeBytes() == 0 && !losses.restores() && !disk.exists(last.aborted().path())) {

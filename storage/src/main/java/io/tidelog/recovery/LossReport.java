@@ -5,6 +5,7 @@ import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.log.LostRanges;
+import io.tidelog.log.PartitionLog;
 import io.tidelog.segment.Segment;
 import io.tidelog.segment.SegmentFiles;
 import java.io.IOException;
@@ -25,6 +26,7 @@ final class LossReport {
 
   private final Disk disk;
   private final Path directory;
+  private final TopicPartition partition;
   private final KnownState known;
   private final Consumer<String> warnings;
   private final LostRanges lost;
@@ -37,7 +39,7 @@ final class LossReport {
 
   LossReport(
       Disk disk,
-      Path directory,
+      PartitionLog.Identity identity,
       KnownState known,
       Consumer<String> warnings,
       LostRanges lost,
@@ -45,7 +47,8 @@ final class LossReport {
     this.lost = lost;
     this.localFrom = localFrom;
     this.disk = disk;
-    this.directory = directory;
+    this.directory = identity.directory();
+    this.partition = identity.topicPartition();
     this.known = known;
     this.warnings = warnings;
   }
@@ -75,10 +78,47 @@ final class LossReport {
     lost.setTailLost(true);
   }
 
+  /**
+   * Reports a log that ends below its high watermark after a crash.
+   *
+   * @param wasFlushed whether the crashed run committed only what it had flushed
+   */
+  void endsBelowHighWatermark(long end, boolean wasFlushed) throws IOException {
+    if (restores() || !wasFlushed) {
+      lostUnflushed(); // MissingRanges#checkEnd raises that for a log with a source.
+      return;
+    }
+    lost.continueAt(end);
+    warnings.accept(
+        "%s ends at offset %d, but had synced and acknowledged the offsets below %d. New records reuse the lost offsets. Check the disk, and then %s"
+            .formatted(directory, end, known.highWatermark(), accept()));
+  }
+
+  private String accept() {
+    return "accept the loss with `tidelog cluster give-up %s --partition %d`"
+        .formatted(partition.topic(), partition.partition());
+  }
+
+  /** For offsets that follow a segment. Those at the start of a log stop no reader. */
+  private String stopsReaders(long from, long to) {
+    return "%s. Readers stop there until then, or until you run `tidelog repair` or %s"
+        .formatted(missing(from, to), accept());
+  }
+
   /** Records and reports a gap after a segment, unless it is known or given up. */
   void hasGap(Segment segment, long end, long next) throws IOException {
-    if (end < next && !PartitionDirectory.list(disk, directory).isGivenUp(end, next)) {
+    if (end >= next || PartitionDirectory.list(disk, directory).isGivenUp(end, next)) {
+      return;
+    }
+    if (restores()) {
       record(segment.toString(), end, next);
+    } else if (segment.batches().damage().stream().noneMatch(corrupt -> corrupt.holds(end))) {
+      record(end, next);
+      if (reported.add(next)) {
+        warnings.accept(
+            "%s ends at offset %d, but the next segment starts at %d: %s"
+                .formatted(segment, end, next, stopsReaders(end, next)));
+      }
     }
   }
 
@@ -95,6 +135,13 @@ final class LossReport {
 
   /** Reports a log that ends below its recovery point; does nothing if it does not. */
   void endsEarly(long end, long continuesAt) throws IOException {
+    endsEarly(end, continuesAt, /* isCorrupt= */ false);
+  }
+
+  /**
+   * @param isCorrupt whether corrupt bytes stand for the offsets, which already stop reads
+   */
+  void endsEarly(long end, long continuesAt, boolean isCorrupt) throws IOException {
     if (end >= known.recoveryPoint()) {
       return;
     }
@@ -102,7 +149,9 @@ final class LossReport {
       record(directory.toString(), end, continuesAt);
       return;
     }
-    record(end, continuesAt);
+    if (!isCorrupt) {
+      record(end, continuesAt);
+    }
     reported.add(continuesAt);
     warnings.accept(
         "%s ends at offset %d, expected at least %d according to %s. The log continues at %d, and %s%s"
@@ -112,7 +161,9 @@ final class LossReport {
                 known.recoveryPoint(),
                 sourceOfRecoveryPoint(),
                 continuesAt,
-                missing(end, known.recoveryPoint()),
+                continuesAt == end
+                    ? missing(end, known.recoveryPoint())
+                    : stopsReaders(end, known.recoveryPoint()),
                 continuesAt == end ? ". Do so before anything is written to this log" : ""));
   }
 
@@ -169,44 +220,9 @@ final class LossReport {
           "%s is missing, but its index exists: %s"
               .formatted(
                   SegmentFiles.path(directory, baseOffset, SegmentFiles.LOG),
-                  missing(Math.max(baseOffset, known.start()), nextBaseOffset)));
-    }
-  }
-
-  /**
-   * Makes the first read that passes the end of a closed segment report a gap after it. Finding
-   * such gaps at startup would mean opening every segment.
-   */
-  void watchForGaps(List<Segment> segments, TopicPartition partition) {
-    for (int i = 0; i + 1 < segments.size(); i++) {
-      Segment segment = segments.get(i);
-      long next = segments.get(i + 1).baseOffset();
-      if (!reported.contains(next)) {
-        segment.batches().expectEnd(next, end -> gap(partition, segment, end, next));
-      }
-    }
-  }
-
-  private void gap(TopicPartition partition, Segment segment, long end, long next) {
-    if (!isExplained(partition, end, next)) {
-      try {
-        record(end, next);
-      } catch (IOException e) {
-        warnings.accept(partition + ": could not record its lost offsets: " + e.getMessage());
-      }
-      warnings.accept(
-          "%s ends at offset %d, but the next segment starts at %d: %s. To accept the loss, run `tidelog repair`"
-              .formatted(segment, end, next, missing(Math.max(end, known.start()), next)));
-    }
-  }
-
-  private boolean isExplained(TopicPartition partition, long from, long to) {
-    try {
-      return PartitionDirectory.list(disk, directory).isGivenUp(from, to)
-          || RecoveryRules.mayHaveGaps(
-              partition, /* compacts= */ false, SavedOffsets.cleanerOffsets(disk, directory));
-    } catch (IOException unreadable) {
-      return false;
+                  baseOffset > known.start()
+                      ? stopsReaders(baseOffset, nextBaseOffset)
+                      : missing(known.start(), nextBaseOffset)));
     }
   }
 }

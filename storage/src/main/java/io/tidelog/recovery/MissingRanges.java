@@ -14,8 +14,8 @@ import java.util.NavigableSet;
 
 /**
  * Finds the offsets that a log has lost with its files, so that it can fetch them again from
- * another replica, a backup or a remote store. A log without such a source only reports them and
- * continues.
+ * another replica, a backup or a remote store. Until then, or until somebody accepts the loss,
+ * reads stop there.
  *
  * <p>If a log loses all its files and the node crashes too, only the last checkpoint shows its end.
  * The log continues there, or at 0, and reuses the later offsets.
@@ -68,8 +68,8 @@ final class MissingRanges {
   }
 
   /**
-   * Records the gaps between segments. This reads the last batch headers of each segment, because a
-   * follower must not copy such a gap.
+   * Records the gaps between segments. This reads the last batch headers of each segment, because
+   * no read, search by time or compaction may pass such a gap, and no follower may copy it.
    *
    * @param indexed null for a log that cannot have gaps. In other logs a gap counts only if the
    *     indexes of the segment before it had an offset in it, or a segment began in it.

@@ -4,6 +4,7 @@ import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.checkpoint.LeaderEpochCheckpoint;
 import io.tidelog.checkpoint.LostOffsets;
 import io.tidelog.checkpoint.MalformedFileException;
+import io.tidelog.checkpoint.SideFile;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
@@ -243,6 +244,25 @@ public final class PartitionDirectory {
       return new LostOffsets(disk(), folder())
           .read().stream().anyMatch(lost -> lost.start() <= from && lost.end() >= to);
     } catch (MalformedFileException reportedByVerify) {
+      return false;
+    }
+  }
+
+  /**
+   * Whether the gap {@code [from, to)} after a segment is a loss, even in a compacted log: another
+   * segment began before its end, or a startup has found it missing.
+   */
+  public boolean isLoss(long baseOffset, long from, long to) throws IOException {
+    return overlaps(SideFile.SEGMENTS, baseOffset + 1, to) || overlaps(SideFile.MISSING, from, to);
+  }
+
+  private boolean overlaps(SideFile file, long from, long to) throws IOException {
+    try {
+      return from < to
+          && has(file.fileName())
+          && file.in(disk(), folder()).read().stream()
+              .anyMatch(range -> range.start() < to && from < range.end());
+    } catch (MalformedFileException replacedAtStartup) {
       return false;
     }
   }

@@ -1,13 +1,23 @@
 package io.tidelog.segment;
 
-/** The requested offset is in a corrupt range of the log. */
+import io.tidelog.disk.Internal;
+
+/** The requested offset is in a corrupt or missing range of the log. */
 public final class LostOffsetsException extends CorruptLogException {
   private static final long serialVersionUID = 1L;
 
   private final transient DamagedStretch stretch;
 
   public LostOffsetsException(DamagedStretch stretch) {
-    super(stretch.file(), stretch.part().from(), stretch.consequence());
+    this(stretch, stretch.consequence());
+  }
+
+  /**
+   * @param advice which offsets cannot be read, and what to do about it
+   */
+  @Internal
+  public LostOffsetsException(DamagedStretch stretch, String advice) {
+    super(stretch.file(), stretch.part().from(), advice);
     this.stretch = stretch;
   }
 

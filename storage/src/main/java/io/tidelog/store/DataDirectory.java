@@ -1,6 +1,7 @@
 package io.tidelog.store;
 
 import io.tidelog.checkpoint.CleanShutdownMarker;
+import io.tidelog.checkpoint.FsyncTopics;
 import io.tidelog.checkpoint.MalformedFileException;
 import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
@@ -12,6 +13,7 @@ import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFullException;
 import io.tidelog.disk.DiskLock;
 import io.tidelog.disk.NewDirectory;
+import io.tidelog.log.Durability;
 import io.tidelog.log.LogChanges;
 import io.tidelog.log.LogChanges.Scope;
 import io.tidelog.log.LogSelection;
@@ -30,6 +32,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 
 /** One data directory: its lock, its clean-shutdown marker and its checkpoints. */
 final class DataDirectory implements Closeable {
@@ -47,6 +50,7 @@ final class DataDirectory implements Closeable {
   private final boolean ranInFsyncMode;
   private final SyncedDecisions syncedDecisions;
   private final boolean hadSyncedDecisions;
+  private final FsyncTopics fsyncTopics;
   private final CachedCheckpoint recoveryPoints;
   private final CachedCheckpoint starts;
   private final CachedCheckpoint highWatermarks;
@@ -92,6 +96,7 @@ final class DataDirectory implements Closeable {
     this.ranInFsyncMode = fsyncMarker.exists();
     this.syncedDecisions = new SyncedDecisions(disk, path);
     this.hadSyncedDecisions = syncedDecisions.exists();
+    this.fsyncTopics = new FsyncTopics(disk, path);
     this.recoveryPoints = checkpoint(Kind.RECOVERY_POINT, PartitionLog::recoveryPoint);
     this.starts = checkpoint(Kind.LOG_START, PartitionLog::startToSave);
     this.highWatermarks = checkpoint(Kind.HIGH_WATERMARK, log -> log.view().highWatermark());
@@ -368,6 +373,7 @@ final class DataDirectory implements Closeable {
 
   /** Removes the clean-shutdown marker: after all logs are open, before the first append. */
   void markInUse() throws IOException {
+    forgetFsyncTopics();
     marker.remove();
   }
 
@@ -405,6 +411,22 @@ final class DataDirectory implements Closeable {
     return hadSyncedDecisions;
   }
 
+  boolean hadSyncedCommits(TopicPartition partition) {
+    return fsyncTopics.listed(partition.topic());
+  }
+
+  private synchronized void forgetFsyncTopics() throws IOException {
+    fsyncTopics.set(Set.of());
+  }
+
+  private void saveFsyncTopics() throws IOException {
+    fsyncTopics.set(
+        logs().stream()
+            .filter(log -> log.settings().durability() == Durability.FSYNC)
+            .map(log -> log.topicPartition().topic())
+            .collect(Collectors.toSet()));
+  }
+
   void markDecisions(boolean areSynced) throws IOException {
     syncedDecisions.set(areSynced);
   }
@@ -415,6 +437,7 @@ final class DataDirectory implements Closeable {
     if (!hadSyncedDecisions || logs().stream().noneMatch(PartitionLog::hasInheritedTransaction)) {
       markDecisions(false);
     }
+    forgetFsyncTopics();
     marker.write(brokerEpoch);
   }
 
@@ -458,6 +481,9 @@ final class DataDirectory implements Closeable {
     boolean hasWritten = recoveryPoints.saveIfChanged(changed);
     hasWritten |= starts.saveIfChanged(changed);
     hasWritten |= highWatermarks.saveIfChanged(changed);
+    if (hasWritten && !hasReplicas) {
+      saveFsyncTopics();
+    }
     deleted.clear();
     if (!hasWritten) { // An idle node must notice a failed disk too.
       DirectoryProbe.write(disk, path.resolve(Kind.RECOVERY_POINT.fileName() + ".tmp"));

@@ -192,6 +192,11 @@ final class StoreHost implements LogHost {
     return placing.at(folder.getParent()).hadSyncedDecisions();
   }
 
+  @Override
+  public boolean hadSyncedCommits(Path folder, TopicPartition partition) {
+    return placing.at(folder.getParent()).hadSyncedCommits(partition);
+  }
+
   void setResolver(Consumer<DoubtedTransaction> next) {
     resolver = next;
   }

@@ -215,7 +215,10 @@ final class PartitionCheck {
     SegmentFacts segment = segments.get(index);
     long end = earlier.nextOffset();
     boolean endsTorn = earlier.damage().stream().anyMatch(Stretch::isTail) || !earlier.isWhole();
-    boolean isLost = wasThere(earlier);
+    boolean isIndexed = wasThere(earlier);
+    boolean isRecorded =
+        end < segment.baseOffset() && isRecordedLoss(earlier, segment.baseOffset());
+    boolean isLost = isIndexed || isRecorded;
     if (end > segment.baseOffset()) {
       findings.add(
           Finding.of(
@@ -234,7 +237,7 @@ final class PartitionCheck {
               ? FindingKind.OFFSETS_GIVEN_UP
               : isLost ? FindingKind.OFFSETS_MISSING : kindOfGap(end);
       String expected =
-          isLost
+          isIndexed
               ? "%d or more, according to its index; the next segment begins at %d"
                   .formatted(earlier.known().namedEnd().getAsLong(), segment.baseOffset())
               : "%d, where the next segment begins".formatted(segment.baseOffset());
@@ -249,7 +252,7 @@ final class PartitionCheck {
                   expected + (gapStays ? lostTailBefore(index) : ""))
               .about(
                   end,
-                  compaction == Compaction.SURELY
+                  compaction == Compaction.SURELY && !isRecorded
                       ? earlier.known().namedEnd().getAsLong()
                       : segment.baseOffset()));
     }
@@ -262,6 +265,12 @@ final class PartitionCheck {
    */
   private boolean wasThere(SegmentFacts segment) {
     return segment.known().namedEnd().isPresent() && context.state().stop() != Stop.RUNNING;
+  }
+
+  /** Whether the side files show that a gap is not the work of compaction. */
+  private boolean isRecordedLoss(SegmentFacts before, long to) throws IOException {
+    return compaction != Compaction.NEVER
+        && context.files().isLoss(before.baseOffset(), before.nextOffset(), to);
   }
 
   private void compareEpochs(SegmentFacts earlier, SegmentFacts segment) {

@@ -224,19 +224,15 @@ class CursorTest {
   }
 
   @Test
-  void a_cursor_is_told_of_a_missing_segment() throws Exception {
+  void a_cursor_stops_at_a_missing_segment_until_it_skips_it() throws Exception {
     filled(SPOOL, 6).cursor("c");
     library.close();
     library.disk.delete(DATA.resolve("log-0/00000000000000000002.log"));
     Cursor cursor = library.open().log("log").cursor("c");
-    assertThat(poll(cursor, 9)).containsExactly(0L, 1L, 4L, 5L);
-    assertThat(cursor.missed()).isEqualTo(2);
-    cursor.rewind();
-    library.directory.log("log").deleteBefore(1);
-    assertThat(poll(cursor, 9)).containsExactly(1L, 4L, 5L);
-    assertThat(cursor.missed())
-        .as("with the offset that was deleted after the rewind")
-        .isEqualTo(3);
+    assertThat(poll(cursor, 9)).containsExactly(0L, 1L);
+    assertThatThrownBy(() -> poll(cursor, 9)).hasMessageContaining("offsets 2 to 3 are missing");
+    assertThat(cursor.skipCorrupt()).isEqualTo(2);
+    assertThat(poll(cursor, 9)).containsExactly(4L, 5L);
   }
 
   @Test

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.checkpoint.OffsetCheckpoint;
+import io.tidelog.checkpoint.SideFile;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.log.PartitionLog;
@@ -341,6 +342,8 @@ class ReadOnlyTest {
     library.close();
     deleteSegment(3);
     switch (history) {
+      case "compacted" -> // Kafka leaves no list of the segments.
+          disk.delete(ORDERS.resolve(SideFile.SEGMENTS.fileName()));
       case "once compacted" ->
           new OffsetCheckpoint(disk, DATA, OffsetCheckpoint.Kind.CLEANER)
               .write(Map.of(new TopicPartition("orders", 0), 0L));

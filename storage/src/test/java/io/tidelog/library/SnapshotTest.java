@@ -187,7 +187,7 @@ class SnapshotTest {
       library.background.runDue();
 
       assertThat(library.disk.list(SimLibrary.DATA.resolve("log-0")))
-          .noneMatch(name -> name.endsWith(".deleted"));
+          .noneMatch(name -> name.matches("[0-9].*\\.deleted"));
       for (Path target : List.of(COPY, Path.of("/second"))) {
         assertVerifies(library.disk, target);
         try (SimLibrary other = new SimLibrary(library.disk)) {

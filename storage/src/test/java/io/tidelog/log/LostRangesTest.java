@@ -111,9 +111,8 @@ class LostRangesTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"true, false, true", "true, true, false", "false, false, false"})
-  void a_new_replica_is_not_awaited_for_what_only_this_one_had(
-      boolean wasSole, boolean hasCopy, boolean isSkipped) throws IOException {
+  @CsvSource({"true, false", "true, true", "false, false"})
+  void a_new_replica_accepts_no_loss(boolean wasSole, boolean hasCopy) throws IOException {
     if (hasCopy) {
       lost.expectCopy();
     }
@@ -122,7 +121,7 @@ class LostRangesTest {
 
     lost.setSole(false, 10);
 
-    assertThat(open(HOME).state().get(SideFile.SKIPPED).contains(RANGE)).isEqualTo(isSkipped);
-    assertThat(open(HOME).state().missing().contains(RANGE)).isNotEqualTo(isSkipped);
+    assertThat(open(HOME).state().get(SideFile.SKIPPED)).isEmpty();
+    assertThat(open(HOME).state().missing()).containsExactly(RANGE);
   }
 }

@@ -28,7 +28,6 @@ class RollSyncTest {
   void a_compacted_segment_is_durable_before_the_next_one_begins() throws IOException {
     try (Lab lab = Lab.open(disk, DATA, COMPACTED)) {
       PartitionLog log = lab.orders();
-      log.preventGaps();
       log.flush();
       for (String record : List.of("a:1", "b:2")) {
         Lab.append(log, START_MS, record);
@@ -42,14 +41,14 @@ class RollSyncTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"compact, false", "delete, true"})
-  void no_other_roll_waits_for_a_sync(String policy, boolean preventsGaps) throws IOException {
+  @CsvSource({"compact, true", "delete, false"})
+  void no_other_roll_waits_for_a_sync(String policy, boolean isFlushed) throws IOException {
     WatchedDisk watched = new WatchedDisk(disk);
     try (Lab lab = Lab.open(watched, DATA, Map.of("cleanup.policy", policy))) {
-      if (preventsGaps) {
-        lab.orders().preventGaps();
-      }
       Lab.append(lab.orders(), START_MS, "a:1");
+      if (isFlushed) {
+        lab.orders().flush();
+      }
       List<DiskCall.Kind> calls = new ArrayList<>();
       watched.watch((call, bytes) -> calls.add(call.kind()));
 
@@ -62,7 +61,6 @@ class RollSyncTest {
   @Test
   void a_failed_sync_closes_the_log() throws IOException {
     PartitionLog log = Lab.open(disk, DATA, COMPACTED).orders();
-    log.preventGaps();
     Lab.append(log, START_MS, "a:1");
     disk.failWhen(call -> call.kind() == DiskCall.Kind.SYNC);
 

@@ -6,6 +6,7 @@ import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.log.OffsetAtTime;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;
+import io.tidelog.producer.OffsetRange;
 import io.tidelog.segment.LostOffsetsException;
 import io.tidelog.store.Damage;
 import io.tidelog.store.FullScan;
@@ -212,7 +213,9 @@ final class DamagedLog {
               .filter(each -> each.timestampMs() >= entry.timestampMs())
               .findFirst()
               .orElseThrow();
-      assertThat(found.offset()).isEqualTo(first.offset());
+      OffsetRange lost = log.healing().rangeAfter(first.offset() - 1);
+      boolean followsLoss = lost != null && lost.end() == first.offset();
+      assertThat(found.offset()).isEqualTo(followsLoss ? lost.start() : first.offset());
       assertThat(found.timestampMs()).isEqualTo(first.timestampMs());
     }
     assertThat(log.offsetOfMaxTimestamp().timestampMs())

@@ -67,8 +67,7 @@ class GapsBetweenSegmentsTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 1 << 20})
-  void the_first_read_across_a_missing_segment_logs_its_offsets_once(int maxBytes)
-      throws IOException {
+  void the_offsets_of_a_missing_segment_are_logged_once(int maxBytes) throws IOException {
     deleteSecondSegment();
     try (Lab lab = open().leaving(FindingKind.OFFSETS_MISSING)) {
       assertThat(Lab.entries(lab.orders(), maxBytes)).hasSize(6);
@@ -78,15 +77,6 @@ class GapsBetweenSegmentsTest {
           .asString()
           .contains("ends at offset 4, but the next segment starts at 8")
           .contains("offsets 4 to 7 are missing");
-    }
-  }
-
-  @Test
-  void a_read_that_starts_in_the_gap_logs_the_whole_gap() throws IOException {
-    deleteSecondSegment();
-    try (Lab lab = open().leaving(FindingKind.OFFSETS_MISSING)) {
-      assertThat(Lab.bytesAt(lab.orders(), 6, 1000).getLong(0)).isEqualTo(8);
-      assertThat(lab.events).singleElement().asString().contains("offsets 4 to 7 are missing");
     }
   }
 

@@ -34,7 +34,7 @@ class LossesAreRecordedTest {
   enum Loss {
     FIRST_SEGMENT(0, 4),
     LOG_FILE(4, 8),
-    /** Startup has no evidence of it. */
+    /** Only the gap shows it. */
     WHOLE_SEGMENT(4, 8),
     END_OF_SEGMENT(6, 8),
     FLUSHED_TAIL(8, 10),
@@ -78,7 +78,7 @@ class LossesAreRecordedTest {
     }
   }
 
-  /** Causes the loss, and lets a consumer pass it. */
+  /** Causes the loss, and reads the records around it. */
   private void suffer(Loss loss) throws IOException {
     switch (loss) {
       case FIRST_SEGMENT, WHOLE_SEGMENT -> deleteFiles("%020d".formatted(loss.start));
@@ -92,24 +92,30 @@ class LossesAreRecordedTest {
     }
   }
 
-  private List<OffsetRange> skippedAfterRestart() throws IOException {
+  private List<OffsetRange> lostAfterRestart() throws IOException {
     try (Lab lab = lab()) {
-      return lab.orders().losses().skipped();
+      return lost(lab);
     }
+  }
+
+  /** Reads skip a lost start, and stop at any other loss. */
+  private static List<OffsetRange> lost(Lab lab) throws IOException {
+    return lab.orders().losses().skipped().plus(lab.orders().lostRanges());
   }
 
   @ParameterizedTest
   @EnumSource
   void a_loss_outlasts_restarts_until_it_is_accepted(Loss loss) throws IOException {
     suffer(loss);
-    assertThat(skippedAfterRestart()).containsExactly(loss.range());
+    assertThat(lostAfterRestart()).containsExactly(loss.range());
 
     try (Lab lab = lab()) {
       assertThat(lab.orders().losses().accept(List.of(new OffsetRange(0, 100))))
-          .containsExactly(loss.range());
+          .isEqualTo(loss.start == 0 ? List.of(loss.range()) : List.of());
+      Lab.acceptMissing(lab.orders());
       Lab.values(lab.orders());
     }
-    assertThat(skippedAfterRestart()).isEmpty();
+    assertThat(lostAfterRestart()).isEmpty();
   }
 
   @ParameterizedTest
@@ -122,7 +128,7 @@ class LossesAreRecordedTest {
     assertThat(repair.apply(Path.of("/quarantine"), step -> {}).isSound()).isTrue();
 
     assertThat(repair.plan().steps()).isEmpty();
-    assertThat(skippedAfterRestart()).isEmpty();
+    assertThat(lostAfterRestart()).isEmpty();
   }
 
   @ParameterizedTest
@@ -132,9 +138,9 @@ class LossesAreRecordedTest {
     try (Lab lab = lab()) {
       PartitionLog log = lab.orders();
       log.advanceStart(Math.max(loss.end, log.view().start() + 1));
-      assertThat(log.losses().skipped()).isEmpty();
+      assertThat(lost(lab)).isEmpty();
     }
-    assertThat(skippedAfterRestart()).isEmpty();
+    assertThat(lostAfterRestart()).isEmpty();
   }
 
   @Test
@@ -144,10 +150,10 @@ class LossesAreRecordedTest {
     disk.create(log(4)).close();
     new Damage(disk).append(log(4), records);
     new Damage(disk).cut(log(4), records.length / 2);
-    assertThat(skippedAfterRestart()).containsExactly(new OffsetRange(6, 8));
+    assertThat(lostAfterRestart()).containsExactly(new OffsetRange(6, 8));
 
     new Damage(disk).write(log(4), 0, records);
-    assertThat(skippedAfterRestart()).isEmpty();
+    assertThat(lostAfterRestart()).isEmpty();
   }
 
   @Test
@@ -162,14 +168,14 @@ class LossesAreRecordedTest {
     disk.delete(log(8));
     Map<String, String> compacted = Map.of("cleanup.policy", "compact");
     try (Lab lab = Lab.open(disk, DATA, compacted).harmed()) {
-      assertThat(lab.orders().losses().skipped()).containsExactly(new OffsetRange(4, 12));
+      assertThat(lost(lab)).containsExactly(new OffsetRange(4, 12));
     }
 
     disk.create(log(4)).close();
     new Damage(disk).append(log(4), records);
 
     try (Lab lab = Lab.open(disk, DATA, compacted).harmed()) {
-      assertThat(lab.orders().losses().skipped()).containsExactly(new OffsetRange(8, 12));
+      assertThat(lost(lab)).containsExactly(new OffsetRange(8, 12));
     }
   }
 
@@ -180,22 +186,19 @@ class LossesAreRecordedTest {
     disk.create(log(4)).close();
     new Damage(disk).append(log(4), Filler.of(4, 8, 0).buffer().array());
 
-    assertThat(skippedAfterRestart()).containsExactly(new OffsetRange(4, 8));
+    assertThat(lostAfterRestart()).containsExactly(new OffsetRange(4, 8));
   }
 
   @Test
   void what_the_scrub_finds_is_known_after_a_restart_without_a_read() throws IOException {
-    deleteFiles("%020d".formatted(4));
     new Damage(disk).invert(log(0), 70);
     try (Lab lab = lab()) {
       assertThat(lab.orders().lostRanges()).isEmpty();
-      assertThat(lab.orders().losses().skipped()).isEmpty();
       ColdCheck scrub = new ColdCheck(lab.orders());
       assertThat(scrub.step(1000)).isPositive();
     }
     try (Lab lab = lab()) {
       assertThat(lab.orders().lostRanges()).containsExactly(new OffsetRange(0, 1));
-      assertThat(lab.orders().losses().skipped()).containsExactly(new OffsetRange(4, 8));
     }
 
     new Damage(disk).invert(log(0), 70);

@@ -1,12 +1,14 @@
 package io.tidelog.recovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;
+import io.tidelog.producer.OffsetRange;
 import io.tidelog.store.Damage;
 import io.tidelog.store.KafkaLog;
 import io.tidelog.store.Lab;
@@ -134,8 +136,8 @@ class LostFilesAreToldTest {
           .contains("recovery-point-offset-checkpoint", "offsets " + end + " to 9 are missing")
           .contains("continues at 10", "stop the broker, restore the missing files");
       assertThat(lab.orders().view().end()).isEqualTo(10);
-      assertThat(lab.orders().read(end, 1000, ReadUpTo.LOG_END).sizeBytes()).isZero();
-      assertThat(lab.orders().read(9, 1000, ReadUpTo.LOG_END).sizeBytes()).isZero();
+      assertThatThrownBy(() -> lab.orders().read(9, 1000, ReadUpTo.LOG_END))
+          .hasMessageContaining(new OffsetRange(end, 10).describe());
       assertThat(Lab.append(lab.orders(), SimClock.START_MS, "new").baseOffset()).isEqualTo(10);
       List<Lab.Entry> entries = Lab.entries(lab.orders(), 50);
       assertThat(entries).hasSize(end + 1).last().extracting(Lab.Entry::offset).isEqualTo(10L);
@@ -145,7 +147,7 @@ class LostFilesAreToldTest {
     }
     disk.delete(DATA.resolve(".kafka_cleanshutdown"));
     try (Lab lab = lab().leaving(FindingKind.OFFSETS_MISSING)) {
-      assertThat(lab.events).isEmpty();
+      assertThat(lab.events).allMatch(event -> event.contains(end + " to 9 are missing"));
       assertThat(lab.orders().view().end()).isEqualTo(11);
       assertThat(Lab.values(lab.orders())).hasSize(end + 1).endsWith("new");
     }
@@ -169,13 +171,15 @@ class LostFilesAreToldTest {
       assertThat(Lab.values(lab.orders())).hasSize(RECORDS - PER_SEGMENT);
     }
     try (Lab lab = lab().leaving(FindingKind.OFFSETS_MISSING)) {
-      assertThat(lab.events).isEmpty();
+      assertThat(lab.events)
+          .as("each startup repeats what stops readers")
+          .hasSize(base == 0 ? 0 : 1);
     }
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 2, 3})
-  void the_end_of_a_log_before_others_is_told_when_it_is_read(int batchesLeft) throws IOException {
+  void the_end_of_a_log_before_others(int batchesLeft) throws IOException {
     Path index = log(4).resolveSibling("%020d.timeindex".formatted(4));
     byte[] evidence = new Damage(disk).bytes(index);
     long bytesLeft = disk.sizeBytes(log(4)) / PER_SEGMENT * batchesLeft;
@@ -183,7 +187,8 @@ class LostFilesAreToldTest {
     try (Lab lab = lab().leaving(FindingKind.OFFSETS_MISSING)) {
       assertThat(Lab.values(lab.orders())).hasSize(RECORDS - PER_SEGMENT + batchesLeft);
       assertThat(lab.events)
-          .singleElement()
+          .hasSize(2)
+          .first()
           .asString()
           .contains(
               log(4) + " has %d bytes and ends at offset %d".formatted(bytesLeft, 4 + batchesLeft))

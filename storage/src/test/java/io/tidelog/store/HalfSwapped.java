@@ -2,6 +2,7 @@ package io.tidelog.store;
 
 import io.tidelog.checkpoint.CleanShutdownMarker;
 import io.tidelog.checkpoint.OffsetCheckpoint;
+import io.tidelog.checkpoint.SideFile;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.record.Compression;
 import io.tidelog.record.RecordBatch;
@@ -88,6 +89,7 @@ final class HalfSwapped {
     disk.delete(DATA.resolve(CleanShutdownMarker.FILE_NAME));
     new OffsetCheckpoint(disk, DATA, OffsetCheckpoint.Kind.CLEANER) // as an earlier run leaves it
         .write(Map.of(Lab.ORDERS, 0L));
+    disk.delete(FOLDER.resolve(SideFile.SEGMENTS.fileName())); // A swap updates it first.
     this.before = contents(disk, DATA);
     this.old =
         before.keySet().stream()

@@ -31,7 +31,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Tag("simulated")
 class InterruptedSwapTest {
-  private static final String LEFTOVER = ".*\\.(cleaned|swap|deleted|new|tmp)";
+  private static final String LEFTOVER =
+      "(?!segment-offsets.deleted$).*\\.(cleaned|swap|deleted|new|tmp)";
 
   private static final VerifyOptions OPTIONS = VerifyOptions.batches().withThreads(1);
 

@@ -9,6 +9,7 @@ import io.tidelog.log.LogSettings;
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;
+import io.tidelog.producer.OffsetRange;
 import io.tidelog.record.Compression;
 import io.tidelog.record.Packing;
 import io.tidelog.record.RecordBatch;
@@ -244,6 +245,16 @@ public final class Lab implements AutoCloseable {
       return addEntries(bytesAt(log, offset, maxBytes), offset, entries);
     } catch (LostOffsetsException lost) {
       return lost.stretch().part().endOffset();
+    }
+  }
+
+  /** Accepts the missing offsets of the only replica, as an operator would. */
+  public static void acceptMissing(PartitionLog log) throws IOException {
+    for (OffsetRange range : log.lostRanges()) {
+      if (log.healing().hasMissingIn(range)) {
+        log.losses().skip(range);
+        log.losses().accept(List.of(range));
+      }
     }
   }
 

@@ -138,6 +138,7 @@ class LostMarkersTest {
     for (int start = 0; start < 2; start++) {
       try (Lab lab = Lab.open(harmed, DATA, SETTINGS).harmed()) {
         PartitionLog log = lab.orders();
+        Lab.acceptMissing(log);
         Map<Long, String> stable = new TreeMap<>(expected);
         stable.keySet().removeIf(offset -> offset >= log.view().stable());
         assertThat(CommittedReader.all(log)).as(what).isEqualTo(stable);

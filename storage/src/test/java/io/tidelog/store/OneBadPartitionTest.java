@@ -3,6 +3,7 @@ package io.tidelog.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.checkpoint.OffsetCheckpoint;
+import io.tidelog.checkpoint.SideFile;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.compaction.CompactionPlan;
@@ -162,6 +163,8 @@ class OneBadPartitionTest {
         disk.delete(file);
       }
     }
+    // As after Kafka's compaction. With the list, the gap would be a loss.
+    disk.delete(gone.resolveSibling(SideFile.SEGMENTS.fileName()));
     for (long checkpoint : new long[] {middle, 10_000}) {
       new OffsetCheckpoint(disk, DATA, OffsetCheckpoint.Kind.CLEANER).write(Map.of(Y, checkpoint));
       try (Lab lab = lab(disk, COMPACT)) {

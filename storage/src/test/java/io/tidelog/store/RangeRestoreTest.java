@@ -247,7 +247,7 @@ class RangeRestoreTest {
   }
 
   @Test
-  void missing_offsets_are_skipped_only_while_there_is_no_other_replica() throws IOException {
+  void missing_offsets_stop_reads_with_any_number_of_replicas() throws IOException {
     Map<String, String> compacted = Map.of("segment.bytes", "400", "cleanup.policy", "compact");
     SimDisk disk = damagedCopy(new SimDisk(1), Loss.LOG_FILE, compacted);
     Replica.open(disk, DATA, compacted).close(); // It deletes the index, the only evidence.
@@ -258,19 +258,14 @@ class RangeRestoreTest {
           .isInstanceOf(LostOffsetsException.class);
 
       replica.log.healing().setSole(true);
-      assertThat(RecordBatch.at(Lab.bytesAt(replica.log, lost.start(), 1), 0).baseOffset())
-          .isEqualTo(lost.end());
+      assertThatThrownBy(() -> Lab.bytesAt(replica.log, lost.start(), 1))
+          .isInstanceOf(LostOffsetsException.class);
     }
     try (Replica replica = Replica.open(disk, DATA, SMALL)) {
       replica.log.healing().setSole(true);
-      assertThat(replica.log.lostRanges()).isEmpty();
-      assertThat(replica.log.healing().accepted()).isEmpty();
-      List<OffsetRange> skipped = replica.log.losses().skipped();
       replica.log.healing().setSole(false);
-      assertThat(replica.log.losses().skipped()).isEqualTo(skipped).hasSize(1);
-      assertThat(replica.log.losses().accept(skipped)).isEqualTo(skipped);
+      assertThat(replica.log.lostRanges()).hasSize(1);
       assertThat(replica.log.losses().skipped()).isEmpty();
-      assertThat(replica.log.lostRanges()).isEqualTo(replica.log.healing().accepted()).hasSize(1);
       restoreAndCompare(replica);
       assertThat(replica.log.healing().accepted()).isEmpty();
     }

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -99,9 +100,14 @@ class StopAndStartCostTest {
     before.scheduler.runDue();
     long end = before.orders().view().end();
 
-    try (Lab after = Lab.open(watched(sim.crash(1)), DATA, settings)) {
+    WatchedDisk crashed = new WatchedDisk(sim.crash(1));
+    LongAdder readBytes = new LongAdder();
+    DiskCall read = new DiskCall(Kind.READ, FIRST_LOG);
+    crashed.watch((call, bytes) -> readBytes.add(call.equals(read) ? bytes : 0));
+
+    try (Lab after = Lab.open(crashed, DATA, settings)) {
       assertThat(after.orders().view().end()).isEqualTo(end);
-      assertThat(calls).doesNotContain(new DiskCall(Kind.READ, FIRST_LOG));
+      assertThat(readBytes.sum()).as("only for the check of its end").isLessThan(4_000_000);
     }
   }
 }

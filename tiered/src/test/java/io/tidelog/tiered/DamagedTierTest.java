@@ -318,7 +318,7 @@ class DamagedTierTest {
   }
 
   @Test
-  void only_offsets_without_any_object_are_skipped() throws Exception {
+  void only_offsets_without_any_object_can_be_given_up() throws Exception {
     loseList();
     Path log = node.objects("orders", ".log").get(1);
     Files.delete(node.objects("orders", ".rsm-manifest").get(1));
@@ -329,9 +329,10 @@ class DamagedTierTest {
 
     Files.delete(log);
     node.until(() -> node.probe().storeError() == null);
+    node.until(() -> !node.log("orders").losses().blockingGaps().isEmpty());
+    assertThat(fetch(3)).isEqualTo(-1);
+    assertThat(node.giveUp("orders")).containsExactly(new OffsetRange(3, 6));
     assertThat(node.read("orders", 0)).containsExactly(0, 1, 2, 6, 7, 8);
-    assertThat(node.partition("orders").log().losses().skipped())
-        .containsExactly(new OffsetRange(3, 6));
   }
 
   @ParameterizedTest

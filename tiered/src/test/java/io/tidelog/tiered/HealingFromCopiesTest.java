@@ -357,8 +357,13 @@ class HealingFromCopiesTest {
     assertThat(node.read("orders", 0)).isEqualTo(numbers(0, 12));
   }
 
+  private void awaitUnavailable(int first, int last) {
+    soon()
+        .until(() -> node.losses().contains("UNAVAILABLE offsets %d to %d".formatted(first, last)));
+  }
+
   @Test
-  void what_the_backup_lacks_is_skipped_and_named_until_it_is_accepted() throws Exception {
+  void what_the_backup_lacks_stops_consumers_until_it_is_accepted() throws Exception {
     createLocal("orders", "delete");
     node.write("orders", 0, 4);
     node.feature(BackupAgent.class).close();
@@ -368,13 +373,15 @@ class HealingFromCopiesTest {
 
     for (int start = 0; start < 2; start++) {
       node.start();
-      assertThat(node.read("orders", 0)).containsExactly(0, 1, 2, 3, 6, 7, 8);
-      assertThat(node.losses()).singleElement().asString().contains("has lost offsets 4 to 5");
+      assertThatThrownBy(() -> node.read("orders", 0)).hasMessageContaining("fetching offset 4");
+      awaitUnavailable(4, 5);
       point();
       node.stop();
     }
     node.start();
+    awaitUnavailable(4, 5);
     assertThat(node.giveUp("orders")).containsExactly(new OffsetRange(4, 6));
+    assertThat(node.read("orders", 0)).containsExactly(0, 1, 2, 3, 6, 7, 8);
     assertThat(node.losses()).isEmpty();
   }
 
@@ -413,8 +420,10 @@ class HealingFromCopiesTest {
 
     node.start();
 
+    awaitUnavailable(5, 6);
+    node.giveUp("two");
     assertThat(node.read("two", 0)).containsExactly(0, 1, 2, 7, 8, 9);
-    soon().until(() -> node.losses().contains("UNAVAILABLE offsets 4 to 6"));
+    awaitUnavailable(4, 6);
     assertThatThrownBy(() -> node.partition("one").read(3, 1, ReadUpTo.LAST_STABLE_OFFSET))
         .isInstanceOf(LostOffsetsException.class);
   }
@@ -431,15 +440,16 @@ class HealingFromCopiesTest {
     node.stop();
     Files.delete(folder("orders").resolve("00000000000000000003.log"));
     node.start();
-    assertThat(node.table("orders")).hasSize(9);
+    awaitUnavailable(3, 5);
     point();
     node.stop();
     Loss.DIRECTORY.strike(folder("orders"));
 
     node.start();
 
+    awaitUnavailable(3, 5);
+    node.giveUp("orders");
     assertThat(node.table("orders")).hasSize(9);
-    assertThat(node.losses()).singleElement().asString().contains("has lost offsets 3 to 5");
   }
 
   @Test
@@ -523,8 +533,9 @@ class HealingFromCopiesTest {
 
     node.start();
 
+    awaitUnavailable(3, 5);
+    node.giveUp("orders");
     assertThat(node.read("orders", 0)).containsExactly(0, 1, 2, 6, 7, 8, 9, 10, 11);
-    assertThat(node.losses()).singleElement().asString().contains("has lost offsets 3 to 5");
   }
 
   @Test
@@ -538,7 +549,8 @@ class HealingFromCopiesTest {
     soon().until(() -> node.losses().equals(List.of("UNAVAILABLE offsets 3 to 5")));
     point(); // It is this node's own, and its copy ends before those offsets.
     node.restart();
-    soon().until(() -> node.losses().toString().contains("has lost offsets 3 to 5"));
+    soon().until(() -> node.log("orders").healing().isFinalAt(3));
+    node.giveUp("orders");
     assertThat(node.read("orders", 0)).containsExactly(0, 1, 2, 6, 7, 8, 9, 10, 11);
   }
 
@@ -635,6 +647,9 @@ class HealingFromCopiesTest {
     Files.write(folder("orders").resolve("00000000000000000003.log"), new byte[4096]);
     Files.delete(node.data.resolve(".kafka_cleanshutdown"));
     Files.writeString(node.data.resolve("recovery-point-offset-checkpoint"), "0\n1\norders 0 3\n");
+    if (durability.equals("fsync")) { // A crash leaves this file.
+      Files.writeString(node.data.resolve("fsync-topics"), "orders\n");
+    }
     Files.move(store, directory.resolve("unmounted"));
 
     node.start();

@@ -228,7 +228,8 @@ class TieredNodeTest {
   }
 
   @Test
-  void offsets_that_are_neither_local_nor_remote_stay_on_record() throws Exception {
+  void offsets_that_are_neither_local_nor_remote_stay_lost_until_they_are_given_up()
+      throws Exception {
     tiered("gap", 6);
     node.alter(TOPIC, "gap", "remote.log.copy.disable", "true", "local.retention.ms", "-2");
     node.write("gap", 6, 13);
@@ -237,11 +238,12 @@ class TieredNodeTest {
       Files.delete(node.data.resolve("gap-0").resolve("%020d.%s".formatted(6, suffix)));
     }
     node.start();
-    assertThat(node.read("gap", 0)).hasSize(10);
+    node.until(() -> node.log("gap").isMissing(6));
     node.restart();
+    node.until(() -> node.log("gap").healing().isFinalAt(6));
 
-    assertThat(node.partition("gap").log().losses().skipped())
-        .containsExactly(new OffsetRange(6, 9));
+    assertThat(node.giveUp("gap")).containsExactly(new OffsetRange(6, 9));
+    assertThat(node.read("gap", 0)).hasSize(10);
   }
 
   @Test

@@ -123,25 +123,26 @@ final class DecisionSearch {
       long first = sinceMs > 0 ? log.offsetAtTime(sinceMs, ReadUpTo.LOG_END).offset() : 0;
       long from = Math.max(0, first - 1);
       nextOffset = from;
-      StateReplay.read(
-          log,
-          Math.max(nextOffset, log.offsets().start()),
-          format,
-          (record, offset) -> {
-            if (offset > nextOffset) {
-              gap();
-            }
-            nextOffset = offset + 1;
-            if (record.state() == null) {
-              return;
-            }
-            if (record.transactionalId().equals(current.transactionalId())) {
-              accept(record.state());
-            } else {
-              pass(record.state());
-            }
-          });
-      hasAllDecisions &= !log.hasDamageFrom(from);
+      boolean hasGivenUp =
+          StateReplay.read(
+              log,
+              Math.max(nextOffset, log.offsets().start()),
+              format,
+              (record, offset) -> {
+                if (offset > nextOffset) {
+                  gap();
+                }
+                nextOffset = offset + 1;
+                if (record.state() == null) {
+                  return;
+                }
+                if (record.transactionalId().equals(current.transactionalId())) {
+                  accept(record.state());
+                } else {
+                  pass(record.state());
+                }
+              });
+      hasAllDecisions &= !hasGivenUp && !log.hasDamageFrom(from);
       return verdict();
     } catch (IOException e) {
       throw new KafkaStorageException(e.getMessage(), e);

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.errors.AuthenticationException;
+import org.apache.kafka.common.errors.CorruptRecordException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -89,6 +90,10 @@ final class SourceOptions {
         throw broker.failure(e.getMessage(), e.getCause());
       } else if (e.getCause() instanceof UnsupportedVersionException) {
         throw CommandException.failed(e.getMessage() + " The source needs the APIs of Kafka 2.6.");
+      } else if (e.getCause() instanceof CorruptRecordException) {
+        throw CommandException.failed(
+            e.getMessage()
+                + " If the source is Tidelog, `tidelog health` names its corrupt or missing offsets, and `tidelog cluster give-up` accepts the loss.");
       }
       throw e.isRetriable()
           ? CommandException.unreachable(

@@ -84,7 +84,7 @@ final class ClientErrors {
     // The consumer has no exception of its own for CORRUPT_MESSAGE.
     String advice =
         message(thrown).startsWith("Encountered corrupt message")
-            ? "; `tidelog health` names the damage and says what to do"
+            ? "; `tidelog health` names the damage and says what to do, and `tidelog cluster give-up` accepts the loss"
             : "";
     return CommandException.failed(what + ": " + message(thrown) + advice + meant(thrown));
   }

@@ -17,9 +17,10 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 class ConsumeLostTailTest {
   @TempDir Path data;
+  @TempDir Path quarantine;
 
   @Test
-  void exit_at_end_names_the_offsets_that_are_missing_at_the_end() throws Exception {
+  void exit_at_end_names_the_offsets_that_were_given_up_at_the_end() throws Exception {
     Path segment = data.resolve("t-0/00000000000000000000.log");
     try (Broker broker = Broker.start(BrokerSettings.embedded(data))) {
       for (String line : new String[] {"a", "b"}) {
@@ -29,6 +30,7 @@ class ConsumeLostTailTest {
     }
     byte[] twoBatches = Files.readAllBytes(segment);
     Files.write(segment, Arrays.copyOf(twoBatches, twoBatches.length / 2));
+    CommandRun.of("repair", data.toString(), "--apply", "--quarantine", quarantine.toString());
 
     try (Broker broker = Broker.start(BrokerSettings.embedded(data))) {
       CommandRun run =

@@ -414,7 +414,6 @@ class SelfHealingTest {
     reassign("sole", 2, 3);
     awaitAllInSyncAndOnline("sole");
     produce("sole", List.of("next"));
-    assertThat(consume("sole", 31)).hasSize(21).endsWith("next");
 
     OffsetRange lost = new OffsetRange(20, 30);
     var cache = cluster.broker(2).internals().node().cache();
@@ -423,6 +422,7 @@ class SelfHealingTest {
     eventually(() -> assertThat(Healer.toGiveUp(cache)).contains(reported));
     assertThat(healer(2).giveUp(name("sole"), lost).get()).containsExactly(lost);
     assertThat(Healer.toGiveUp(cache)).doesNotContain(reported);
+    assertThat(consume("sole", 31)).hasSize(21).endsWith("next");
   }
 
   @Test

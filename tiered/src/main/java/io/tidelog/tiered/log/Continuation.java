@@ -196,11 +196,13 @@ final class Continuation {
   }
 
   /**
-   * Whether the offsets between the remote and the local log are missing, and may be elsewhere. No
-   * upload may pass them, because nothing restores a gap between remote segments.
+   * Whether the offsets between the remote and the local log are missing. No upload may pass them,
+   * because nothing restores a gap between remote segments. The start of a log counts only if it
+   * may be elsewhere.
    */
   boolean mustCloseGap(PartitionLog log, LogView view, Lineage lineage) {
-    return remoteEnd(view, lineage) < view.localStart() && services.hasOtherSource(log);
+    return remoteEnd(view, lineage) < view.localStart()
+        && (lineage.last() != null || services.hasOtherSource(log));
   }
 
   private static long remoteEnd(LogView view, Lineage lineage) {

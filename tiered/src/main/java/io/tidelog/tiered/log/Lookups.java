@@ -224,7 +224,11 @@ final class Lookups {
       if (!isFresh || !services.relisting.isAbsent(segments, offset) || !knowsEpoch) {
         throw new Unknown(log, offset);
       }
-      // As with a missing local segment, a partition's only replica continues after the gap.
+      // As with local segments, a partition's only replica continues after a lost start.
+      boolean isLostStart =
+          Services.isSole(log)
+              && segments.finished().stream()
+                  .noneMatch(each -> each.startOffset() < offset && each.endOffset() >= start);
       Piece next =
           segments
               .firstFrom(
@@ -235,11 +239,11 @@ final class Lookups {
                           && Lineage.sharedTo(log, each) > each.startOffset())
               .map(each -> new Piece(each, each.startOffset(), Lineage.sharedTo(log, each)))
               .orElse(null);
-      if (next == null && services.hasOtherSource(log)) {
+      if (next == null && (!isLostStart || services.hasOtherSource(log))) {
         throw new Unknown(log, offset); // Continuation.closeGap hands these offsets to healing.
       }
       long gapEnd = next == null ? view.localStart() : next.from();
-      if (!Services.isSole(log) && !log.losses().maySkip(new OffsetRange(offset, gapEnd))) {
+      if (!isLostStart && !log.losses().maySkip(new OffsetRange(offset, gapEnd))) {
         throw new Unknown(log, offset);
       }
       log.losses().missing(offset, gapEnd);
