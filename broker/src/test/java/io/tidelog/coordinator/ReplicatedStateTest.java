@@ -226,12 +226,11 @@ class ReplicatedStateTest {
   }
 
   @Test
-  void the_only_replica_skips_a_corrupt_range() throws IOException {
+  void a_load_of_the_only_replica_fails_at_a_corrupt_range_too() throws IOException {
     reopenWithCorruptBatch();
     elect(2, new int[] {SELF}, new int[] {SELF});
 
-    assertThat(load()).isCompleted();
-    assertThat(playback.offsets).hasSize(2);
+    assertThatThrownBy(() -> load().getNow(null)).hasCauseInstanceOf(LostOffsetsException.class);
   }
 
   private static final class Host implements LeaderHost {

@@ -91,7 +91,8 @@ class LogCostTableTest {
     CostBounds fetch = CostBounds.table("One log").get("fetch");
     assertThat(new Cell(stored).check("produce", fetch)).isPresent();
     stored.disk.delete(Path.of("/data/orders-0/00000000000000000000.index"));
-    assertThat(new Cell(stored).check("fetch", new CostBounds(fetch.reads(), "log"))).isPresent();
+    assertThat(new Cell(stored).check("clean startup", new CostBounds(fetch.reads(), "log")))
+        .isPresent();
   }
 
   private interface Step {

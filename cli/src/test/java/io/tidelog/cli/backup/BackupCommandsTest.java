@@ -457,7 +457,7 @@ class BackupCommandsTest {
     Utils.delete(root.resolve("data/orders-0").toFile());
 
     start("data", "tidelog.backup.retention.ms", "0");
-    await().until(() -> run("", "health @").out().contains("has lost offset 1"));
+    await().until(() -> run("", "health @").out().contains("offsets-unavailable"));
     for (int i = 0; i < 3; i++) {
       ok("more\n", "produce other @");
       point(broker);
