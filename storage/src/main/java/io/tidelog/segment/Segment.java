@@ -216,11 +216,7 @@ public final class Segment implements TimedSegment {
   @Internal
   @Override
   public long indexedMaxTimestamp() throws IOException {
-    SegmentIndexes opened = indexes();
-    if (sizeBytes == 0) {
-      batches.endsAt(baseOffset); // the only call that a read makes when it skips an empty segment
-    }
-    return opened.maxTimestamp();
+    return indexes().maxTimestamp();
   }
 
   /** When the log was last written, ms. */
@@ -747,7 +743,6 @@ public final class Segment implements TimedSegment {
       throws IOException {
     LostTail lost = isActive ? null : LostTail.keep(setting, baseOffset, sizeBytes, endOffset);
     if (lost != null) {
-      batches.takeExpectedEnd(); // the message below names the gap
       lostFrom.set(lost.endOffset());
     }
     closeIndexHandles();

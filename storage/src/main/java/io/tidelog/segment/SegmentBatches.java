@@ -6,9 +6,7 @@ import io.tidelog.record.RecordBatch;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 
 /**
  * Finds the valid batches of a segment by offset, position and timestamp. Batches that this process
@@ -18,7 +16,6 @@ import java.util.function.LongConsumer;
 public final class SegmentBatches {
   private final Segment segment;
   private final CheckedBytes checked;
-  private final AtomicReference<ExpectedEnd> expectedEnd = new AtomicReference<>();
   private volatile EpochCheck epochCheck;
 
   /** Knows the leader epochs of the segment's log. */
@@ -28,9 +25,6 @@ public final class SegmentBatches {
     /** The batch's own epoch, unless that is impossible and the right one is known. */
     int rightEpoch(RecordBatch header) throws IOException;
   }
-
-  /** Where the segment should end, and whom to notify if it ends earlier. */
-  record ExpectedEnd(long offset, LongConsumer onGap) {}
 
   SegmentBatches(Segment segment, CheckedBytes checked) {
     this.segment = segment;
@@ -90,59 +84,16 @@ public final class SegmentBatches {
   private int walkTo(long offset, Extent extent, WalkWindow window) throws IOException {
     List<DamagedStretch> passed = new ArrayList<>(0);
     SoundWalk walk = walkToward(offset, extent, passed, window);
-    long end = segment.baseOffset();
-    while (walk.next() && walk.batch().lastOffset() < offset) {
-      end = walk.batch().nextOffset();
+    boolean isBefore = true;
+    while (isBefore) {
+      isBefore = walk.next() && walk.batch().lastOffset() < offset;
     }
     for (DamagedStretch stretch : passed) {
       if (stretch.holds(offset)) {
         throw new LostOffsetsException(stretch);
       }
     }
-    if (walk.position() == extent.bytes() && passed.isEmpty()) {
-      reachedEnd(end, extent);
-    }
     return walk.position();
-  }
-
-  /**
-   * Checks the end of this closed segment once, when a read first reaches it.
-   *
-   * @param offset the base offset of the next segment
-   * @param onGap receives the actual end offset if that is lower
-   */
-  @Internal
-  public void expectEnd(long offset, LongConsumer onGap) {
-    expectedEnd.set(new ExpectedEnd(offset, onGap));
-  }
-
-  ExpectedEnd takeExpectedEnd() {
-    return expectedEnd.getAndSet(null);
-  }
-
-  private boolean isEndUnchecked(Extent extent) {
-    ExpectedEnd expected = expectedEnd.get();
-    return expected != null
-        && expected.offset == extent.endOffset()
-        && extent.bytes() == segment.sizeBytes()
-        && !segment.isRetired();
-  }
-
-  private void reachedEnd(long end, Extent extent) throws IOException {
-    if (!isEndUnchecked(extent)) {
-      return;
-    }
-    if (end < extent.endOffset()) {
-      segment.indexedMaxTimestamp(); // opens the indexes, which report a lost tail in more detail
-    }
-    endsAt(end);
-  }
-
-  void endsAt(long end) {
-    ExpectedEnd expected = takeExpectedEnd();
-    if (expected != null && end < expected.offset) {
-      expected.onGap.accept(end);
-    }
   }
 
   /**
@@ -235,8 +186,7 @@ public final class SegmentBatches {
   }
 
   /**
-   * Checks batches as the disk holds them, whatever the page cache has. Reports what is corrupt,
-   * and a gap after the last batch.
+   * Checks batches as the disk holds them, whatever the page cache has. Reports what is corrupt.
    *
    * @param maxBytes the approximate limit, which the last batch may exceed
    * @return where the check has ended
@@ -265,8 +215,6 @@ public final class SegmentBatches {
     }
     if (part.to() == 0) {
       segment.maxTimestamp(); // Its indexes may show that it lost data.
-    } else if (end.position == part.to() && end.nextOffset != LogPart.AS_FOUND) {
-      reachedEnd(end.nextOffset, extent);
     }
     return end;
   }
@@ -326,28 +274,6 @@ public final class SegmentBatches {
    * @throws LostOffsetsException if the first batch is corrupt
    */
   public int soundTo(int from, long firstOffset, int atLeast, Extent extent) throws IOException {
-    int sound = checkTo(from, firstOffset, atLeast, extent);
-    if (from < sound && sound == extent.bytes() && isEndUnchecked(extent)) {
-      reachedEnd(
-          atLeast < sound ? boundary(from, sound, sound).nextOffset() : endFrom(from, sound),
-          extent);
-    }
-    return sound;
-  }
-
-  /** Like {@link #endByHeaders}, but a sequential read does not have to open the indexes for it. */
-  private long endFrom(int from, int to) throws IOException {
-    long end = segment.baseOffset();
-    try (WalkWindow window = WalkWindow.borrow()) {
-      BatchWalk walk = BatchWalk.in(window, segment.file(), from, to);
-      while (walk.next()) {
-        end = walk.batch().nextOffset();
-      }
-    }
-    return end;
-  }
-
-  private int checkTo(int from, long firstOffset, int atLeast, Extent extent) throws IOException {
     int known = Math.min(checked.soundTo(from), extent.bytes());
     if (known > from && (known >= atLeast || checked.knownAt(known) != null)) {
       return known;
@@ -357,20 +283,15 @@ public final class SegmentBatches {
     LogPart part = new LogPart(from, extent.bytes(), first, extent.endOffset());
     SoundWalk.Reading reading = new SoundWalk.Reading(part, checked, met::add);
     int sound = from;
-    long nextOffset = first;
     try (WalkWindow window = WalkWindow.borrow()) {
       SoundWalk walk = SoundWalk.in(window, segment.file(), reading).checking(known, atLeast);
       while (sound < Math.max(atLeast, from + 1) && walk.next() && met.isEmpty()) {
         sound = walk.end();
-        nextOffset = walk.batch().nextOffset();
       }
     }
     met.forEach(this::met);
     if (sound == from) {
       throw new LostOffsetsException(met.get(0));
-    }
-    if (sound == extent.bytes()) {
-      reachedEnd(nextOffset, extent);
     }
     return sound;
   }
