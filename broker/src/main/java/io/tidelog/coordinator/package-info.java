@@ -8,8 +8,8 @@
  * <p>Start reading at: {@link io.tidelog.coordinator.LazyCoordinator}, then {@link
  * io.tidelog.coordinator.StateLoader} and {@link io.tidelog.coordinator.StateWriter}.
  *
- * <p>Uses: config, limit, log, producer, protocol, record, replica, segment, store, Kafka's runtime
- * classes, slf4j.
+ * <p>Uses: checkpoint, config, limit, log, producer, protocol, record, replica, segment, store,
+ * Kafka's runtime classes, slf4j.
  *
  * <p>Threads: the threads of Kafka's runtime own the state and append to the logs. Each coordinator
  * has one more thread that starts it and loads its logs.
