@@ -59,6 +59,17 @@ class DefaultReplicasTest {
   }
 
   @Test
+  void a_cordoned_broker_blocks_no_topic() throws Exception {
+    try (TestCluster cluster = new TestCluster(root, 1, Map.of())) {
+      cluster.start(1, 2);
+      Map<String, String> cordoned = cluster.settingsOf(3);
+      cordoned.put("cordoned.log.dirs", "*");
+      cluster.start(3, cordoned);
+      assertThat(replicasOfNew(cluster, "t")).isEqualTo(2);
+    }
+  }
+
+  @Test
   void a_factor_that_is_set_applies() throws Exception {
     try (TestCluster cluster =
         new TestCluster(root, 1, Map.of("default.replication.factor", "1"))) {

@@ -2,9 +2,11 @@ package io.tidelog.cluster.controller;
 
 import io.tidelog.config.ClusterSettings;
 import io.tidelog.config.ServerSettings;
+import java.util.Collection;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.requests.CreateTopicsRequest;
+import org.apache.kafka.metadata.BrokerRegistration;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -16,11 +18,13 @@ import org.jspecify.annotations.NullMarked;
 record DefaultReplicas(ServerSettings settings, ClusterSettings cluster) {
   private static final String SETTING = "default.replication.factor";
 
-  void applyTo(CreateTopicsRequestData request, int registeredBrokers) {
+  void applyTo(CreateTopicsRequestData request, Collection<BrokerRegistration> registered) {
     if (settings.explicit().containsKey(SETTING)) {
       return;
     }
-    int brokers = Math.max(registeredBrokers, expectedBrokers());
+    // The controller rejects a factor that needs a cordoned broker.
+    long cordoned = registered.stream().filter(broker -> !broker.hasUncordonedDirs()).count();
+    long brokers = Math.max(1, Math.max(registered.size(), expectedBrokers()) - cordoned);
     for (CreatableTopic topic : request.topics()) {
       if (topic.replicationFactor() == CreateTopicsRequest.NO_REPLICATION_FACTOR
           && topic.assignments().isEmpty()) {

@@ -52,7 +52,7 @@ record QuorumTopics(
   public CompletableFuture<CreateTopicsResponseData> create(
       Request request, CreateTopicsRequestData accepted, Set<String> describable) {
     Set<String> before = image.cache().image().topics().topicsByName().keySet();
-    replicas.applyTo(accepted, image.current().cluster().brokers().size());
+    replicas.applyTo(accepted, image.current().cluster().brokers().values());
     Set<String> inRequest = new HashSet<>();
     List<CreatableTopicResult> rejected = new ArrayList<>();
     for (CreatableTopic topic : List.copyOf(accepted.topics())) {
