@@ -41,6 +41,7 @@ import picocli.CommandLine.Parameters;
       "  tidelog topics create prices --partitions 3 --config cleanup.policy=compact"
     })
 final class TopicsCreateCommand implements Callable<Integer> {
+  private static final String TIMESTAMP_TYPE = "message.timestamp.type";
   private static final int MAX_POLLS = 5;
   private static final long POLL_MS = 200;
   private static final DescribeTopicsOptions BRIEFLY = new DescribeTopicsOptions().timeoutMs(2000);
@@ -106,6 +107,12 @@ final class TopicsCreateCommand implements Callable<Integer> {
       }
       admin.await(what, result.all());
       new Durabilities(admin).warnIfOverridden(settings, output);
+      if (!settings.containsKey(TIMESTAMP_TYPE)
+          && "LogAppendTime".equals(topic.configs().get(TIMESTAMP_TYPE))) {
+        output.note(
+            "Like %s, the topic has LogAppendTime, so copied records get new timestamps. To keep theirs, run `tidelog configs set --topic %s %s=CreateTime` before you copy, and set it back afterwards."
+                .formatted(model, name, TIMESTAMP_TYPE));
+      }
       // A user who may create a topic but not describe its configs gets no details in the response.
       Optional<Integer> created = admin.awaitIfAuthorized(what, result.numPartitions(name));
       if (created.isEmpty()) {

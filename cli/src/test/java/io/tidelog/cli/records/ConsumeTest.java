@@ -107,6 +107,16 @@ class ConsumeTest {
     assertThat(cli.run("topics create none --like prizes").err()).contains("does not exist");
   }
 
+  @Test
+  void a_topic_that_would_replace_the_timestamps_of_copies_says_how_to_keep_them() {
+    String stamps = " --config message.timestamp.type=LogAppendTime";
+    assertThat(cli.run("topics create stamped" + stamps).err()).doesNotContain("new timestamps");
+
+    String advice = "configs set --topic restamped message.timestamp.type=CreateTime";
+    assertThat(cli.run("topics create restamped --like stamped").err()).contains(advice);
+    cli.ok(advice);
+  }
+
   /** Delays its member's assignment until the timeout of the test below has passed. */
   public static final class SlowAssignor extends RoundRobinAssignor {
     @Override
