@@ -199,6 +199,7 @@ public final class Broker implements AutoCloseable {
     }
     NodeIdentity identity = node.cache().node();
     Authorization.start(access, settings, identity);
+    StoredSecurity.watch(settings, node.cache());
     node.cache().addListener(new LoggedChanges(node.cluster().isPresent()));
     listeners.follow(node.cache());
     Transactions transactions =

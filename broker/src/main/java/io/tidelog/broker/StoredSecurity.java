@@ -1,7 +1,9 @@
 package io.tidelog.broker;
 
+import io.tidelog.replica.MetadataCache;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.image.MetadataImage;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
@@ -32,6 +34,26 @@ final class StoredSecurity {
               .formatted(unenforced.get(), CONSENT));
     }
     LOG.warn("{}, so every client can read and change everything.", unenforced.get());
+  }
+
+  /** Warns when the first ACL or user is added that would stop this node's next startup. */
+  static void watch(BrokerSettings settings, MetadataCache cache) {
+    if (settings.server().flag(CONSENT)) {
+      return;
+    }
+    AtomicBoolean hasWarned = new AtomicBoolean();
+    cache.addListener((delta, image) -> {
+      if (delta.aclsDelta() == null && delta.scramDelta() == null) {
+        return;
+      }
+      Optional<String> unenforced = findUnenforced(settings, image);
+      if (!hasWarned.getAndSet(unenforced.isPresent()) && unenforced.isPresent()) {
+        LOG.warn(
+            "{}, so this node will not start again with its current settings. Secure it, delete them, or set {}=true.",
+            unenforced.get(),
+            CONSENT);
+      }
+    });
   }
 
   private static Optional<String> findUnenforced(BrokerSettings settings, MetadataImage image) {

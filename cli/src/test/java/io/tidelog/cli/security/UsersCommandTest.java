@@ -7,6 +7,7 @@ import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.cli.CommandRun;
 import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.testkit.CapturedLog;
 import io.tidelog.testkit.ChildJvm;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -66,6 +67,20 @@ class UsersCommandTest {
   void a_name_that_cannot_log_in_gets_a_warning() {
     assertThat(add("zoë").err()).contains("only ASCII names");
     assertThat(add("zoe").err()).isEmpty();
+  }
+
+  @Test
+  void a_node_without_logins_warns_once_that_a_user_will_stop_its_next_startup()
+      throws IOException {
+    try (CapturedLog log = CapturedLog.start();
+        Broker broker = Broker.start(BrokerSettings.embedded(data()))) {
+      CommandRun.of("users", "add", "alice", "--password", "x", "--bootstrap", address(broker));
+
+      assertThat(log.linesWith("will not start again"))
+          .singleElement()
+          .asString()
+          .contains("SCRAM users", "tidelog.allow.insecure=true");
+    }
   }
 
   @Test
