@@ -20,6 +20,9 @@ import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ScramCredentialInfo;
+import org.apache.kafka.clients.admin.ScramMechanism;
+import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.Test;
@@ -95,6 +98,23 @@ class EmbeddedTidelogTest {
 
       broker.restart();
       assertThat(broker.records("orders")).hasSize(1);
+    }
+  }
+
+  @Test
+  void a_user_that_a_test_has_created_does_not_stop_a_restart() throws Exception {
+    try (var broker = EmbeddedTidelog.start();
+        Admin admin = Clients.admin(broker)) {
+      var credential = new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4096);
+      admin
+          .alterUserScramCredentials(
+              List.of(new UserScramCredentialUpsertion("alice", credential, "secret")))
+          .all()
+          .get();
+
+      broker.restart();
+
+      assertThat(admin.describeUserScramCredentials().users().get()).containsExactly("alice");
     }
   }
 

@@ -279,6 +279,8 @@ public final class IsolatedNode implements Node {
     if (spec.isTemporary()) {
       values.put("tidelog.durability", "page-cache");
       values.put("tidelog.transaction.sync.enable", "false");
+      // Only this broker has used the directory, so no settings file can have been forgotten.
+      values.put("tidelog.allow.insecure", "true");
     }
     values.putAll(addNodeLogin.apply(given));
     values.put("log.dirs", spec.directory().toString());
