@@ -182,6 +182,7 @@ public final class CloneCommand implements Callable<Integer> {
       RestoreReport report = new RestoreReport(Point.Kind.CLIENT, output, progress);
       Clone.Result result = clone.run(nodeId, () -> report.begin(disk, clock), report);
       progress.erase();
+      RestoreReport.warningIfOpen(directory).ifPresent(output::note);
       // Only a trial may go without the copied ACLs.
       boolean dropsAcls = !finalRound.isSet() && !result.acls().isEmpty();
       String serve =

@@ -315,6 +315,7 @@ public final class RestoreCommand implements Callable<Integer> {
     if (execute.isSet()) {
       new RestoreReport(point.origin().kind(), output, progress)
           .run(restore, id, takesOver, disk, clock);
+      RestoreReport.warningIfOpen(directory).ifPresent(output::note);
     }
     output.table(
         List.of(StoreOptions.rowOf(point).with("nodeId", id).with("status", execute.status())));

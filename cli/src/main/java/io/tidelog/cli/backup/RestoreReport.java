@@ -6,12 +6,15 @@ import io.tidelog.backup.restore.Restore;
 import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Progress;
 import io.tidelog.disk.Disk;
+import io.tidelog.disk.Readers;
 import io.tidelog.store.StoreEvents;
 import io.tidelog.store.Surroundings;
 import io.tidelog.store.ThreadScheduler;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.InstantSource;
+import java.util.Optional;
 import java.util.Set;
 
 /** Runs the restore of a directory, and prints how it goes. */
@@ -23,6 +26,15 @@ record RestoreReport(Point.Kind origin, Output output, Progress progress)
       throws IOException {
     restore.run(nodeId, takesOver, begin(disk, clock), this);
     progress.erase();
+  }
+
+  /** The mode of a volume that has another owner cannot be changed. */
+  static Optional<String> warningIfOpen(Path directory) throws IOException {
+    return Readers.areLimited(directory)
+        ? Optional.empty()
+        : Optional.of(
+            "warning: every user of this machine can read %s, because its mode cannot be changed. Make this user its owner and run `chmod 700` on it, or keep it below a private directory."
+                .formatted(directory));
   }
 
   /** Starts a scheduler, which the restore closes. */

@@ -282,4 +282,14 @@ class CopiesTest {
       return partition == null ? "" : modeOf(partition.getParent().toString());
     }
   }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void only_a_restored_directory_that_stays_open_to_everyone_gets_a_warning() throws IOException {
+    Files.setPosixFilePermissions(root, PosixFilePermissions.fromString("rwx------"));
+
+    assertThat(RestoreReport.warningIfOpen(root)).isEmpty();
+    assertThat(RestoreReport.warningIfOpen(root.getRoot()).orElseThrow())
+        .contains("every user of this machine can read /");
+  }
 }
