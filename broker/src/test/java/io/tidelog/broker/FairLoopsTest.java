@@ -8,6 +8,7 @@ import io.tidelog.protocol.Workers;
 import io.tidelog.replica.Topic;
 import io.tidelog.store.Platform;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -310,9 +311,12 @@ class FairLoopsTest extends WithHeldWork {
   @Test
   void a_fetch_rebuilds_an_index_off_the_loop() throws Exception {
     Topic topic = filled();
-    broker.log(topic, 0).rollIfNotEmpty(); // Startup opens only the active segment's indexes.
+    broker.log(topic, 0).rollIfNotEmpty();
     stop();
-    disk.delete(SimBroker.DIRECTORY.resolve(HEAVY + "00000000000000000000.index"));
+    // Startup uses only the last entry. This makes the entry of offset 2 point into a batch.
+    try (var index = disk.open(SimBroker.DIRECTORY.resolve(HEAVY + "00000000000000000000.index"))) {
+      index.write(ByteBuffer.allocate(Integer.BYTES).putInt(0, 15_000), 12);
+    }
     start();
     requireFetchLeavesTheLoop(topic, hold("create", HEAVY));
   }
