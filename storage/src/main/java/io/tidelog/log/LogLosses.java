@@ -68,7 +68,7 @@ public final class LogLosses {
     LogView view = log.view();
     OffsetRanges missing = lost.missingHereOnly(view.start()).intersect(unavailable);
     OffsetRange first = missing.firstAfter(view.start());
-    if (first != null && first.start() <= view.start() && view.publishedBytes(0) == 0) {
+    if (first != null && startsLog(first, view)) {
       record(() -> {
         lost.skip(List.of(first));
         log.surroundings()
@@ -78,6 +78,13 @@ public final class LogLosses {
                     .formatted(log.topicPartition(), first.describe()));
       });
     }
+  }
+
+  /** The stand-in of an earlier deletion is newer than the segments, so a cleanup job leaves it. */
+  private boolean startsLog(OffsetRange range, LogView view) {
+    return range.start() <= view.start()
+        ? view.publishedBytes(0) == 0
+        : OffsetRanges.of(view.start(), range.start()).minus(lost.state().accepted()).isEmpty();
   }
 
   /** Whether a range is durably recorded as skipped or as given up. */

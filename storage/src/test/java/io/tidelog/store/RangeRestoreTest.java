@@ -765,6 +765,30 @@ class RangeRestoreTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void the_only_replica_skips_its_oldest_segment_again_behind_the_first_stand_in(boolean isGivenUp)
+      throws IOException {
+    SimDisk disk = damagedCopy(new SimDisk(1), Loss.FIRST_SEGMENT, SMALL);
+    List<Long> bases = List.copyOf(SegmentFiles.baseOffsets(disk.list(FOLDER), ".log"));
+    try (Replica replica = Replica.open(disk, DATA, SMALL)) {
+      replica.log.healing().setSole(true);
+      if (isGivenUp) {
+        assertThat(replica.log.losses().accept(replica.log.losses().skipped())).hasSize(1);
+      }
+      assertThat(replica.log.lostRanges()).isEmpty();
+    }
+    Loss.deleteSegment(disk, bases.getFirst());
+
+    try (Replica replica = Replica.open(disk, DATA, SMALL)) {
+      replica.log.healing().setSole(true);
+
+      assertThat(replica.log.lostRanges()).isEmpty();
+      assertThat(replica.log.losses().skipped())
+          .containsExactly(new OffsetRange(isGivenUp ? bases.get(0) : 0, bases.get(1)));
+    }
+  }
+
   /** With a small error, a lower base offset would fit the indexes too. */
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 1 << 16})
