@@ -105,6 +105,12 @@ public interface LogHost {
     return true;
   }
 
+  /** The same for a log that is being opened: whether a cleaner checkpoint listed it at startup. */
+  @Internal
+  default boolean hadAllowedGaps(TopicPartition partition) {
+    return false;
+  }
+
   /** Resolves a transaction that is in doubt. It runs under the log's lock, and must not wait. */
   @Internal
   default Optional<Consumer<DoubtedTransaction>> resolver() {

@@ -245,10 +245,9 @@ public final class LogOpener {
 
   private static boolean mayHaveGaps(
       PartitionLog.Identity identity, LogSurroundings around, LogSettings settings) {
-    return RecoveryRules.mayHaveGaps(
-        identity.topicPartition(),
-        settings.compacts(),
-        SavedOffsets.cleanerOffsets(around.disk(), identity.directory()));
+    TopicPartition partition = identity.topicPartition();
+    return RecoveryRules.mayHaveGaps(partition, settings.compacts(), Map.of())
+        || around.host().hadAllowedGaps(partition);
   }
 
   private static List<Segment> openSegments(Segment.Setting setting, NavigableSet<Long> baseOffsets)

@@ -47,10 +47,21 @@ final class CleanOffsets {
           boolean isPastEnd = offset > log.view().end();
           offsets.put(log.topicPartition(), isPastEnd ? log.view().start() : offset);
           isStale |= isPastEnd;
+        } else if (wasListed(log.topicPartition())) {
+          offsets.put(log.topicPartition(), log.view().start());
+          isStale = true;
         }
       }
       isStale |= directory.hasAdopted();
     }
+  }
+
+  /**
+   * Whether any checkpoint had the partition at startup. After a move, its entry stays in the old
+   * directory until the next write.
+   */
+  boolean wasListed(TopicPartition partition) {
+    return directories.stream().anyMatch(directory -> directory.hadCompacted(partition));
   }
 
   private Map<TopicPartition, Long> read(DataDirectory directory) throws IOException {

@@ -241,6 +241,11 @@ final class DataDirectory implements Closeable {
     return originOf(partition).saved.of(partition);
   }
 
+  /** Whether the cleaner checkpoint listed the partition at startup. */
+  boolean hadCompacted(TopicPartition partition) {
+    return saved.of(Kind.CLEANER).containsKey(partition);
+  }
+
   /** Records that the partition has a directory here, in any state. */
   void found(PartitionFolder folder) {
     foundPartitions.add(folder.partition());

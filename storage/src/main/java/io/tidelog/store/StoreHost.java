@@ -188,6 +188,11 @@ final class StoreHost implements LogHost {
   }
 
   @Override
+  public boolean hadAllowedGaps(TopicPartition partition) {
+    return cleanOffsets.wasListed(partition);
+  }
+
+  @Override
   public boolean hadSyncedDecisions(Path folder) {
     return placing.at(folder.getParent()).hadSyncedDecisions();
   }

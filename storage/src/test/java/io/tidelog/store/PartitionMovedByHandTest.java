@@ -8,6 +8,7 @@ import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.testkit.SimClock;
+import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -57,6 +58,37 @@ class PartitionMovedByHandTest {
       assertThat(checkpoint(source, Kind.RECOVERY_POINT)).isEmpty();
     }
     assertThat(checkpoint(target, Kind.CLEANER)).isEqualTo(Map.of(Lab.ORDERS, 3L));
+  }
+
+  @Test
+  void the_gaps_of_a_topic_that_is_no_longer_compacted_stop_nobody_even_after_a_kill()
+      throws IOException {
+    SimDisk simulated = new SimDisk(1);
+    Path source = Path.of("/source");
+    Path target = Path.of("/target");
+    Map<String, String> compacted = Map.of("cleanup.policy", "compact", "segment.bytes", "160");
+    try (Lab lab = Lab.open(simulated, source, compacted)) {
+      for (List<String> segment : List.of(List.of("a:1", "b:2"), List.of("b:3"))) {
+        for (String record : segment) {
+          Lab.append(lab.orders(), SimClock.START_MS, record);
+        }
+        lab.orders().rollIfNotEmpty();
+      }
+      lab.compact();
+      assertThat(Lab.values(lab.orders())).containsExactly("1", "3");
+      assertThat(lab.orders().segmentInfos()).hasSize(3);
+    }
+    simulated.createDirectories(target);
+    simulated.rename(source.resolve(ORDERS), target.resolve(ORDERS));
+
+    for (int startup = 0; startup < 3; startup++) {
+      Lab lab = Lab.open(simulated, List.of(source, target), new SimClock(), Map.of());
+      assertThat(lab.orders().lostRanges()).as("startup %d", startup).isEmpty();
+      if (startup == 1) {
+        lab.store.saveCheckpoints();
+      }
+      simulated = simulated.kill(startup);
+    }
   }
 
   @Test
