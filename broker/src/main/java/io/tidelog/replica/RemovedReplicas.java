@@ -9,6 +9,7 @@ import io.tidelog.metadata.Ids;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.replication.LostRangeTag;
+import io.tidelog.replication.ReplicaReader;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.Scheduler;
 import java.io.IOException;
@@ -24,6 +25,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.image.TopicImage;
 import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.Replicas;
@@ -219,9 +221,7 @@ final class RemovedReplicas {
       return;
     }
     CompletableFuture<Void> _ =
-        readers
-            .of(stray.topicId, stray.name.partition())
-            .fetch(replicas.getFirst(), stray.next, false)
+        fetch(readers.of(stray.topicId, stray.name.partition()), replicas.getFirst(), stray.next)
             .thenAccept(response -> {
               long end = response == null ? -1 : confirmedEnd(response);
               if (end > stray.next) {
@@ -233,11 +233,26 @@ final class RemovedReplicas {
             });
   }
 
+  /** Kafka sends no log start offset with OFFSET_OUT_OF_RANGE, but with a diverging epoch. */
+  static CompletableFuture<PartitionData> fetch(ReplicaReader reader, int replicaId, long offset) {
+    return reader
+        .fetch(replicaId, offset, false)
+        .thenCompose(response ->
+            response != null
+                    && response.errorCode() == Errors.OFFSET_OUT_OF_RANGE.code()
+                    && LostRangeTag.of(response) == null
+                ? reader.endOfEpoch(replicaId, 0)
+                : CompletableFuture.completedFuture(response));
+  }
+
   /** The end of the valid batches in a response, or of what retention has deleted; otherwise -1. */
-  private static long confirmedEnd(PartitionData response) {
+  static long confirmedEnd(PartitionData response) {
+    if (FetchResponse.isDivergingEpoch(response)) {
+      return response.logStartOffset();
+    }
     if (response.errorCode() == Errors.OFFSET_OUT_OF_RANGE.code()) {
       LostRangeTag deleted = LostRangeTag.of(response);
-      return deleted == null ? response.logStartOffset() : deleted.end();
+      return deleted == null ? -1 : deleted.end();
     }
     try {
       return response.records() instanceof MemoryRecords records
