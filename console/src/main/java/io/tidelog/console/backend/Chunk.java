@@ -47,6 +47,11 @@ public sealed interface Chunk {
       return new Unreadable(batch.baseOffset(), batch.nextOffset(), corrupt, reason, null, null);
     }
 
+    static Unreadable missing(long offset, long nextOffset) {
+      return new Unreadable(
+          offset, nextOffset, true, "the records are missing from the files", null, null);
+    }
+
     static Unreadable tooLarge(RecordBatch header) {
       return of(
           header,

@@ -1,6 +1,7 @@
 package io.tidelog.console.backend;
 
 import io.tidelog.checkpoint.MetaProperties;
+import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
 import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.checkpoint.SnapshotMarker;
 import io.tidelog.checkpoint.TopicPartition;
@@ -9,6 +10,7 @@ import io.tidelog.disk.Disk;
 import io.tidelog.log.LogSettings;
 import io.tidelog.metadata.MetadataDirectory;
 import io.tidelog.metadata.RetentionHold;
+import io.tidelog.recovery.RecoveryRules;
 import io.tidelog.recovery.SavedOffsets;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -51,9 +53,15 @@ record DirectoryListing(
           .forEach((id, path) -> {
             LogSettings ofTopic =
                 settings.computeIfAbsent(id.topic(), topic -> settings(configs, known, topic));
+            // Without the metadata log, nothing shows the cleanup policy.
+            boolean mayHaveGaps =
+                known.topics().getTopic(id.topic()) == null
+                    || RecoveryRules.mayHaveGaps(id, ofTopic.compacts(), saved.of(Kind.CLEANER));
             partitions
                 .computeIfAbsent(id.topic(), unused -> new TreeMap<>())
-                .put(id.partition(), new FilePartition(disk, id, path, saved.of(id), ofTopic));
+                .put(
+                    id.partition(),
+                    new FilePartition(disk, id, path, saved.of(id), ofTopic, mayHaveGaps));
           });
     }
     // Its records hold passwords and SCRAM credentials.

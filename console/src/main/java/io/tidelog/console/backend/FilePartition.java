@@ -38,6 +38,7 @@ final class FilePartition implements PartitionData {
   private final Path directory;
   private final KnownState checkpoints;
   private final LogSettings settings;
+  private final boolean mayHaveGaps;
   private PartitionDirectory snapshot;
 
   /** Null until it is needed, and empty if the directory has no segment. */
@@ -45,8 +46,17 @@ final class FilePartition implements PartitionData {
 
   private Outcomes outcomes;
 
+  /**
+   * @param mayHaveGaps whether compaction can explain a gap between segments
+   */
   FilePartition(
-      Disk disk, TopicPartition id, Path directory, KnownState checkpoints, LogSettings settings) {
+      Disk disk,
+      TopicPartition id,
+      Path directory,
+      KnownState checkpoints,
+      LogSettings settings,
+      boolean mayHaveGaps) {
+    this.mayHaveGaps = mayHaveGaps;
     this.disk = disk;
     this.id = id;
     this.directory = directory;
@@ -154,12 +164,16 @@ final class FilePartition implements PartitionData {
     return ask(files -> read(files, offset, maxBytes), Chunk.END);
   }
 
-  private static Chunk read(ReadOnlyPartition files, long offset, int maxBytes) throws IOException {
+  private Chunk read(ReadOnlyPartition files, long offset, int maxBytes) throws IOException {
     BatchCursor cursor = new BatchCursor(files, offset);
     Copies copies = new Copies(maxBytes);
     try {
       while (copies.chunk.equals(Chunk.END) && cursor.offset() < files.endOffset()) {
+        long from = cursor.offset();
         cursor.walk(SoundWalk.Trust.NONE, copies);
+        if (copies.chunk.equals(Chunk.END) && isLoss(files, from, cursor.offset())) {
+          return Chunk.Unreadable.missing(from, cursor.offset());
+        }
       }
     } catch (LostOffsetsException lost) {
       return copies.chunk.equals(Chunk.END) ? unreadable(files, lost.stretch()) : copies.chunk;
@@ -168,6 +182,12 @@ final class FilePartition implements PartitionData {
     return copies.chunk.equals(Chunk.END) && torn.isPresent() && offset <= files.endOffset()
         ? unreadable(files, torn.get().endingAt(files.endOffset() + 1))
         : copies.chunk;
+  }
+
+  /** Whether a broker would stop its consumers at this gap after a segment. */
+  private boolean isLoss(ReadOnlyPartition files, long from, long to) throws IOException {
+    return (!mayHaveGaps || files.files().isLoss(files.segmentOf(from).baseOffset(), from, to))
+        && !files.isGivenUp(from, to);
   }
 
   /** Collects the batches of one read. */

@@ -133,6 +133,28 @@ class DirectoryPagesTest {
   }
 
   @Test
+  void a_missing_segment_is_an_entry_between_the_valid_records() throws IOException {
+    try (TestConsole console = TestConsole.start(directory, Map.of())) {
+      Clients clients = new Clients(console);
+      clients.createTopic("orders", 1, Map.of("internal.segment.bytes", "1500"));
+      try (var producer = clients.producer(Map.of())) {
+        for (int i = 0; i < 4; i++) {
+          join(producer.send(new ProducerRecord<>("orders", "x".repeat(1000))));
+        }
+      }
+    }
+    Files.delete(directory.resolve("orders-0/00000000000000000001.log"));
+
+    try (TestConsole console = TestConsole.onDirectory(directory)) {
+      Clients clients = new Clients(console);
+      assertThat(column(clients.allRecords("/api/topics/orders/records?order=oldest"), "/kind"))
+          .containsExactly("record", "corrupt", "record", "record");
+      assertThat(column(clients.allRecords("/api/topics/orders/records?limit=1"), "/offset"))
+          .containsExactly("3", "2", "1", "0");
+    }
+  }
+
+  @Test
   void corrupt_and_oversized_batches_are_entries_between_the_valid_records() throws IOException {
     Path rot = directory.resolve("rot-0");
     Segments.write(rot, 0, "first", "middle", "third", "last");
