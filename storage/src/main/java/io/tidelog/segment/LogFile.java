@@ -216,7 +216,14 @@ final class LogFile implements DiskFile {
     if (pins.get() == 0) {
       throw new ClosedChannelException();
     }
-    return cache(openByName());
+    try {
+      return cache(openByName());
+    } catch (NoSuchFileException _) {
+      throw new NoSuchFileException(
+          path().toString(),
+          null,
+          "another program has deleted the file. Put it back, or restart to continue without it");
+    }
   }
 
   private DiskFile openByName() throws IOException {
