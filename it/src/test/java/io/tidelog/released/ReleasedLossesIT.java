@@ -69,6 +69,7 @@ class ReleasedLossesIT {
       Release.eventually()
           .untilAsserted(() ->
               assertThat(DamagedNode.losses(node)).contains("hanging-transaction in undecided"));
+      node.run("cluster give-up missing --partition 0 --execute");
       assertThat(DamagedNode.served(node)).contains("undecided-0 read_committed from 0 to 4");
     }
   }
