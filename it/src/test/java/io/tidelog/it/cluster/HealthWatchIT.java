@@ -67,7 +67,7 @@ class HealthWatchIT {
       Files.delete(partition.segmentsOn(1).get(1));
       node.start(Program.TIDELOG, 1);
 
-      assertThat(partition.values()).hasSizeBetween(1, RECORDS - 1);
+      assertThatThrownBy(partition::values).hasMessageContaining("corrupt message");
       health.skipped(partition.id());
     }
   }
