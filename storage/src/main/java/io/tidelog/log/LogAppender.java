@@ -37,6 +37,10 @@ final class LogAppender {
   @GuardedBy("lock")
   private long fileCheckedMs;
 
+  /** When the current write began. */
+  @GuardedBy("lock")
+  private long writeMs;
+
   /** Empty if the log syncs none. */
   private volatile Optional<Decisions> decisions = Optional.empty();
 
@@ -90,7 +94,7 @@ final class LogAppender {
         offers[next].reject(new WouldBlockException());
         return;
       }
-      cached.appending(state.view().end(), nowMs);
+      beginWrite(nowMs);
       while (next < to) {
         int first = next;
         next = offers[first].isPending() ? writeRun(offers, first, to) : first + 1;
@@ -227,21 +231,24 @@ final class LogAppender {
     return Appended.now(batch, before.start());
   }
 
+  @GuardedBy("lock")
+  private void beginWrite(long nowMs) {
+    writeMs = nowMs;
+    cached.appending(state.view().end(), nowMs);
+  }
+
   /** Each sync checks that the file still exists, but these acknowledgements wait for none. */
   @GuardedBy("lock")
   private void requireFile(Segment active) throws IOException {
-    if (state.settings().durability() == Durability.FSYNC) {
-      return;
-    }
-    long nowMs = state.nowMs();
-    if (Math.abs(nowMs - fileCheckedMs) >= FILE_CHECK_INTERVAL_MS) {
+    if (state.settings().durability() != Durability.FSYNC
+        && Math.abs(writeMs - fileCheckedMs) >= FILE_CHECK_INTERVAL_MS) {
       try {
         active.requireFile();
       } catch (IOException e) {
         state.fail(e);
         throw e;
       }
-      fileCheckedMs = nowMs;
+      fileCheckedMs = writeMs;
     }
   }
 
@@ -489,7 +496,7 @@ final class LogAppender {
 
   @GuardedBy("lock")
   private void writeFetched(Segment active, List<RecordBatch> run) throws IOException {
-    cached.appending(state.view().end(), state.nowMs());
+    beginWrite(state.nowMs());
     try {
       active.writeAhead(FetchedBatches.bytes(run.get(0), run.get(run.size() - 1)));
       for (RecordBatch batch : run) {
