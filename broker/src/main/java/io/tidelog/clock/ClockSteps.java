@@ -62,6 +62,11 @@ public final class ClockSteps implements ClockCheck, Reporting {
     return expiryMs(nowMs);
   }
 
+  /** Accepts a reading at once, because other clocks have had that time all along. */
+  synchronized void accept(long nowMs) {
+    trustedOriginMs = nowMs - around.elapsedMs();
+  }
+
   /** Returns the step that this reading has to wait for, if any. */
   @GuardedBy("this")
   private @Nullable Step observe(long nowMs) {

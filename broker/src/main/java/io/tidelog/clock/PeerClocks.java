@@ -26,7 +26,8 @@ import org.jspecify.annotations.NullMarked;
  *       at once, and a broker that stops or is cut off changes no verdict.
  *   <li>A broker that has not responded since startup counts as disagreeing, but only for {@link
  *       #PATIENCE_MS}. A broker that cannot report its clock does not count.
- *   <li>{@link ClockSteps} must confirm it too, because one time server can step all clocks.
+ *   <li>{@link ClockSteps} must confirm it too, because one time server can step all clocks. A step
+ *       to the time that most other brokers reported first is a repair, and does not wait.
  * </ol>
  *
  * Thread-safe.
@@ -70,6 +71,10 @@ public final class PeerClocks implements ClockCheck {
   @GuardedBy("this")
   private final Map<Integer, Long> originsMs = new TreeMap<>();
 
+  /** The same for each broker's first report. */
+  @GuardedBy("this")
+  private final Map<Integer, Long> firstOriginsMs = new TreeMap<>();
+
   @GuardedBy("this")
   private long patientUntilMs = Long.MAX_VALUE;
 
@@ -95,6 +100,7 @@ public final class PeerClocks implements ClockCheck {
     peers.retainAll(registered);
     unheard.retainAll(registered);
     originsMs.keySet().retainAll(registered);
+    firstOriginsMs.keySet().retainAll(registered);
   }
 
   /** This broker's own recovery is over, and does not shorten the patience. */
@@ -111,19 +117,32 @@ public final class PeerClocks implements ClockCheck {
   synchronized void heard(int broker, Optional<Long> clockMs) {
     unheard.remove(broker);
     if (peers.contains(broker) && clockMs.isPresent()) {
-      originsMs.put(broker, clockMs.get() - elapsedMs());
+      long originMs = clockMs.get() - elapsedMs();
+      originsMs.put(broker, originMs);
+      firstOriginsMs.putIfAbsent(broker, originMs);
     }
   }
 
   @Override
   public synchronized boolean confirms(long nowMs) {
-    return steps.confirms(nowMs) && isAgreed(nowMs);
+    return stepsAt(nowMs).confirms(nowMs) && isAgreed(nowMs);
   }
 
   @Override
   public synchronized long expiryMs(long nowMs) {
-    long steadyMs = steps.expiryMs(nowMs);
+    long steadyMs = stepsAt(nowMs).expiryMs(nowMs);
     return isAgreed(nowMs) ? steadyMs : 0;
+  }
+
+  /** The check of steps, once it has accepted this reading if that is a repair. */
+  @GuardedBy("this")
+  private ClockSteps stepsAt(long nowMs) {
+    long ownMs = nowMs - elapsedMs();
+    long agreeing = firstOriginsMs.values().stream().filter(first -> agree(ownMs, first)).count();
+    if (2 * agreeing > firstOriginsMs.size()) {
+      steps.accept(nowMs);
+    }
+    return steps;
   }
 
   @GuardedBy("this")
@@ -134,7 +153,7 @@ public final class PeerClocks implements ClockCheck {
 
   /** Reports a step of the clock, unless the other brokers' clocks already show the fault. */
   synchronized FeatureReport stepReport(long nowMs) {
-    return disagreement(nowMs).isEmpty() ? steps.report() : FeatureReport.NONE;
+    return disagreement(nowMs).isEmpty() ? stepsAt(nowMs).report() : FeatureReport.NONE;
   }
 
   @Override

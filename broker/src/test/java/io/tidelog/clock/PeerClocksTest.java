@@ -40,7 +40,17 @@ class PeerClocksTest {
   }
 
   @Test
+  void a_step_to_the_time_that_the_others_always_had_does_not_wait() {
+    hear(2, DAY_MS);
+    hear(3, DAY_MS);
+    assertThat(clocks.confirms(nowMs())).isFalse();
+    assertThat(clocks.confirms(nowMs() + DAY_MS)).isTrue();
+  }
+
+  @Test
   void a_step_of_all_clocks_waits_too() {
+    hear(2, 0);
+    hear(3, 0);
     hear(2, DAY_MS);
     hear(3, DAY_MS);
     assertThat(clocks.confirms(nowMs() + DAY_MS)).isFalse();
