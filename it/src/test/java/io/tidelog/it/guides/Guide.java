@@ -115,7 +115,12 @@ final class Guide implements AutoCloseable {
 
   private String java(String classPath, String mainClass) {
     return ChildJvm.commandOn(
-            classPath, "-Xmx256m", "-Djdk.net.hosts.file=" + root.resolve("hosts"), mainClass)
+            classPath,
+            "-Xmx256m",
+            "--sun-misc-unsafe-memory-access=allow",
+            "--enable-native-access=ALL-UNNAMED",
+            "-Djdk.net.hosts.file=" + root.resolve("hosts"),
+            mainClass)
         .stream()
         .map(word -> "'" + word.replace("'", "'\\''") + "'")
         .collect(Collectors.joining(" "));
