@@ -51,7 +51,7 @@ public final class LogProducers {
   private long reloads;
 
   /** The producers whose last batches have been looked up since. */
-  private final Set<Long> recalled = new HashSet<>();
+  private Set<Long> recalled = new HashSet<>();
 
   /** Starts empty; {@link #restore} loads the state. */
   public LogProducers(TopicPartition partition, ProducerSnapshots snapshots) {
@@ -563,6 +563,13 @@ public final class LogProducers {
   /** The state. */
   ProducerStates states() {
     return states;
+  }
+
+  /** Frees the state of a closed log, which takes no more snapshots. */
+  void discard() {
+    states.discard();
+    transactions = new TransactionReplay(states, 0, 0);
+    recalled = new HashSet<>();
   }
 
   /** Writes a snapshot of the state before an offset; durable after {@link #syncSnapshots}. */

@@ -921,6 +921,16 @@ public final class PartitionLog implements Appender {
     state.abandon(new LogClosedException(topicPartition() + " is offline", null));
   }
 
+  /**
+   * Abandons a log that leaves this node, and frees its producers. No limit counts them any more,
+   * and requests, sessions and periodic tasks may refer to the log for some minutes.
+   */
+  @Internal
+  public void discard() throws IOException {
+    abandon();
+    state.betweenAppends(state.producers::discard);
+  }
+
   // ---- For the classes that work on a whole log
 
   LogState state() {

@@ -57,7 +57,7 @@ public final class ProducerStates {
   /** The most entries that this map has had. A hash map never shrinks. */
   private int mostProducers;
 
-  private final Map<Long, PendingTransaction> pending = new Pending();
+  private Map<Long, PendingTransaction> pending = new Pending();
   private UnstableTransactions unstable = new UnstableTransactions();
 
   /** Null if there is none. */
@@ -472,6 +472,14 @@ public final class ProducerStates {
     producers.clear();
     unstable.startAgain(end);
     recount();
+  }
+
+  /** Frees all producers and guards. Open transactions still hold the last stable offset. */
+  @Internal
+  public void discard() {
+    limitTo(null);
+    producers = new HashMap<>();
+    pending = new Pending();
   }
 
   /**

@@ -107,6 +107,9 @@ final class DataDirectory implements Closeable {
 
   private synchronized boolean isUnsaved(PartitionLog log) {
     TopicPartition partition = log.topicPartition();
+    if (served.getOrDefault(partition, log) != log) {
+      return false; // The entries of this name belong to a newer log, which is marked itself.
+    }
     return highWatermarks.isStaleFor(partition)
         || recoveryPoints.isStaleFor(partition)
         || starts.isStaleFor(partition);

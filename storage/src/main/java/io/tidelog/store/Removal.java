@@ -92,7 +92,7 @@ final class Removal {
   private void takeOut(PartitionLog log) throws IOException {
     served.remove(log.topicPartition());
     log.markChanged();
-    log.abandon();
+    log.discard();
     directories.forEach(directory -> directory.expectNoMore(log));
   }
 
