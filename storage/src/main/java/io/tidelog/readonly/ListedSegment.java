@@ -6,7 +6,6 @@ import io.tidelog.disk.Internal;
 import io.tidelog.disk.NotAFileException;
 import io.tidelog.record.ControlType;
 import io.tidelog.record.RecordBatch;
-import io.tidelog.segment.AbortedTransaction;
 import io.tidelog.segment.CorruptLogException;
 import io.tidelog.segment.DamagedMarker;
 import io.tidelog.segment.IndexView;
@@ -15,7 +14,6 @@ import io.tidelog.segment.LogPart;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.segment.SoundWalk;
 import io.tidelog.segment.SummaryCheck;
-import io.tidelog.segment.TxnIndex;
 import io.tidelog.segment.WalkWindow;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -69,8 +67,7 @@ public record ListedSegment(
     }
   }
 
-  private static List<Object> attributes(Disk disk, Path file, boolean isSealed)
-      throws IOException {
+  static List<Object> attributes(Disk disk, Path file, boolean isSealed) throws IOException {
     String identity = disk.identityOf(file);
     return isSealed
         ? List.of(identity, sizeOf(disk, file), disk.modifiedMs(file))
@@ -151,11 +148,11 @@ public record ListedSegment(
   }
 
   /**
-   * The aborts whose markers are in the segment, if its summary confirms its index.
+   * The transaction index, if the summary confirms it. Reads the whole index.
    *
    * @param end where it must end, because a gap may be a lost segment with other markers
    */
-  Optional<List<AbortedTransaction>> confirmedAborts(long end) throws IOException {
+  Optional<ConfirmedIndex> confirmIndex(long end) throws IOException {
     if (!disk.exists(sibling(SegmentFiles.SUMMARY))) {
       return Optional.empty();
     }
@@ -163,7 +160,7 @@ public record ListedSegment(
       Optional<SummaryCheck> summary = summary(opened);
       return summary.isEmpty() || summary.get().nextOffset() != end
           ? Optional.empty()
-          : summary.get().confirmedAborts(TxnIndex.at(disk, sibling(SegmentFiles.TXN_INDEX)));
+          : ConfirmedIndex.of(disk, sibling(SegmentFiles.TXN_INDEX), summary.get());
     } catch (CorruptLogException unusableIndex) {
       return Optional.empty();
     }

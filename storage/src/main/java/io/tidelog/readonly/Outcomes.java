@@ -10,9 +10,7 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -40,13 +38,13 @@ public final class Outcomes {
    * What is known about the end of a segment without a scan.
    *
    * @param producers from the snapshot there
-   * @param aborts by producer id and then by marker; present with a snapshot and a summary
+   * @param aborts present with a snapshot and a summary
    */
   private record Ending(
       ListedSegment segment,
       long offset,
       Optional<ProducerStates> producers,
-      Optional<Map<Long, NavigableMap<Long, AbortedTransaction>>> aborts) {
+      Optional<AbortWindow> aborts) {
 
     /** Where the transaction begins that is still open at the end; else the end. */
     long openSince(long producerId) {
@@ -56,14 +54,8 @@ public final class Outcomes {
     }
 
     /** For a transaction that has ended in the segment. */
-    Optional<Outcome> byIndex(long producerId, long batchOffset) {
-      return aborts.map(all ->
-          Optional.ofNullable(all.get(producerId))
-              .map(own -> own.ceilingEntry(batchOffset))
-              .map(Map.Entry::getValue)
-              .filter(abort -> abort.firstOffset() <= batchOffset)
-              .<Outcome>map(Outcome.Aborted::new)
-              .orElseGet(Outcome.Committed::new));
+    Optional<Outcome> byIndex(long producerId, long batchOffset) throws IOException {
+      return aborts.isEmpty() ? Optional.empty() : aborts.get().outcome(producerId, batchOffset);
     }
   }
 
@@ -149,18 +141,9 @@ public final class Outcomes {
   private Ending endingOf(ListedSegment segment) throws IOException {
     long end = endOf(segment);
     Optional<ProducerStates> producers = partition.snapshotAt(end);
-    Optional<List<AbortedTransaction>> confirmed =
-        producers.isPresent() ? segment.confirmedAborts(end) : Optional.empty();
-    return new Ending(segment, end, producers, confirmed.map(Outcomes::byProducer));
-  }
-
-  private static Map<Long, NavigableMap<Long, AbortedTransaction>> byProducer(
-      List<AbortedTransaction> aborts) {
-    Map<Long, NavigableMap<Long, AbortedTransaction>> all = new HashMap<>();
-    for (AbortedTransaction abort : aborts) {
-      all.computeIfAbsent(abort.producerId(), id -> new TreeMap<>()).put(abort.lastOffset(), abort);
-    }
-    return all;
+    Optional<ConfirmedIndex> confirmed =
+        producers.isPresent() ? partition.confirmedIndex(segment, end) : Optional.empty();
+    return new Ending(segment, end, producers, confirmed.map(AbortWindow::new));
   }
 
   private Replay replayAt(long offset) {

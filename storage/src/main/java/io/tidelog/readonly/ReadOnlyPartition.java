@@ -31,6 +31,7 @@ import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -53,6 +54,9 @@ public final class ReadOnlyPartition {
   private final ProducerSnapshots snapshots;
   private final NavigableSet<Long> txnIndexes;
   private final boolean hasLostOffsets;
+
+  /** By base offset. A check reads the whole index, so all readers share its result. */
+  private final Map<Long, Optional<ConfirmedIndex>> confirmedIndexes = new ConcurrentHashMap<>();
 
   /** Set by the constructor. */
   private Optional<DamagedStretch> tornTail = Optional.empty();
@@ -249,6 +253,16 @@ public final class ReadOnlyPartition {
       }
     }
     return all;
+  }
+
+  /** See {@link ListedSegment#confirmIndex}. */
+  Optional<ConfirmedIndex> confirmedIndex(ListedSegment segment, long end) throws IOException {
+    Optional<ConfirmedIndex> index = confirmedIndexes.get(segment.baseOffset());
+    if (index == null) {
+      index = segment.confirmIndex(end);
+      confirmedIndexes.put(segment.baseOffset(), index);
+    }
+    return index;
   }
 
   /** The producers before an offset, if a valid snapshot has them. */

@@ -5,7 +5,6 @@ import io.tidelog.disk.DiskFile;
 import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
@@ -67,13 +66,13 @@ public final class SummaryCheck {
     return sum == summary.timesSum();
   }
 
-  /** The entries of a transaction index, if they are all aborts of the segment. */
-  public Optional<List<AbortedTransaction>> confirmedAborts(TxnIndex index) throws IOException {
+  /** Whether a transaction index has exactly the aborts of the segment. Reads all entries. */
+  public boolean confirmsAborts(TxnIndex index) throws IOException {
     if (summary.abortsSum().isEmpty()) {
-      return Optional.empty();
+      return false;
     }
     index.expectSum(summary.abortsSum().getAsLong());
     index.checkBySum();
-    return index.isChecked() ? Optional.of(index.all()) : Optional.empty();
+    return index.isChecked();
   }
 }
