@@ -152,6 +152,10 @@ public record Finding(
             "Producers and transactions wait for this disk, also where the broker only follows. Check the disk's latency, the kernel's log and the limits of the volume. A producer that waits for each record should send several at once. For records that a power cut may lose, set tidelog.durability=page-cache.");
     public static final Kind DISK_NEARLY_FULL = Check.DISK.warning("DISK_NEARLY_FULL");
     public static final Kind RETENTION_WAITS = Check.DISK.warning("RETENTION_WAITS");
+    public static final Kind FUTURE_TIMESTAMP =
+        Check.DISK.warning(
+            "FUTURE_TIMESTAMP",
+            "retention.ms deletes neither this segment nor a later one. Correct the producer's timestamps, which are in milliseconds, and lower message.timestamp.after.max.ms. Then set tidelog.retention.clock=append on the topic, or run `tidelog topics delete-records` up to the end of the segment.");
     public static final Kind LOOP_BLOCKED =
         Check.DISK.warning(
             "LOOP_BLOCKED",

@@ -29,6 +29,7 @@ import io.tidelog.store.Surroundings;
 import io.tidelog.text.Plural;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -173,6 +174,7 @@ public final class Reporter {
     replicas().forEach(replica -> addLosses(replica, all));
     node.cache().all().forEach(topic -> addLaggingAdditions(topic, all));
     node.cache().all().forEach(topic -> rejectedWrites(topic).ifPresent(all::add));
+    node.cache().all().forEach(topic -> futureTimestamp(topic).ifPresent(all::add));
     all.addAll(slowFollowers());
     node.replicas().ifPresent(manager -> all.addAll(ThrottledReplicas.of(node.cache(), manager)));
     return all.stream().limit(MAX_ENTRIES).toList();
@@ -208,6 +210,30 @@ public final class Reporter {
         .map(why ->
             "it has rejected every batch for %s for 10 s or more: %s".formatted(topic.name(), why))
         .map(detail -> new Problem(Kind.WRITES_REJECTED, topic.name(), detail));
+  }
+
+  /** One problem for a topic, because a wrong producer reaches all of its partitions. */
+  private Optional<Problem> futureTimestamp(io.tidelog.replica.Topic topic) {
+    List<String> stopped = new ArrayList<>();
+    for (Partition replica : topic.localPartitions()) {
+      node.store()
+          .futureSegmentOf(replica.log())
+          .map(future ->
+              "retention of %s stops at segment %d, which has the future timestamp %d (%s)"
+                  .formatted(
+                      replica.topicPartition(),
+                      future.baseOffset(),
+                      future.timestampMs(),
+                      Instant.ofEpochMilli(future.timestampMs())))
+          .ifPresent(stopped::add);
+    }
+    String more =
+        stopped.size() > 1
+            ? "; the same in " + Plural.count(stopped.size() - 1, "more partition")
+            : "";
+    return stopped.stream()
+        .findFirst()
+        .map(first -> new Problem(Kind.FUTURE_TIMESTAMP, topic.name(), first + more));
   }
 
   /** The metadata that a client gets does not show whether an added replica already counts. */

@@ -16,6 +16,7 @@ import io.tidelog.log.LogSurroundings;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.Validations;
 import io.tidelog.record.compress.KafkaCodecs;
+import io.tidelog.retention.FutureSegment;
 import io.tidelog.segment.FileCache;
 import java.io.Closeable;
 import java.io.IOException;
@@ -73,6 +74,7 @@ public final class LogStore implements Closeable {
   private final Validations validations = new Validations(KafkaCodecs::create);
   private final StoreHost host;
   private final LogSurroundings logSurroundings;
+  private final RetentionPass retentionPass;
   private final BackgroundTasks backgroundTasks;
   private final FileCache fileCache;
   private final TaskFailures failures;
@@ -126,20 +128,22 @@ public final class LogStore implements Closeable {
             failures,
             moves::isMoving,
             this::enforceRetentionOf);
+    this.retentionPass =
+        new RetentionPass(
+            this::expiryMs,
+            this::retentionOf,
+            around,
+            space,
+            failures,
+            compactor::isRunning,
+            this::mayExpire);
     this.backgroundTasks =
         new BackgroundTasks(
             around,
             this::partitions,
             changes,
             failures,
-            new RetentionPass(
-                this::expiryMs,
-                this::retentionOf,
-                around,
-                space,
-                failures,
-                compactor::isRunning,
-                this::mayExpire),
+            retentionPass,
             this::saveMarkedCheckpoints);
   }
 
@@ -692,6 +696,12 @@ public final class LogStore implements Closeable {
   @Internal
   public void enforceRetention(PartitionLog log) {
     enforceRetentionOf(List.of(log));
+  }
+
+  /** The segment at which the last run of retention has stopped because of a future timestamp. */
+  @Internal
+  public Optional<FutureSegment> futureSegmentOf(PartitionLog log) {
+    return retentionPass.futureSegmentOf(log);
   }
 
   private void enforceRetentionOf(List<PartitionLog> some) {

@@ -5,14 +5,18 @@ import io.tidelog.log.LogSettings;
 import io.tidelog.log.LogView;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.SegmentInfo;
+import io.tidelog.retention.FutureSegment;
 import io.tidelog.retention.Retention;
 import io.tidelog.retention.Verdict;
 import io.tidelog.store.TaskFailures.Task;
 import java.io.IOException;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.WeakHashMap;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -36,6 +40,10 @@ final class RetentionPass {
   private final TaskFailures failures;
   private final Predicate<PartitionLog> isBusy;
   private final ExpiryGuard guard;
+
+  /** The keys are weak, so an entry ends with its log. */
+  private final Map<PartitionLog, FutureSegment> futureSegments =
+      Collections.synchronizedMap(new WeakHashMap<>());
 
   /**
    * @param isBusy whether a log is being compacted, so that retention has to wait
@@ -71,6 +79,10 @@ final class RetentionPass {
     delete(group);
   }
 
+  Optional<FutureSegment> futureSegmentOf(PartitionLog log) {
+    return Optional.ofNullable(futureSegments.get(log));
+  }
+
   /** Adds the verdict on the last segment to delete, if there is one. */
   private void choose(PartitionLog log, Map<PartitionLog, Verdict> group) throws IOException {
     if (log.healing().holdsProducers()) {
@@ -85,6 +97,11 @@ final class RetentionPass {
     LogSettings settings = retentionOf.apply(log);
     List<Verdict> condemned =
         Retention.deletable(segments, sizeBytes, view.offsets(), settings, nowMs);
+    Optional<FutureSegment> future =
+        condemned.size() < segments.size()
+            ? FutureSegment.of(segments.get(condemned.size()), settings, nowMs)
+            : Optional.empty();
+    futureSegments.compute(log, (_, _) -> future.orElse(null));
     int count = 0;
     while (count < condemned.size()
         && !mayHideRecentRecord(log, condemned.get(count), nowMs - settings.retentionMs())) {
