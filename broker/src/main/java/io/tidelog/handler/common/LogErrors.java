@@ -15,8 +15,9 @@ import io.tidelog.replica.Topic;
 import io.tidelog.segment.CorruptLogException;
 import io.tidelog.segment.LostOffsetsException;
 import java.io.IOException;
+import java.util.Collections;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.WeakHashMap;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
@@ -28,10 +29,13 @@ public final class LogErrors {
   private static final long LOG_INTERVAL_MS = 10_000;
 
   /** The rate-limit key for failures that affect all partitions. */
-  private static final TopicPartition ANY_PARTITION = new TopicPartition("any", 0);
+  private static final Object ANY_LOG = new Object();
 
   private final MetadataCache cache;
-  private final Map<TopicPartition, LogInterval> logLines = new ConcurrentHashMap<>();
+
+  /** The keys are weak, so an entry ends with its log. */
+  private final Map<Object, LogInterval> logLines =
+      Collections.synchronizedMap(new WeakHashMap<>());
 
   public LogErrors(MetadataCache cache) {
     this.cache = cache;
@@ -74,13 +78,13 @@ public final class LogErrors {
     }
     TopicPartition partition = found.partition().topicPartition();
     if (thrown instanceof CorruptLogException) {
-      if (shouldLog(partition)) {
+      if (shouldLog(found.partition().log())) {
         LOG.error("A request for {} found corrupt data: {}", partition, thrown.getMessage());
       }
       return Errors.CORRUPT_MESSAGE;
     }
     if (thrown instanceof IOException) {
-      if (shouldLog(thrown instanceof DiskFullException ? ANY_PARTITION : partition)) {
+      if (shouldLog(thrown instanceof DiskFullException ? ANY_LOG : found.partition().log())) {
         LOG.error("A request for {} failed with a disk error: {}", partition, thrown.getMessage());
       }
       return Errors.KAFKA_STORAGE_ERROR;
@@ -115,7 +119,7 @@ public final class LogErrors {
   }
 
   /** Clients retry, so one line per partition and interval is enough. */
-  private boolean shouldLog(TopicPartition key) {
+  private boolean shouldLog(Object key) {
     long nowMs = cache.limits().reportingClock().getAsLong() / 1_000_000;
     return logLines.computeIfAbsent(key, first -> new LogInterval(LOG_INTERVAL_MS)).tryLog(nowMs);
   }

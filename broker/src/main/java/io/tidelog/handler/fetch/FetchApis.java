@@ -42,6 +42,7 @@ public final class FetchApis implements Closeable {
             cache.limits(),
             elapsedMs,
             new SplittableRandom(around.random().nextLong()));
+    around.scheduler().every(FetchSessions.IDLE_CHECK_INTERVAL_MS, sessions::closeIdle);
     node.features().add(new Gauges(purgatory, sessions));
     handlers =
         Map.of(

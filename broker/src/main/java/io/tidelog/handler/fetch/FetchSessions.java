@@ -20,6 +20,9 @@ import org.apache.kafka.common.protocol.Errors;
  * minutes, if the new one is larger. Otherwise the client gets no session and keeps sending full
  * fetches. The same happens while the sessions together hold too many partitions.
  *
+ * <p>A killed client never closes its session, and the session refers to the logs that it has read,
+ * even deleted ones. So {@link #closeIdle} ends idle sessions while there are free slots too.
+ *
  * <p>A follower's new session evicts any consumer's, and is itself evicted only when it is idle.
  *
  * <p>Thread-safe. All event loops share the lock, so a session that keeps its size takes it only
@@ -30,6 +33,8 @@ final class FetchSessions {
   static final int NONE = 0;
 
   private static final long EVICTION_AGE_MS = 120_000;
+  static final long IDLE_CHECK_INTERVAL_MS = 30_000;
+
   private static final long USE_PRECISION_MS = 1000;
 
   /** Kafka divides session ids among this many cache shards, and rejects ids outside of them. */
@@ -238,6 +243,16 @@ final class FetchSessions {
       }
     }
     release(slot);
+  }
+
+  /** Ends the sessions that any new one could evict. A client that returns sends a full fetch. */
+  void closeIdle() {
+    long nowMs = elapsedMs.getAsLong();
+    for (Slot slot : byId.values()) {
+      if (nowMs - slot.usedMs > EVICTION_AGE_MS) {
+        close(slot.id());
+      }
+    }
   }
 
   private void remove(Slot slot) {
