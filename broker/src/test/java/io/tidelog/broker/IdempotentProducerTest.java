@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tidelog.replica.Topic;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
@@ -18,6 +22,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Batches of idempotent producers are stored once, in order, and told apart after restarts. */
 class IdempotentProducerTest extends WithBroker {
+  /** By epoch and sequence, because a retry has the timestamps of the original. */
+  private final Map<List<Integer>, MemoryRecords> sent = new HashMap<>();
+
   private Topic topic;
   private long producerId;
 
@@ -29,7 +36,7 @@ class IdempotentProducerTest extends WithBroker {
   }
 
   @Test
-  void the_last_five_batches_are_recognised_and_others_must_follow_in_order() throws IOException {
+  void stored_batches_are_recognised_and_others_must_follow_in_order() throws IOException {
     for (int sequence = 0; sequence < 10; sequence += 2) {
       assertStored(0, sequence, sequence);
     }
@@ -39,7 +46,8 @@ class IdempotentProducerTest extends WithBroker {
     assertThat(end()).isEqualTo(10);
     assertRefused(0, 12, Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
     assertStored(0, 10, 10);
-    assertRefused(0, 0, Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+    assertStored(0, 0, 0); // It is behind five later batches.
+    assertRefused(0, 1, Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
     assertThat(end()).isEqualTo(12);
   }
 
@@ -145,7 +153,11 @@ class IdempotentProducerTest extends WithBroker {
   }
 
   private PartitionProduceResponse produce(int epoch, int sequence) throws IOException {
-    return client.produce(topic, 0, Batches.idempotent(producerId, epoch, sequence, "a", "b"));
+    MemoryRecords batch =
+        sent.computeIfAbsent(
+            List.of(epoch, sequence),
+            _ -> Batches.idempotent(producerId, epoch, sequence, "a", "b"));
+    return client.produce(topic, 0, batch);
   }
 
   private long end() {

@@ -340,19 +340,15 @@ abstract class Producer extends Client {
     History partition = lane.partition;
     Errors error = errorOf(result.errorCode(), ApiKeys.PRODUCE);
     lane.attempts.add(new Attempt(events.nowMs(), batch.sequence, error));
-    // A partition remembers five batches. The acknowledgements of later ones let more follow.
-    boolean isForgotten =
-        error == Errors.OUT_OF_ORDER_SEQUENCE_NUMBER
-            && !batch.mayBeOvertaken
-            && lane.sentBatches - batch.index > MAX_IN_FLIGHT;
-    if (isForgotten) {
-      events.count("retry behind five later batches");
-    }
-    if (error == Errors.NONE || isForgotten) {
+    if (error == Errors.NONE) {
+      // A partition caches five batches. The acknowledgements of later ones let more follow.
+      if (lane.sentBatches - batch.index > MAX_IN_FLIGHT) {
+        events.count("retry behind five later batches");
+      }
       lane.batches.remove(batch);
       lane.acknowledgedRequest = Math.max(lane.acknowledgedRequest, batch.request);
       knownTo.add(partition);
-      for (int i = 0; acks == -1 && !isForgotten && i < batch.records.size(); i++) {
+      for (int i = 0; acks == -1 && i < batch.records.size(); i++) {
         SimpleRecord record = batch.records.get(i);
         partition.acknowledged(
             result.baseOffset() + i,

@@ -41,8 +41,7 @@ final class Admission {
       } catch (ProducerStateException rejected) {
         boolean isRetry = offer.isFromClient() && state.producers.hasPassed(offer.batch());
         if (isRetry && state.producers.needsRecall(offer.batch())) {
-          state.producers.recallByScanning(
-              offer.batch().producerId(), state.view(), state.appendLock());
+          state.producers.recallByScanning(offer.batch(), state.view(), state.appendLock());
         } else if (isRetry && healing.awaitsRestore()) {
           throw fenced("may have lost a copy of this batch");
         } else {

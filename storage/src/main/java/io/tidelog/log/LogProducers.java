@@ -37,6 +37,8 @@ import java.util.function.Consumer;
  * Guarded by the log's lock, except for {@link #syncSnapshots} and {@link #before}.
  */
 public final class LogProducers {
+  private static final int MAX_NOT_FOUND = 64;
+
   private final TopicPartition partition;
   private final ProducerStates states;
   private volatile ProducerSnapshots snapshots;
@@ -45,13 +47,22 @@ public final class LogProducers {
   private long recoveryCutoffMs = Long.MIN_VALUE;
   private volatile boolean isTiered;
 
-  /** The log end offset when the state was last loaded, or batches were restored. */
-  private long reloadedAt;
-
+  /** How often the state was loaded, or batches were restored. */
   private long reloads;
 
-  /** The producers whose last batches have been looked up since. */
-  private Set<Long> recalled = new HashSet<>();
+  /** The retries that were searched for in vain since. Their producers repeat them for minutes. */
+  private final Set<Retry> notFound = new HashSet<>();
+
+  private record Retry(long producerId, short epoch, int first, int last, long baseTimestampMs) {
+    Retry(RecordBatch batch) {
+      this(
+          batch.producerId(),
+          batch.producerEpoch(),
+          batch.baseSequence(),
+          batch.lastSequence(),
+          batch.baseTimestamp());
+    }
+  }
 
   /** Starts empty; {@link #restore} loads the state. */
   public LogProducers(TopicPartition partition, ProducerSnapshots snapshots) {
@@ -150,7 +161,7 @@ public final class LogProducers {
     recoveryCutoffMs = Long.MIN_VALUE;
     states.removeExpired(cutoffMs);
     syncedTo = log.end();
-    reloaded(log.end());
+    reloaded();
     states.noteGap(transactions.gapEnd());
     for (ProducerState producer : states.inTransaction()) {
       if (states.mayHaveEnded(producer)) {
@@ -162,10 +173,9 @@ public final class LogProducers {
     }
   }
 
-  private void reloaded(long end) {
-    reloadedAt = end;
+  private void reloaded() {
     reloads++;
-    recalled.clear();
+    notFound.clear();
   }
 
   /** Whether a batch is an earlier one of its producer that the cache lacks. */
@@ -173,33 +183,27 @@ public final class LogProducers {
     return states.stateOf(batch.producerId()).hasPassed(batch);
   }
 
-  /**
-   * Whether a producer's cached batches must be refilled from the log, because it retries an
-   * earlier batch. A snapshot has only the last batch, and a producer whose retry is rejected
-   * stores its records again in a new epoch. The log is searched once for each producer that is
-   * older than the loaded state.
-   */
+  /** Whether the log has yet to be searched for the first copy of such a batch. */
   boolean needsRecall(RecordBatch batch) {
-    return hasPassed(batch)
-        && states.stateOf(batch.producerId()).oldestCachedOffset() < reloadedAt
-        && !recalled.contains(batch.producerId());
+    return !notFound.contains(new Retry(batch));
   }
 
   /**
-   * Refills a producer's cached batches, unless its state changes during the search.
+   * Caches the first copy of a retry, if the log has it. A snapshot has only a producer's last
+   * batch, and a new leader can take any number of batches while the old one owes a response.
    *
    * @param held the log's lock, which is released meanwhile
    */
-  void recallByScanning(long producerId, LogView view, Lock held) throws IOException {
+  void recallByScanning(RecordBatch retry, LogView view, Lock held) throws IOException {
     NonBlocking.check();
-    ProducerState state = states.stateOf(producerId);
-    long last = state.lastOffset();
+    ProducerState state = states.stateOf(retry.producerId());
+    long lastOffset = state.lastOffset();
+    int lastSequence = state.lastSequence();
     long reloadsBefore = reloads;
-    List<RecordBatch> earlier;
+    Optional<RecordBatch> copy;
     held.unlock();
     try {
-      int count = ProducerState.REMEMBERED_BATCHES - 1;
-      earlier = ProducerSearch.before(view, producerId, last, count, ProducerSearch.MAX_BYTES);
+      copy = RetrySearch.firstCopy(view, retry, lastOffset, lastSequence);
     } catch (IOException e) {
       if (view.hasRetiredSegment()) {
         return; // The caller tries again.
@@ -208,12 +212,14 @@ public final class LogProducers {
     } finally {
       held.lock();
     }
-    if (reloads == reloadsBefore
-        && states.stateOf(producerId) == state
-        && state.lastOffset() == last) {
-      state.recall(earlier);
-      recalled.add(producerId);
+    if (reloads != reloadsBefore || !hasPassed(retry)) {
+      return;
     }
+    if (notFound.size() == MAX_NOT_FOUND) {
+      notFound.clear();
+    }
+    copy.ifPresentOrElse(
+        states.stateOf(retry.producerId())::recall, () -> notFound.add(new Retry(retry)));
   }
 
   /**
@@ -247,7 +253,7 @@ public final class LogProducers {
       long cutoffMs,
       Consumer<String> repairs)
       throws IOException {
-    reloaded(view.end());
+    reloaded();
     List<Segment> segments = view.segmentList();
     LogProducers then = before(segments.get(first).baseOffset(), segments.subList(0, first));
     boolean isExact = true;
@@ -569,7 +575,6 @@ public final class LogProducers {
   void discard() {
     states.discard();
     transactions = new TransactionReplay(states, 0, 0);
-    recalled = new HashSet<>();
   }
 
   /** Writes a snapshot of the state before an offset; durable after {@link #syncSnapshots}. */

@@ -15,7 +15,7 @@ final class ProducerSearch {
   /** How much of a log is read for one producer. */
   static final long MAX_BYTES = 1L << 30;
 
-  private static final long FIRST_STEP_OFFSETS = 256;
+  static final long FIRST_STEP_OFFSETS = 256;
 
   private ProducerSearch() {}
 
@@ -65,7 +65,7 @@ final class ProducerSearch {
     }
   }
 
-  private static RecordBatch headerOf(RecordBatch batch) {
+  static RecordBatch headerOf(RecordBatch batch) {
     ByteBuffer copy = ByteBuffer.allocate(RecordBatch.HEADER_BYTES);
     copy.put(0, batch.buffer(), batch.position(), RecordBatch.HEADER_BYTES);
     return RecordBatch.at(copy, 0);

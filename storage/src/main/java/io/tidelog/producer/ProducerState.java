@@ -3,7 +3,6 @@ package io.tidelog.producer;
 import io.tidelog.disk.Internal;
 import io.tidelog.record.RecordBatch;
 import java.nio.ByteBuffer;
-import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -12,8 +11,8 @@ import java.util.OptionalLong;
  * transaction.
  */
 public final class ProducerState {
-  /** The most batches that a producer may have in flight. */
-  @Internal public static final int REMEMBERED_BATCHES = 5;
+  /** The most batches that a producer may have in flight on one connection. */
+  private static final int REMEMBERED_BATCHES = 5;
 
   static final long NO_OFFSET = -1;
 
@@ -128,25 +127,17 @@ public final class ProducerState {
         && find(batch).isEmpty();
   }
 
-  /** The last offset of its oldest cached batch; only if it has one. */
+  /** Caches an earlier batch that was found in the log. In a full cache it replaces the oldest. */
   @Internal
-  public long oldestCachedOffset() {
-    return size == 1 ? lastOffset : earlier[(size - 2) * FIELDS + 1];
-  }
-
-  /** Caches the batches before its last one, which are given newest first. */
-  @Internal
-  public void recall(List<RecordBatch> headers) {
-    earlier = new long[(REMEMBERED_BATCHES - 1) * FIELDS];
-    size = 1;
-    for (RecordBatch batch : headers) {
-      if (batch.producerEpoch() == epoch && !batch.isControl()) {
-        int at = (size++ - 1) * FIELDS;
-        earlier[at] = pack(batch.lastSequence(), batch.lastOffsetDelta());
-        earlier[at + 1] = batch.lastOffset();
-        earlier[at + 2] = batch.maxTimestamp();
-      }
+  public void recall(RecordBatch header) {
+    if (earlier == null) {
+      earlier = new long[(REMEMBERED_BATCHES - 1) * FIELDS];
     }
+    size = (byte) Math.min(size + 1, REMEMBERED_BATCHES);
+    int at = (size - 2) * FIELDS;
+    earlier[at] = pack(header.lastSequence(), header.lastOffsetDelta());
+    earlier[at + 1] = header.lastOffset();
+    earlier[at + 2] = header.maxTimestamp();
   }
 
   private static Optional<WrittenBatch> written(RecordBatch copy, long last, long timestampMs) {

@@ -8,7 +8,7 @@ public final class ProducerStateException extends RuntimeException {
 
   /** The reasons for a rejection, which match the error codes that clients receive. */
   public enum Reason {
-    /** An earlier batch is missing, or this one is older than the cached batches. */
+    /** An earlier batch is missing, or this one is an earlier one that the log does not have. */
     OUT_OF_ORDER_SEQUENCE,
     /** A newer instance of this producer has written here. */
     INVALID_PRODUCER_EPOCH,

@@ -10,6 +10,11 @@ import io.tidelog.store.Produced.Producer;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
+import io.tidelog.testkit.DiskCall.Kind;
+import java.nio.ByteBuffer;
+import java.util.HashSet;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,13 +22,14 @@ import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A snapshot has one batch of each producer, but a producer retries up to five. */
+/** A producer can retry a batch that the cache lacks. The log then decides. */
 class RetriedBatchesTest {
   private static final Path DATA = Path.of("/data");
   private static final Producer PRODUCER = new Producer(11, (short) 4);
   private static final int RECORDS = 3;
 
   enum Reload {
+    NONE,
     CLEAN_RESTART,
     CRASH_AFTER_A_ROLL,
     TRUNCATION
@@ -36,13 +42,15 @@ class RetriedBatchesTest {
 
   @ParameterizedTest
   @CsvSource({
+    "NONE, 0, 1048576",
+    "NONE, 300, 4096",
     "CLEAN_RESTART, 0, 1048576",
     "CLEAN_RESTART, 300, 1048576",
     "CLEAN_RESTART, 7, 200",
     "CRASH_AFTER_A_ROLL, 300, 4096",
     "TRUNCATION, 2, 1048576"
   })
-  void the_last_five_batches_are_duplicates_after_a_reload(
+  void earlier_batches_are_duplicates(
       Reload reload, int othersBetween, String segmentBytes) throws IOException {
     Map<String, String> settings = Map.of("segment.bytes", segmentBytes);
     SimDisk disk = new SimDisk(1);
@@ -57,6 +65,7 @@ class RetriedBatchesTest {
     }
     long end = lab.orders().view().end();
     switch (reload) {
+      case NONE -> {}
       case CLEAN_RESTART -> {
         lab.close();
         lab = Lab.open(disk, DATA, settings);
@@ -74,13 +83,64 @@ class RetriedBatchesTest {
     }
 
     PartitionLog log = lab.orders();
-    for (int batch = 1; batch < 6; batch++) {
+    for (int batch = 0; batch < 6; batch++) {
       Appended again = send(log, batch);
       assertThat(again.duplicate()).isTrue();
       assertThat(again.baseOffset()).isEqualTo(offsets.get(batch));
     }
-    assertThatExceptionOfType(ProducerStateException.class).isThrownBy(() -> send(log, 0));
     assertThat(send(log, 6).baseOffset()).isEqualTo(end);
     lab.close();
+  }
+
+  private static Lab open(SimDisk disk, Map<String, String> settings) throws IOException {
+    disk.createDirectories(DATA);
+    return Lab.open(disk, DATA, settings);
+  }
+
+  @Test
+  void a_batch_that_the_log_lacks_is_no_duplicate_whatever_its_sequence() throws IOException {
+    try (Lab lab = open(new SimDisk(1), Map.of())) {
+      PartitionLog log = lab.orders();
+      Lab.append(log, SimClock.START_MS, "a", "b", "c");
+      for (int batch = 1; batch < 10; batch++) { // They have overtaken the producer's first batch.
+        send(log, batch);
+      }
+      List<ByteBuffer> others =
+          List.of(
+              Produced.by(PRODUCER, 0, SimClock.START_MS, RECORDS),
+              Produced.by(PRODUCER, RECORDS, SimClock.START_MS + 1, RECORDS),
+              Produced.by(PRODUCER, RECORDS, SimClock.START_MS, RECORDS - 1),
+              Produced.by(PRODUCER, RECORDS, SimClock.START_MS, 2 * RECORDS));
+      for (ByteBuffer other : others) {
+        assertThatExceptionOfType(ProducerStateException.class)
+            .isThrownBy(() -> log.append(other, 0, AppendSource.CLIENT));
+      }
+      assertThat(send(log, 1).duplicate()).isTrue();
+    }
+  }
+
+  @Test
+  void the_search_skips_segments_and_finds_a_batch_that_the_broker_has_rewritten()
+      throws IOException {
+    SimDisk disk = new SimDisk(1);
+    try (Lab lab =
+        open(disk, Map.of("message.timestamp.type", "LogAppendTime", "compression.type", "gzip"))) {
+      PartitionLog log = lab.orders();
+      for (int batch = 0; batch < 20; batch++) {
+        send(log, batch);
+        log.rollIfNotEmpty();
+        lab.scheduler.advanceMs(1000);
+      }
+      Set<Path> read = new HashSet<>();
+      disk.failWhen(call -> {
+        if (call.kind() == Kind.READ && call.path().toString().endsWith(".log")) {
+          read.add(call.path());
+        }
+        return false;
+      });
+
+      assertThat(send(log, 2).baseOffset()).isEqualTo(2 * RECORDS);
+      assertThat(read).hasSize(1);
+    }
   }
 }
