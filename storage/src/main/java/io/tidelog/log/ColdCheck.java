@@ -56,11 +56,7 @@ public final class ColdCheck {
       if (!(e instanceof NoSuchFileException)) {
         throw e;
       }
-      log.state()
-          .host()
-          .noticed(
-              "another program has deleted %s. Its records cannot be read. Restart to continue without the file"
-                  .formatted(view.segment(index)));
+      log.deletedSegments().replace();
       next = view.endOf(index);
       return 1;
     }

@@ -80,11 +80,31 @@ public final class LogLosses {
     }
   }
 
+  /** Records the offsets of a segment that another program has deleted under the open log. */
+  void wasDeleted(Segment segment, OffsetRange range) throws IOException {
+    // In one step, because a consumer that stops at the range in between gets an error.
+    boolean isSkipped = lost.isOnlyReplica() && !lost.state().hasCopy() && followsNoRecord(range);
+    if (isSkipped) {
+      skip(range);
+    } else {
+      lost.addMissing(range.start(), range.end());
+    }
+    log.surroundings()
+        .host()
+        .noticed(
+            "another program has deleted %s with %s; consumers %s these records"
+                .formatted(segment, range.describe(), isSkipped ? "skip" : "stop at"));
+  }
+
+  private boolean followsNoRecord(OffsetRange range) {
+    return OffsetRanges.of(log.view().start(), range.start())
+        .minus(lost.state().accepted())
+        .isEmpty();
+  }
+
   /** The stand-in of an earlier deletion is newer than the segments, so a cleanup job leaves it. */
   private boolean startsLog(OffsetRange range, LogView view) {
-    return range.start() <= view.start()
-        ? view.publishedBytes(0) == 0
-        : OffsetRanges.of(view.start(), range.start()).minus(lost.state().accepted()).isEmpty();
+    return range.start() <= view.start() ? view.publishedBytes(0) == 0 : followsNoRecord(range);
   }
 
   /** Whether a range is durably recorded as skipped or as given up. */

@@ -21,6 +21,7 @@ import io.tidelog.segment.AbortedTransaction;
 import io.tidelog.segment.Segment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -48,6 +49,7 @@ public final class PartitionLog implements Appender {
   private final LogState state;
   private final LogHealing healing;
   private final LogLosses losses;
+  private final DeletedSegments deletedSegments;
   private final LogTier tier;
   private final CachedData cached;
   private final AbortedCheck abortedCheck;
@@ -88,6 +90,7 @@ public final class PartitionLog implements Appender {
         new LogState(topicPartition(), around, callbacks, syncs, replication, settings, contents);
     this.healing = new LogHealing(this, contents.lost());
     this.losses = new LogLosses(this, contents.lost());
+    this.deletedSegments = new DeletedSegments(this);
     this.tier = new LogTier(this);
     this.cached = new CachedData(around.clock());
     this.abortedCheck = new AbortedCheck(this, contents.producers(), host::repaired);
@@ -115,6 +118,11 @@ public final class PartitionLog implements Appender {
   /** The partition's current directory. */
   public Path directory() {
     return view().directory();
+  }
+
+  @Internal
+  public DeletedSegments deletedSegments() {
+    return deletedSegments;
   }
 
   /** The current offsets. */
@@ -460,7 +468,13 @@ public final class PartitionLog implements Appender {
 
   private <T> T query(Query<T> query) throws IOException {
     while (true) {
-      T result = query.on(state.openView());
+      T result;
+      try {
+        result = query.on(state.openView());
+      } catch (NoSuchFileException e) {
+        deletedSegments.replaceSoon();
+        throw e;
+      }
       if (result != null) {
         return result;
       }

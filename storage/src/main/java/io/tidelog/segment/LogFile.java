@@ -222,7 +222,7 @@ final class LogFile implements DiskFile {
       throw new NoSuchFileException(
           path().toString(),
           null,
-          "another program has deleted the file. Put it back, or restart to continue without it");
+          "another program has deleted the file");
     }
   }
 

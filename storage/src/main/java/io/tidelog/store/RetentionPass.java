@@ -88,6 +88,7 @@ final class RetentionPass {
     if (log.healing().holdsProducers()) {
       return; // A new leader is restoring ranges, whose records may not have expired.
     }
+    log.deletedSegments().checkOldest();
     rollIfDeletedFrom(log);
     LogView view = log.view();
     List<SegmentInfo> segments = log.segmentInfos();

@@ -94,23 +94,6 @@ class ChangedFilesTest {
   }
 
   @Test
-  void a_read_of_a_deleted_segment_names_the_cause_and_the_remedy() throws IOException {
-    disk.createDirectories(DATA);
-    FileLimits oneFile = new FileLimits(1, 1 << 20);
-    try (Lab lab = Lab.open(disk, DATA, Map.of("retention.ms", "-1"), oneFile).harmed()) {
-      for (String value : new String[] {"a", "b", "c"}) {
-        append(lab, value);
-        lab.orders().rollIfNotEmpty();
-        lab.orders().flush();
-      }
-      sim.delete(FIRST_LOG);
-
-      assertThatThrownBy(() -> Lab.bytesAt(lab.orders(), 0, 1000))
-          .hasMessageContainingAll(FIRST_LOG.toString(), "another program has deleted", "restart");
-    }
-  }
-
-  @Test
   void appends_to_the_page_cache_look_for_their_file_once_a_second() throws IOException {
     try (Lab lab = open("page-cache")) {
       AtomicInteger looks = new AtomicInteger();
