@@ -3,15 +3,16 @@ package io.tidelog.broker;
 import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.StateFile;
 import io.tidelog.checkpoint.TopicPartition;
-import io.tidelog.clock.ClockSteps;
 import io.tidelog.clock.ClockWatch;
 import io.tidelog.clock.PeerClocks;
+import io.tidelog.clock.StepReport;
 import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.controller.Policies;
 import io.tidelog.feature.NodeFeature;
 import io.tidelog.handler.BrokerApis;
 import io.tidelog.health.StalledDirectories;
+import io.tidelog.log.ClockCheck;
 import io.tidelog.metadata.IdentityFiles;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.metadata.StartupValidator;
@@ -22,6 +23,7 @@ import io.tidelog.quota.Quotas;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.segment.MapLimits;
+import io.tidelog.store.ClockSteps;
 import io.tidelog.store.DirectoryHealth;
 import io.tidelog.store.FileLimits;
 import io.tidelog.store.LogStore;
@@ -75,7 +77,8 @@ abstract class NodeStartup {
     return routing;
   }
 
-  LogStore openStore(StoreSettings plain, List<NodeFeature.Provider> features) throws IOException {
+  LogStore openStore(StoreSettings plain, ClockCheck clock, List<NodeFeature.Provider> features)
+      throws IOException {
     StoreSettings storeSettings =
         features.isEmpty()
             ? plain
@@ -86,7 +89,8 @@ abstract class NodeStartup {
             limits.openSegments(), limits.indexCacheBytes(), MapLimits.of(limits.indexMaps()));
     LogStore store =
         parts.add(
-            LogStore.open(settings.dataDirectories(), storeSettings.withFileLimits(files), around));
+            LogStore.open(
+                settings.dataDirectories(), storeSettings.withFileLimits(files), around, clock));
     for (NodeFeature.Provider feature : features) {
       feature.opened(store, settings.server());
     }
@@ -144,14 +148,13 @@ abstract class NodeStartup {
                   around.clock()));
       StartupValidator validator =
           new StartupValidator(around.disk(), settings.dataDirectories(), server);
-      ClockSteps steps = new ClockSteps(around);
+      ClockSteps steps = ClockSteps.resume(around, settings.dataDirectories());
       StoreSettings storeSettings =
           settings
               .store(validator.admit(settings.nodeId()), validator.currentSettings())
               .withTopicIds(validator.topicIds());
       StoredSecurity.requireEnforced(settings, validator.image());
-      LogStore store = openStore(storeSettings, features);
-      store.checkClockWith(steps);
+      LogStore store = openStore(storeSettings, steps, features);
       NodeIdentity identity =
           new IdentityFiles(around.disk(), store.directories(), around.random())
               .readOrCreate(settings.nodeId(), server.newClusterId());
@@ -168,7 +171,8 @@ abstract class NodeStartup {
             fault.complete(sentence);
           });
       StalledDirectories.watch(node, around.scheduler());
-      node.features().add(steps);
+      steps.saveIn(store);
+      node.features().add(new StepReport(steps));
       node.controller().enforce(policies);
       node.takeCertificatesFrom(() -> ofBroker.certificatesWith(ofController));
       node.control()
@@ -241,13 +245,14 @@ abstract class NodeStartup {
           settings.dataDirectories().stream().filter(path -> !unusable.containsKey(path)).toList();
       StartupValidator validator = new StartupValidator(around.disk(), usable, settings.server());
       MetadataImage image = member.awaitMetadata();
+      ClockSteps steps = ClockSteps.resume(around, usable);
       PeerClocks clocks =
           new PeerClocks(
               identity.nodeId(),
               image.cluster().brokers().keySet(),
               image.provenance().lastContainedLogTimeMs(),
               around.platform()::nanoTime,
-              new ClockSteps(around));
+              steps);
       StoreSettings storeSettings =
           settings
               .store(validator.admitReplicas(identity, image), validator.currentSettings())
@@ -259,7 +264,7 @@ abstract class NodeStartup {
                       unusable,
                       clocks));
 
-      LogStore store = openStore(storeSettings, features);
+      LogStore store = openStore(storeSettings, clocks, features);
       parts.add(member); // Again, so that the metadata log is closed while the store has the locks.
       CombinedNode node = parts.add(member.register(store, access));
       watchDirectories(store.health(), member.metadataDirectory(), why -> host.fail(why, null));
@@ -268,6 +273,7 @@ abstract class NodeStartup {
       ClockWatch watch = new ClockWatch(node, clocks, around);
       node.features().add(watch);
       watch.start();
+      steps.saveIn(store);
       return node;
     }
 

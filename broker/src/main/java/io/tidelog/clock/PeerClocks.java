@@ -4,6 +4,7 @@ import io.tidelog.disk.GuardedBy;
 import io.tidelog.health.FeatureReport;
 import io.tidelog.health.Views;
 import io.tidelog.log.ClockCheck;
+import io.tidelog.store.ClockSteps;
 import io.tidelog.text.Plural;
 import io.tidelog.text.Span;
 import java.util.Collections;
@@ -46,8 +47,7 @@ import org.jspecify.annotations.NullMarked;
  * </ul>
  *
  * <p>A wrong clock still expires an offset whose commit has its own retention time (OffsetCommit 2
- * to 4). If the active controller has the same wrong time, a starting broker also drops the
- * producer ids that seem expired, because it falls back on the metadata's timestamps.
+ * to 4).
  */
 @NullMarked
 public final class PeerClocks implements ClockCheck {
@@ -153,12 +153,14 @@ public final class PeerClocks implements ClockCheck {
 
   /** Reports a step of the clock, unless the other brokers' clocks already show the fault. */
   synchronized FeatureReport stepReport(long nowMs) {
-    return disagreement(nowMs).isEmpty() ? stepsAt(nowMs).report() : FeatureReport.NONE;
+    return disagreement(nowMs).isEmpty()
+        ? new StepReport(stepsAt(nowMs)).report()
+        : FeatureReport.NONE;
   }
 
   @Override
   public long loadMs(long nowMs) {
-    return confirms(nowMs) ? nowMs : Math.min(nowMs, metadataMs);
+    return confirms(nowMs) ? nowMs : Math.min(steps.loadMs(nowMs), metadataMs);
   }
 
   /** How this reading differs from the reported clocks, if they alone keep it unconfirmed. */

@@ -90,6 +90,11 @@ public final class ClockScheduler implements Scheduler {
     return clock.elapsedMs();
   }
 
+  @Override
+  public boolean hasTestClock() {
+    return true;
+  }
+
   /** Starts the tasks that an advance of the clock made due, and an extra run of periodic ones. */
   synchronized void runPeriodicTasks() {
     for (Periodic periodic : periodics) {

@@ -1,5 +1,6 @@
 package io.tidelog.health;
 
+import io.tidelog.store.ClockSteps;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -7,7 +8,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -26,7 +26,7 @@ public record Views(
   public static final Views NONE = new Views(List.of());
 
   /** Far more than a response takes, and far less than a wrong time zone. */
-  public static final long CLOCK_TOLERANCE_MS = TimeUnit.MINUTES.toMillis(5);
+  public static final long CLOCK_TOLERANCE_MS = ClockSteps.TOLERANCE_MS;
 
   /**
    * One broker's view. All but the list of brokers needs its report.

@@ -44,6 +44,27 @@ class ClockStepTest {
     }
   }
 
+  @Test
+  void a_restart_does_not_end_the_wait(@TempDir Path directory) throws IOException {
+    try (TestBroker broker = TestBroker.start(BrokerSettings.embedded(directory), Instant::now);
+        DataClient client = broker.dataClient()) {
+      client.produce(broker.create("fresh"), 0, Batches.idempotent(7, 0, 0, "a"));
+    }
+    for (int minutes : new int[] {0, 30, 61}) {
+      ahead = Duration.ofDays(400).plusMinutes(minutes);
+      try (TestBroker broker =
+          TestBroker.start(BrokerSettings.embedded(directory), () -> Instant.now().plus(ahead))) {
+        broker.broker().internals().node().store().enforceRetention();
+
+        Topic topic = broker.topics().find("fresh").orElseThrow();
+        boolean waits = minutes < 60;
+        assertThat(broker.log(topic, 0).view().start()).isEqualTo(waits ? 0 : 1);
+        assertThat(broker.log(topic, 0).activeProducers()).hasSize(waits ? 1 : 0);
+        assertThat(problems(broker).contains(Finding.Kind.RETENTION_WAITS)).isEqualTo(waits);
+      }
+    }
+  }
+
   private static List<Finding.Kind> problems(TestBroker broker) {
     BrokerInternals parts = broker.broker().internals();
     return new Reporter(parts.node(), parts.transactions(), parts.around())

@@ -1,12 +1,13 @@
 package io.tidelog.clock;
 
-import static io.tidelog.clock.ClockSteps.WAIT_MS;
 import static io.tidelog.clock.PeerClocks.TOLERANCE_MS;
+import static io.tidelog.store.ClockSteps.WAIT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.coordinator.MovedTime;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.health.FeatureReport.Problem;
+import io.tidelog.store.ClockSteps;
 import io.tidelog.store.StoreEvents;
 import io.tidelog.store.Surroundings;
 import java.util.SplittableRandom;
@@ -34,13 +35,13 @@ class ClockStepsTest {
     time.advanceMs(30 * DAY_MS);
     time.setForwardMs(TOLERANCE_MS);
     assertThat(steps.confirms(time.millis())).isTrue();
-    assertThat(steps.report().problems()).isEmpty();
+    assertThat(new StepReport(steps).report().problems()).isEmpty();
   }
 
   @Test
   void records_expire_by_the_old_time_until_a_step_has_lasted_an_hour() {
     time.setForwardMs(8 * DAY_MS);
-    assertThat(steps.report().problems())
+    assertThat(new StepReport(steps).report().problems())
         .extracting(Problem::detail)
         .singleElement()
         .asString()
@@ -49,7 +50,7 @@ class ClockStepsTest {
     assertThat(heldMs()).isEqualTo(8 * DAY_MS);
     time.advanceMs(1);
     assertThat(heldMs()).isZero();
-    assertThat(steps.report().problems()).isEmpty();
+    assertThat(new StepReport(steps).report().problems()).isEmpty();
   }
 
   @Test

@@ -9,10 +9,12 @@ import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.GuardedBy;
+import io.tidelog.log.ClockCheck;
 import io.tidelog.log.Durability;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.store.CleanerSettings;
+import io.tidelog.store.ClockSteps;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.StoreEvents;
 import io.tidelog.store.StoreSettings;
@@ -21,6 +23,7 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -86,12 +89,18 @@ final class WritableDirectory implements Directory {
             ? Optional.of(BrokerMetadata.scan(around.disk(), path))
             : Optional.empty();
     Map<TopicPartition, Policy> policies = new ConcurrentHashMap<>();
+    // A program that passes its own clock answers for it.
+    Optional<ClockSteps> steps =
+        around.clock().equals(InstantSource.system())
+            ? Optional.of(ClockSteps.resume(around, List.of(path)))
+            : Optional.empty();
     try {
       this.store =
           LogStore.open(
               List.of(path),
               storeSettings(listed, key -> readPolicy(around.disk(), path, key, policies)),
-              around);
+              around,
+              steps.isPresent() ? steps.get() : ClockCheck.NONE);
     } catch (UncheckedIOException unreadableOptions) {
       throw unreadableOptions.getCause();
     }
@@ -104,6 +113,7 @@ final class WritableDirectory implements Directory {
             new AppendGate());
     try {
       store.keepLocked();
+      steps.ifPresent(clock -> clock.saveIn(store));
       for (PartitionLog log : store.partitions()) {
         if (!log.topicPartition().topic().startsWith(INTERNAL_PREFIX)) {
           open(log, policies.getOrDefault(log.topicPartition(), withoutOptions));

@@ -220,9 +220,7 @@ final class LogFile implements DiskFile {
       return cache(openByName());
     } catch (NoSuchFileException _) {
       throw new NoSuchFileException(
-          path().toString(),
-          null,
-          "another program has deleted the file");
+          path().toString(), null, "another program has deleted the file");
     }
   }
 

@@ -180,12 +180,6 @@ public final class LogStore implements Closeable {
     return logSurroundings.host().clockCheck();
   }
 
-  /** Replaces the check of the wall clock. The logs that are open have used the earlier one. */
-  @Internal
-  public void checkClockWith(ClockCheck check) {
-    host.checkClockWith(check);
-  }
-
   /** The settings by which retention deletes from a log. They may keep more than its own. */
   @Internal
   public LogSettings retentionOf(PartitionLog log) {
@@ -237,6 +231,18 @@ public final class LogStore implements Closeable {
    */
   public static LogStore open(List<Path> paths, StoreSettings settings, Surroundings around)
       throws IOException {
+    return open(
+        paths,
+        settings,
+        around,
+        settings.replicas().map(ReplicaSettings::clockCheck).orElse(ClockCheck.NONE));
+  }
+
+  /** The same, with the check of the wall clock by which records and producers expire. */
+  @Internal
+  public static LogStore open(
+      List<Path> paths, StoreSettings settings, Surroundings around, ClockCheck clock)
+      throws IOException {
     Map<TopicPartition, PartitionLog> logs = new ConcurrentHashMap<>();
     FileCache cache =
         new FileCache(
@@ -254,6 +260,7 @@ public final class LogStore implements Closeable {
         settings,
         new Surroundings(
             disk, around.clock(), around.random(), around.scheduler(), around.events()),
+        clock,
         cache,
         logs);
   }
@@ -262,12 +269,14 @@ public final class LogStore implements Closeable {
       DirectoryHealth health,
       StoreSettings settings,
       Surroundings around,
+      ClockCheck clock,
       FileCache cache,
       Map<TopicPartition, PartitionLog> logs)
       throws IOException {
     LogChanges changes = new LogChanges(logs.values(), around::elapsedMs);
     List<DataDirectory> directories = DataDirectory.openAll(around, health, logs, changes);
     LogStore store = new LogStore(settings, around, health, directories, logs, changes, cache);
+    store.host.checkClockWith(clock);
     try {
       new FoundLogs(settings, around, store.logSurroundings, logs).open(directories);
       store.cleanOffsets.read();

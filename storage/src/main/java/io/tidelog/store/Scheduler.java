@@ -69,6 +69,12 @@ public interface Scheduler extends Closeable {
     return wallClock.millis();
   }
 
+  /** Whether a test moves the clock, also while the node is stopped, and expects no wait. */
+  @Internal
+  default boolean hasTestClock() {
+    return false;
+  }
+
   /** The source of all other threads of this scheduler's node, and of its monotonic clock. */
   @Internal
   default Platform platform() {

@@ -34,7 +34,7 @@ final class StoreHost implements LogHost {
   private final FileCache fileCache;
   private final Optional<ReplicaHost> replicaHost;
   private final BiPredicate<TopicPartition, LogSettings> hasCopy;
-  private volatile ClockCheck clockCheck;
+  private volatile ClockCheck clockCheck = ClockCheck.NONE;
   private volatile Consumer<DoubtedTransaction> resolver;
 
   /**
@@ -54,7 +54,6 @@ final class StoreHost implements LogHost {
     this.hasCopy = settings.hasCopy();
     this.replicaHost =
         replicas.isEmpty() ? Optional.empty() : Optional.of(new Replicas(replicas.get()));
-    this.clockCheck = replicas.map(ReplicaSettings::clockCheck).orElse(ClockCheck.NONE);
     this.fileCache = fileCache;
     this.around = around;
     this.placing = placing;

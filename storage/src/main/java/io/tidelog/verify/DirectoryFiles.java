@@ -2,6 +2,7 @@ package io.tidelog.verify;
 
 import io.tidelog.checkpoint.AppliedOptions;
 import io.tidelog.checkpoint.CleanShutdownMarker;
+import io.tidelog.checkpoint.ClockCheckpoint;
 import io.tidelog.checkpoint.FsyncTopics;
 import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
@@ -24,6 +25,7 @@ public final class DirectoryFiles {
           CleanShutdownMarker.FSYNC_FILE_NAME,
           SyncedDecisions.FILE_NAME,
           FsyncTopics.FILE_NAME,
+          ClockCheckpoint.FILE_NAME,
           PendingTopics.FILE_NAME,
           AppliedOptions.FILE_NAME,
           SnapshotMarker.FILE_NAME,

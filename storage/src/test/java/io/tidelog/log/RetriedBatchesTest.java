@@ -7,18 +7,18 @@ import io.tidelog.producer.ProducerStateException;
 import io.tidelog.store.Lab;
 import io.tidelog.store.Produced;
 import io.tidelog.store.Produced.Producer;
+import io.tidelog.testkit.DiskCall.Kind;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
-import io.tidelog.testkit.DiskCall.Kind;
 import java.nio.ByteBuffer;
-import java.util.HashSet;
-import java.util.Set;
-import org.junit.jupiter.api.Test;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -50,8 +50,8 @@ class RetriedBatchesTest {
     "CRASH_AFTER_A_ROLL, 300, 4096",
     "TRUNCATION, 2, 1048576"
   })
-  void earlier_batches_are_duplicates(
-      Reload reload, int othersBetween, String segmentBytes) throws IOException {
+  void earlier_batches_are_duplicates(Reload reload, int othersBetween, String segmentBytes)
+      throws IOException {
     Map<String, String> settings = Map.of("segment.bytes", segmentBytes);
     SimDisk disk = new SimDisk(1);
     disk.createDirectories(DATA);

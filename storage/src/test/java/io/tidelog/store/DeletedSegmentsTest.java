@@ -4,7 +4,9 @@ import static io.tidelog.testkit.SimClock.START_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tidelog.log.ColdCheck;
 import io.tidelog.log.PartitionLog;
+import io.tidelog.log.RangeRestore.Method;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.producer.TransactionProtocol;
@@ -17,6 +19,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Another program deletes sealed segments of an open log. */
 class DeletedSegmentsTest {
@@ -127,6 +130,37 @@ class DeletedSegmentsTest {
     try (Lab lab = Lab.open(disk, DATA, SETTINGS).harmed()) {
       assertThat(CommittedReader.all(lab.orders())).containsKeys(0L, 1L);
       assertThat(lab.orders().losses().all()).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {0, 2})
+  void a_replica_restores_a_deleted_segment_from_another(long baseOffset) throws IOException {
+    Map<String, String> twoBatches = Map.of("segment.bytes", "160");
+    try (Replica leader = Replica.open(new SimDisk(2), DATA, twoBatches);
+        Replica follower = Replica.open(disk, DATA, twoBatches)) {
+      leader.log.replica().becomeLeader(1);
+      follower.log.replica().becomeFollower(1);
+      Writers writers = new Writers();
+      for (long offset = 0; offset < 6; offset++) {
+        writers.plain(1, START_MS).to(leader.log, 1);
+        follower.log.replica().appendAsFollower(1, Lab.bytesAt(leader.log, offset, 1));
+      }
+      leader.commitAll(1);
+      follower.commitAll(1);
+      follower.log.flush();
+      delete(baseOffset, ".");
+      ColdCheck scrub = new ColdCheck(follower.log);
+      while (scrub.hasNext()) {
+        scrub.step(1000);
+      }
+
+      OffsetRange lost = new OffsetRange(baseOffset, baseOffset + 2);
+      assertThat(follower.log.lostRanges()).containsExactly(lost);
+      assertThat(follower.restoreFrom(leader, lost, Method.COMPLETE)).isTrue();
+      assertThat(CommittedReader.all(follower.log))
+          .hasSize(6)
+          .isEqualTo(CommittedReader.all(leader.log));
     }
   }
 
