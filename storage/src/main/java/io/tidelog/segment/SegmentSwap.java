@@ -90,6 +90,7 @@ public final class SegmentSwap {
       indexes.seal();
       indexes.sync();
       dropAbortedFrom(offset);
+      sync(); // Beside the old indexes, the truncated log would seem to have lost records.
       log.truncate(position);
       log.sync();
     }

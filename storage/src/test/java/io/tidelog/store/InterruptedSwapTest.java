@@ -59,7 +59,9 @@ class InterruptedSwapTest {
 
   static Stream<Arguments> sampleOfStates() {
     List<Arguments> states = states().toList();
-    return Sample.oneIn(4).of(states.size()).mapToObj(states::get);
+    Arguments truncatesNewLog = Arguments.of(Old.FIRST_GONE, Fresh.WHOLE);
+    return Stream.concat(
+        Stream.of(truncatesNewLog), Sample.oneIn(4).of(states.size()).mapToObj(states::get));
   }
 
   @ParameterizedTest
