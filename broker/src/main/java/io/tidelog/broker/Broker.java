@@ -160,6 +160,10 @@ public final class Broker implements AutoCloseable {
     ServerSettings server = settings.server();
     PoolSizes.start(settings, around.scheduler());
     Limits limits = Limits.of(server, around.platform());
+    Optional<String> shortage = limits.descriptors().whyTooFewAtStartup();
+    if (shortage.isPresent()) {
+      throw BrokerStartException.of(StartupError.INVALID_SETTING, shortage.get());
+    }
     ConnectionQuotas connections = new ConnectionQuotas(server, limits, around.clock());
     List<Listener> toOpen = hooks.opensSockets() ? settings.listeners() : List.of();
     Listeners listeners =

@@ -55,6 +55,10 @@ public final class ConfigLookup {
     this.thisBroker = new ConfigResource(ConfigResource.Type.BROKER, Integer.toString(nodeId));
   }
 
+  ServerSettings startupSettings() {
+    return new ServerSettings(serverSettings);
+  }
+
   /** The default of a setting in {@link BrokerConfigDef} on this node. */
   String defaultOf(String name) {
     return BrokerConfigDef.defaultOf(name, serverSettings);

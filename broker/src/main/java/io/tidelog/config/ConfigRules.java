@@ -1,6 +1,7 @@
 package io.tidelog.config;
 
 import io.tidelog.store.CleanerSettings;
+import io.tidelog.store.Platform;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -88,7 +89,8 @@ public final class ConfigRules {
       ConfigLookup.Altered altered = lookup.altered(image.configs(), broker, wanted);
       Map<String, String> before = lookup.serverValues(lookup.altered(image.configs()));
       Map<String, String> after = lookup.serverValues(altered);
-      ThreadCounts.checkChange(before, after);
+      Limits atStartup = Limits.of(lookup.startupSettings(), Platform.SYSTEM);
+      ThreadCounts.checkChange(before, after, atStartup.descriptors());
       if (BrokerConfigDef.namesIn(Setting.Section.CLEANER).stream()
           .anyMatch(name -> differs(name, before, after))) {
         checkCleaner(CleanerConfigs.settings(after));

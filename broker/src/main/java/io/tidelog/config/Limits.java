@@ -33,21 +33,6 @@ public final class Limits {
   private static final String PREFIX = "tidelog.max.";
   private static final String RAISE = "raise the limit and the heap.";
 
-  /** Checkpoints and other short-lived files, and the console. */
-  private static final int RESERVED_DESCRIPTORS = 96;
-
-  /** The JVM and its jars. A program that embeds the broker may have more open. */
-  private static final int USUAL_OPEN_DESCRIPTORS = 64;
-
-  /** A selector, and the files that the loop opens for a moment. */
-  private static final int DESCRIPTORS_PER_LOOP = 5;
-
-  private static final int DESCRIPTORS_PER_DIRECTORY = 2;
-  private static final int LEAST_DESCRIPTORS = 16;
-
-  /** Connections to the controller and HTTP listeners, beside those of {@code max.connections}. */
-  private static final int OTHER_CONNECTIONS = 64;
-
   private final ServerSettings settings;
   private final SystemLimits system;
   private final Limit.Reporting reporting;
@@ -57,8 +42,7 @@ public final class Limits {
   private final long heap;
 
   private final long connectionsInHeap;
-  private final int openSegments;
-  private final int connectionDescriptors;
+  private final Descriptors descriptors;
   private final long defaultPoolBytes;
   private final Limit connections;
   private final Limit pool;
@@ -104,9 +88,7 @@ public final class Limits {
     this.reporting = reporting;
     heap = Math.max(system.heapBytes() / 3, system.heapBytes() - IDLE_HEAP_BYTES);
     connectionsInHeap = heap / ((hasTlsListener() ? 160 : 16) * KIB);
-    long available = availableDescriptors();
-    openSegments = (int) given("tidelog.max.open.segments", defaultOpenSegments(available));
-    connectionDescriptors = (int) Math.max(LEAST_DESCRIPTORS, available - openSegments);
+    descriptors = new Descriptors(settings, system, connectionsInHeap, heap / (8 * KIB));
     defaultPoolBytes =
         Math.max(
             heap * 2 / 5,
@@ -293,36 +275,6 @@ public final class Limits {
     return value < 0 ? derived : value;
   }
 
-  private long availableDescriptors() {
-    long usual = settings.number(ThreadCounts.NETWORK);
-    long loops = usual * entries("listeners");
-    for (String listener : ThreadCounts.brokerListeners(settings)) {
-      loops += ThreadCounts.loopsOf(listener, settings) - usual;
-    }
-    long directories = entries("log.dirs") + entries("log.dir");
-    return Math.min(system.fileDescriptors(), Integer.MAX_VALUE)
-        - Math.max(USUAL_OPEN_DESCRIPTORS, system.openDescriptors())
-        - RESERVED_DESCRIPTORS
-        - DESCRIPTORS_PER_LOOP * loops
-        - DESCRIPTORS_PER_DIRECTORY * directories;
-  }
-
-  private int entries(String list) {
-    String value = settings.text(list);
-    return value == null ? 0 : value.split(",", -1).length;
-  }
-
-  /** Segments get what connections cannot use: normally half, and at least a tenth. */
-  private long defaultOpenSegments(long available) {
-    long wanted = settings.number("max.connections");
-    long forConnections =
-        wanted == ConnectionLimits.UNLIMITED
-            ? Math.min(available / 2, connectionsInHeap)
-            : Math.min(wanted + OTHER_CONNECTIONS, available - available / 10);
-    long inHeap = heap / (8 * KIB);
-    return Math.max(LEAST_DESCRIPTORS, Math.min(available - forConnections, inHeap));
-  }
-
   private boolean hasTlsListener() {
     String protocols = ",".concat(normalized("listener.security.protocol.map")).concat(",");
     for (String listener : normalized("listeners").split(",", -1)) {
@@ -347,7 +299,7 @@ public final class Limits {
    */
   public int connectionsWith(int maxConnections) {
     long wanted = maxConnections == ConnectionLimits.UNLIMITED ? connectionsInHeap : maxConnections;
-    return (int) Math.min(connectionDescriptors, wanted);
+    return (int) Math.min(connectionDescriptors(), wanted);
   }
 
   /**
@@ -356,26 +308,30 @@ public final class Limits {
    * @param largestMax the highest {@code max.connections} that is set, or 0
    */
   public int connectionCapacity(int largestMax) {
-    return (int) Math.min(connectionDescriptors, wantedConnections(largestMax));
+    return (int) Math.min(connectionDescriptors(), wantedConnections(largestMax));
   }
 
   /** Whether more file descriptors would raise {@link #connectionCapacity}. */
   public boolean lacksConnectionDescriptors(int largestMax) {
-    return connectionDescriptors < wantedConnections(largestMax);
+    return connectionDescriptors() < wantedConnections(largestMax);
   }
 
   private long wantedConnections(int largestMax) {
-    return Math.max(connectionsInHeap, (long) largestMax + OTHER_CONNECTIONS);
+    return Math.max(connectionsInHeap, (long) largestMax + Descriptors.OTHER_CONNECTIONS);
   }
 
   /** The file descriptors that connections may take. */
   public int connectionDescriptors() {
-    return connectionDescriptors;
+    return descriptors.connections();
+  }
+
+  public Descriptors descriptors() {
+    return descriptors;
   }
 
   /** The most segment files that are open at a time. */
   public int openSegments() {
-    return openSegments;
+    return descriptors.openSegments();
   }
 
   /** The most heap for cached pages of index files. */
@@ -393,7 +349,7 @@ public final class Limits {
     // Without string concatenation, whose first use of each shape costs startup a millisecond.
     StringBuilder line = new StringBuilder("Budgets: ");
     line.append(system.fileDescriptors()).append(" file descriptors (");
-    line.append(openSegments).append(" segments, ");
+    line.append(openSegments()).append(" segments, ");
     line.append(connections.max()).append(" connections), ");
     if (system.memoryMaps() >= 0) {
       line.append(system.memoryMaps()).append(" memory maps (the logs use none), ");

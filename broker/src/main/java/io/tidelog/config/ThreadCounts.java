@@ -1,10 +1,12 @@
 package io.tidelog.config;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.NullMarked;
 
@@ -41,6 +43,15 @@ public final class ThreadCounts {
         : settings.integer(loopsSetting(listener, settings));
   }
 
+  /** The number of event loops of each listener that is not a controller's. */
+  static Map<String, Integer> loopsByListener(ServerSettings settings) {
+    Map<String, Integer> loops = new HashMap<>();
+    for (String listener : brokerListeners(settings)) {
+      loops.put(listener, loopsOf(listener, settings));
+    }
+    return loops;
+  }
+
   /** The names that would set the number of event loops for one of this node's listeners. */
   public static List<String> overridesIn(ServerSettings settings) {
     List<String> names = new ArrayList<>();
@@ -65,7 +76,7 @@ public final class ThreadCounts {
   }
 
   /** The names of the listeners that are not a controller's. */
-  static List<String> brokerListeners(ServerSettings settings) {
+  private static List<String> brokerListeners(ServerSettings settings) {
     List<String> names = new ArrayList<>();
     for (String listener : settings.text("listeners").split(",", -1)) {
       String name = listener.substring(0, Math.max(0, listener.indexOf(':'))).trim();
@@ -77,18 +88,28 @@ public final class ThreadCounts {
   }
 
   /**
-   * As in Kafka, one change may at most double or halve a number of threads.
+   * As in Kafka, one change may at most double or halve a number of threads. More event loops also
+   * need file descriptors.
    *
    * @throws ConfigException if it goes further
    */
-  static void checkChange(Map<String, String> before, Map<String, String> after) {
+  static void checkChange(
+      Map<String, String> before, Map<String, String> after, Descriptors descriptors) {
     for (String name : OF_NODE) {
       checkStep(name, before, name, after);
     }
     ServerSettings old = new ServerSettings(before);
     ServerSettings wanted = new ServerSettings(after);
-    for (String listener : brokerListeners(old)) {
-      checkStep(loopsSetting(listener, old), before, loopsSetting(listener, wanted), after);
+    // A stored number that the descriptors cannot hold is not in effect, so it limits no step.
+    if (descriptors.whyTooFewFor(loopsByListener(old)).isEmpty()) {
+      for (String listener : brokerListeners(old)) {
+        checkStep(loopsSetting(listener, old), before, loopsSetting(listener, wanted), after);
+      }
+    }
+    Optional<String> shortage = descriptors.whyTooFewFor(loopsByListener(wanted));
+    if (shortage.isPresent()
+        && Descriptors.sum(loopsByListener(wanted)) > Descriptors.sum(loopsByListener(old))) {
+      throw new ConfigException(shortage.get());
     }
   }
 

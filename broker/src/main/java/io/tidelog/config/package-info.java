@@ -8,8 +8,8 @@
  * <p>Uses: disk, text, limit, store, log, checkpoint, Kafka's config definitions and metadata
  * image.
  *
- * <p>Threads: one thread fills a {@link io.tidelog.config.GivenSettings}. Everything else is
- * immutable and may be used on any thread.
+ * <p>Threads: one thread fills a {@link io.tidelog.config.GivenSettings}. Everything else may be
+ * used on any thread.
  */
 @Internal
 package io.tidelog.config;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.config.CleanerConfigs;
+import io.tidelog.config.Limits;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.store.CleanerSettings;
 import io.tidelog.store.Platform;
@@ -13,6 +14,7 @@ import io.tidelog.store.ThreadScheduler;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -77,6 +79,35 @@ class ThreadSettingsTest {
       alter(broker, "num.network.threads", 2);
       assertThat(loops()).isEqualTo(2);
     }
+  }
+
+  @Test
+  void loops_beyond_the_descriptors_are_rejected_and_a_stored_number_stops_no_startup()
+      throws Exception {
+    assertThatThrownBy(() -> start(Map.of(LISTENER_LOOPS, "" + Integer.MAX_VALUE)))
+        .isInstanceOf(BrokerStartException.class)
+        .hasMessageContainingAll("num.network.threads", "ulimit -n");
+    try (TestBroker broker = start(Map.of("num.network.threads", "5"))) {
+      alter(broker, "num.network.threads", 10);
+    }
+    // Connections get at most 74 descriptors, and further loops may take half of those.
+    Map<String, String> scarce = new HashMap<>(Map.of("num.network.threads", "1"));
+    scarce.put("tidelog.max.open.segments", "" + (mostOpenSegments() - 58));
+    try (TestBroker broker = start(scarce)) {
+      assertThat(loops()).isEqualTo(1);
+      alter(broker, "num.network.threads", 4);
+      assertThat(loops()).isEqualTo(4);
+      alter(broker, "num.network.threads", 8);
+      assertThatThrownBy(() -> alter(broker, "num.network.threads", 16))
+          .hasMessageContainingAll("num.network.threads", "(ulimit -n) allows 8");
+    }
+  }
+
+  /** What leaves 16 descriptors for connections, beside one loop. */
+  private long mostOpenSegments() {
+    var settings = BrokerSettings.embedded(directory).with("num.network.threads", "1");
+    Limits limits = Limits.of(settings.server(), Platform.SYSTEM);
+    return limits.openSegments() + limits.connectionDescriptors() - 16L;
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.tidelog.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.limit.Limit;
 import java.io.IOException;
@@ -9,6 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class LimitsTest {
@@ -56,6 +58,48 @@ class LimitsTest {
       assertThat(limits.connectionsWith(Integer.parseInt(wanted)))
           .isGreaterThanOrEqualTo(Math.min(Integer.parseInt(wanted), 400));
     }
+  }
+
+  @Test
+  void startup_settings_that_the_descriptors_cannot_hold_are_named_with_the_limit() {
+    assertThat(shortage(1024, "num.network.threads", "86")).isEmpty();
+    assertThat(shortage(1024, "num.network.threads", "87").orElseThrow())
+        .contains("num.network.threads", "1024 file descriptors (ulimit -n) allows 86");
+    assertThat(shortage(1024, "listener.name.plaintext.num.network.threads", "87")).isPresent();
+    assertThat(shortage(1024, "tidelog.max.open.segments", "700")).isEmpty();
+    assertThat(shortage(1024, "tidelog.max.open.segments", "1000").orElseThrow())
+        .contains("tidelog.max.open.segments is 1000", "1024 file descriptors");
+    assertThat(limits(128, 256, Map.of()).descriptors().whyTooFewAtStartup()).isEmpty();
+  }
+
+  private static Optional<String> shortage(long descriptors, String setting, String value) {
+    return limits(descriptors, 256, Map.of(setting, value)).descriptors().whyTooFewAtStartup();
+  }
+
+  @Test
+  void loops_that_start_later_take_up_to_half_of_the_connections_descriptors_for_good() {
+    Limits limits = limits(1024, 256, Map.of("num.network.threads", "2"));
+    int before = limits.connectionDescriptors();
+    for (String loops : List.of("32", "16", "64")) {
+      var wanted = new ServerSettings(Map.of("num.network.threads", loops));
+      assertThat(limits.descriptors().reserveLoops(wanted).isPresent())
+          .isEqualTo(loops.equals("64"));
+      assertThat(limits.connectionCapacity(0)).isEqualTo(before - 30 * 5);
+    }
+  }
+
+  @Test
+  void a_change_beyond_the_descriptors_is_rejected_and_a_stored_one_can_be_undone_in_one_step() {
+    Descriptors descriptors = limits(1024, 256, loops(2)).descriptors();
+    ThreadCounts.checkChange(loops(16), loops(32), descriptors);
+    assertThatThrownBy(() -> ThreadCounts.checkChange(loops(32), loops(64), descriptors))
+        .hasMessageContainingAll("num.network.threads", "1024 file descriptors", "allows 44");
+    ThreadCounts.checkChange(loops(512), loops(512), descriptors);
+    ThreadCounts.checkChange(loops(512), loops(2), descriptors);
+  }
+
+  private static Map<String, String> loops(int count) {
+    return Map.of("num.network.threads", "" + count);
   }
 
   @Test
