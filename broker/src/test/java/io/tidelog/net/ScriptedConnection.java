@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -73,7 +72,7 @@ public final class ScriptedConnection implements AutoCloseable {
         };
     NetSettings settings =
         NetSettings.listeningOn(TestServer.LOOPBACK)
-            .withSecurity(new Security(listener, observer, workerTasks::add));
+            .withSecurity(new Security(listener, observer, this::submit));
     loops =
         LoopGroup.open(
             Service.of(dispatcher, settings, new Reads(), System::nanoTime),
@@ -86,6 +85,11 @@ public final class ScriptedConnection implements AutoCloseable {
           new Connection(loops.first(), channel, key, account, loops.first().load().add(0));
       connection.start();
     });
+  }
+
+  private Runnable submit(Peer client, boolean opensHandshake, Runnable step) {
+    workerTasks.add(step);
+    return () -> workerTasks.remove(step);
   }
 
   public long nowMs() {
@@ -170,10 +174,10 @@ public final class ScriptedConnection implements AutoCloseable {
   private record Security(
       ListenerSecurity listener,
       UnaryOperator<Authenticator> observer,
-      Executor loginWorkers,
+      ListenerSecurity.StepRunner loginWorkers,
       RejectedLogins rejectedLogins)
       implements ListenerSecurity {
-    Security(ListenerSecurity listener, UnaryOperator<Authenticator> observer, Executor workers) {
+    Security(ListenerSecurity listener, UnaryOperator<Authenticator> observer, StepRunner workers) {
       this(listener, observer, workers, new RejectedLogins());
     }
 
@@ -188,7 +192,7 @@ public final class ScriptedConnection implements AutoCloseable {
     }
 
     @Override
-    public Executor handshakeWorkers() {
+    public StepRunner handshakeWorkers() {
       return loginWorkers;
     }
 

@@ -10,6 +10,7 @@ import static org.apache.kafka.common.security.auth.SecurityProtocol.SSL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tidelog.protocol.Frames;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.testkit.CapturedLog;
 import io.tidelog.testkit.kafka.RawClient;
@@ -31,7 +32,6 @@ import java.util.Random;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
@@ -200,10 +200,9 @@ class TlsTransportTest {
     CompletableFuture<Void> free = new CompletableFuture<>();
     try (SecureServer server = new SecureServer(SSL, Map.of());
         RawClient client = server.connectWithoutTls(0)) {
-      ThreadPoolExecutor workers = (ThreadPoolExecutor) server.security().handshakeWorkers();
       try {
-        for (int i = 0; i < workers.getCorePoolSize(); i++) {
-          workers.execute(free::join);
+        for (int i = 0; i < 2 * Runtime.getRuntime().availableProcessors(); i++) {
+          server.security().handshakeWorkers().submit(Frames.PEER, false, free::join);
         }
         client.sendBytes(Arrays.copyOf(hello.array(), hello.position()));
         client.endSending();

@@ -1,7 +1,6 @@
 package io.tidelog.net;
 
 import io.tidelog.protocol.Peer;
-import java.util.concurrent.Executor;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSession;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
@@ -18,8 +17,17 @@ public interface ListenerSecurity {
    */
   record Limits(int maxFrameBytes, long timeoutMs, long failureDelayMs) {}
 
-  /** A task that should go before those that start a login, so that few logins are half done. */
-  interface Continued extends Runnable {}
+  /** Threads that keep the steps of logins off the event loops. */
+  interface StepRunner {
+    /**
+     * Queues a step of this client.
+     *
+     * @param opensHandshake whether it is the first step of a TLS handshake
+     * @return removes the step from the queue, unless it has started
+     * @throws java.util.concurrent.RejectedExecutionException after shutdown
+     */
+    Runnable submit(Peer peer, boolean opensHandshake, Runnable step);
+  }
 
   SecurityProtocol protocol();
 
@@ -29,10 +37,10 @@ public interface ListenerSecurity {
   RejectedLogins rejectedLogins();
 
   /** Runs TLS handshakes. */
-  Executor handshakeWorkers();
+  StepRunner handshakeWorkers();
 
   /** Runs SASL steps and principal builders, which may block on other servers. */
-  Executor loginWorkers();
+  StepRunner loginWorkers();
 
   /** A server engine with the current certificates. Called on a handshake worker. */
   SSLEngine newEngine(Peer peer);

@@ -11,10 +11,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.util.concurrent.Callable;
-import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import javax.net.ssl.SSLSession;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -58,8 +56,8 @@ final class Login {
   private final Peer peer;
   private final ListenerSecurity security;
 
-  /** What waits for a worker. Closing clears it, so that the workers' queue holds no memory. */
-  private final AtomicReference<Runnable> task = new AtomicReference<>();
+  /** Takes the step that waits for a worker out of the queue. */
+  private Runnable cancelStep = () -> {};
 
   private State state = State.WAITING;
   private Authenticator authenticator;
@@ -122,6 +120,7 @@ final class Login {
     } else {
       offload(
           security.loginWorkers(),
+          false,
           () -> security.principal(peer, tls),
           principal -> authenticated(principal, 0));
     }
@@ -160,9 +159,7 @@ final class Login {
 
   /** Runs a step of the TLS handshake on a worker. */
   <T> void runHandshake(boolean isFirst, Callable<T> step, Continuation<T> then) {
-    Executor workers = security.handshakeWorkers();
-    Executor first = next -> workers.execute((ListenerSecurity.Continued) next::run);
-    offload(isFirst ? workers : first, step, then);
+    offload(security.handshakeWorkers(), isFirst, step, then);
   }
 
   /** Called on a handshake worker, since it may reload the certificates. */
@@ -211,7 +208,7 @@ final class Login {
 
   void close() {
     isClosed = true;
-    task.set(null);
+    cancelStep.run();
     cancelTimer();
   }
 
@@ -274,7 +271,7 @@ final class Login {
     // The receive buffer is reused before the worker runs.
     ByteBuffer copy = ByteBuffer.allocate(frame.remaining()).put(frame).flip();
     state = State.WAITING;
-    offload(security.loginWorkers(), () -> authenticator.evaluate(copy), this::apply);
+    offload(security.loginWorkers(), false, () -> authenticator.evaluate(copy), this::apply);
   }
 
   private void apply(Step step) {
@@ -333,23 +330,17 @@ final class Login {
     }
   }
 
-  private <T> void offload(Executor workers, Callable<T> work, Continuation<T> then) {
+  private <T> void offload(
+      ListenerSecurity.StepRunner workers,
+      boolean opensHandshake,
+      Callable<T> work,
+      Continuation<T> then) {
     try {
       isOnWorker = true;
-      task.set(() -> runOnWorker(work, then));
-      workers.execute(unlessCleared(task));
-    } catch (RejectedExecutionException e) {
-      failLater("too many logins are waiting for a worker thread");
+      cancelStep = workers.submit(peer, opensHandshake, () -> runOnWorker(work, then));
+    } catch (RejectedExecutionException _) {
+      failLater("the node is shutting down");
     }
-  }
-
-  private static Runnable unlessCleared(AtomicReference<Runnable> task) {
-    return () -> {
-      Runnable waiting = task.getAndSet(null);
-      if (waiting != null) {
-        waiting.run();
-      }
-    };
   }
 
   private <T> void runOnWorker(Callable<T> work, Continuation<T> then) {
@@ -376,6 +367,7 @@ final class Login {
           return;
         }
         isOnWorker = false;
+        cancelStep = () -> {}; // It refers to the step's messages.
         try {
           then.accept(result);
           connection.queueTurn();

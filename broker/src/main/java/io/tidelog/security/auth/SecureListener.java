@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSession;
@@ -170,12 +169,12 @@ final class SecureListener implements ListenerSecurity, AutoCloseable {
   }
 
   @Override
-  public Executor handshakeWorkers() {
+  public StepRunner handshakeWorkers() {
     return workers.handshakes();
   }
 
   @Override
-  public Executor loginWorkers() {
+  public StepRunner loginWorkers() {
     return workers.logins();
   }
 

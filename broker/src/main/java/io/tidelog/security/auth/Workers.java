@@ -2,14 +2,10 @@ package io.tidelog.security.auth;
 
 import io.tidelog.net.ListenerSecurity;
 import io.tidelog.net.RejectedLogins;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.PriorityBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The threads that keep logins off the event loops. They start on demand and end when idle. The
@@ -19,59 +15,27 @@ final class Workers implements AutoCloseable {
   /** Most of their time may be spent waiting for another server. */
   private static final int LOGIN_THREADS = 8;
 
-  private static final int MAX_QUEUED = 20_000;
+  private static final int HANDSHAKE_THREADS =
+      Math.max(2, Runtime.getRuntime().availableProcessors() / 2);
   private static final long IDLE_SECONDS = 60;
   private static final long SHUTDOWN_SECONDS = 2;
 
   private final RejectedLogins rejectedLogins = new RejectedLogins();
-  private final ThreadPoolExecutor handshakes =
-      pool(
-          "tidelog-tls-",
-          Math.max(2, Runtime.getRuntime().availableProcessors() / 2),
-          new Handshakes());
-  private final ThreadPoolExecutor logins =
-      pool("tidelog-login-", LOGIN_THREADS, new LinkedBlockingQueue<>(MAX_QUEUED));
-
-  /**
-   * A handshake that has begun holds heap, so it goes first. Of the others, the newest goes first:
-   * when more clients connect than can be served within their timeout, the oldest are about to
-   * leave, and serving those would let nobody in.
-   */
-  private static final class Handshakes extends PriorityBlockingQueue<Runnable> {
-    private static final long serialVersionUID = 1L;
-
-    private final AtomicLong arrivals = new AtomicLong();
-
-    private record Ranked(Runnable task, long rank) implements Runnable, Comparable<Ranked> {
-      @Override
-      public void run() {
-        task.run();
-      }
-
-      @Override
-      public int compareTo(Ranked other) {
-        return Long.compare(rank, other.rank);
-      }
-    }
-
-    @Override
-    public boolean offer(Runnable task) {
-      long arrival = arrivals.incrementAndGet();
-      long rank = task instanceof ListenerSecurity.Continued ? arrival : Long.MAX_VALUE - arrival;
-      return size() < MAX_QUEUED && super.offer(new Ranked(task, rank));
-    }
-  }
+  private final ThreadPoolExecutor handshakes = pool("tidelog-tls-", HANDSHAKE_THREADS);
+  private final ThreadPoolExecutor logins = pool("tidelog-login-", LOGIN_THREADS);
+  private final FairWorkers fairHandshakes = new FairWorkers(handshakes, HANDSHAKE_THREADS);
+  private final FairWorkers fairLogins = new FairWorkers(logins, LOGIN_THREADS);
 
   RejectedLogins rejectedLogins() {
     return rejectedLogins;
   }
 
-  Executor handshakes() {
-    return handshakes;
+  ListenerSecurity.StepRunner handshakes() {
+    return fairHandshakes;
   }
 
-  Executor logins() {
-    return logins;
+  ListenerSecurity.StepRunner logins() {
+    return fairLogins;
   }
 
   @Override
@@ -87,7 +51,7 @@ final class Workers implements AutoCloseable {
     }
   }
 
-  private static ThreadPoolExecutor pool(String name, int threads, BlockingQueue<Runnable> queue) {
+  private static ThreadPoolExecutor pool(String name, int threads) {
     AtomicInteger count = new AtomicInteger();
     ClassLoader plugins = Thread.currentThread().getContextClassLoader();
     ThreadPoolExecutor pool =
@@ -96,7 +60,7 @@ final class Workers implements AutoCloseable {
             threads,
             IDLE_SECONDS,
             TimeUnit.SECONDS,
-            queue,
+            new LinkedBlockingQueue<>(),
             task -> {
               Thread thread = new Thread(task, name + count.getAndIncrement());
               thread.setDaemon(true);
