@@ -3,14 +3,17 @@ package io.tidelog.net;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.net.HeldRequests.Held;
+import io.tidelog.protocol.Request;
 import io.tidelog.testkit.CapturedLog;
 import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.ProduceRequestData;
@@ -232,6 +235,101 @@ class ReceiveMemoryTest {
       waiting.answer().complete(TestSlice.answer());
       client.receive();
     }
+  }
+
+  @Test
+  void requests_that_are_held_back_take_no_memory_and_their_connections_stay_open()
+      throws Exception {
+    HeldRequests produces = new HeldRequests();
+    List<RawClient> clients = new ArrayList<>();
+    try (TestServer server = start(produces, MUCH_MEMORY_BYTES);
+        RawClient stalled = server.connect();
+        RawClient waiting = server.connect()) {
+      List<Held> first = new ArrayList<>();
+      for (int i = 0; i < 20; i++) {
+        clients.add(server.connect());
+        clients.getLast().send(produce());
+        first.add(produces.take());
+        Request started = first.getLast().request();
+        CompletableFuture.runAsync(started::holdBackNext, started.loop()).join();
+        clients.getLast().send(longRequest(40_000));
+      }
+      server.goRoundWithoutRequests(5);
+      assertThat(server.server().receiveMemoryUsedBytes()).isZero();
+
+      // A client that really stalls makes the node look for connections to close.
+      stalled.sendBytes(firstHalf(stalled.frame(longRequest(2 * MUCH_MEMORY_BYTES))));
+      awaitClosed(server, stalled, waiting);
+
+      for (int i = 0; i < clients.size(); i++) {
+        first.get(i).answer().complete(new ProduceResponseData());
+        clients.get(i).receive();
+        assertThat(TestServer.echoed(clients.get(i).receive())).startsWith("long");
+      }
+    } finally {
+      for (RawClient client : clients) {
+        client.close();
+      }
+    }
+  }
+
+  @Test
+  void what_was_read_ahead_leaves_half_of_the_memory_and_closes_no_connection() throws Exception {
+    HeldRequests produces = new HeldRequests();
+    List<RawClient> clients = new ArrayList<>();
+    try (TestServer server = start(produces, MUCH_MEMORY_BYTES);
+        RawClient stalled = server.connect();
+        RawClient waiting = server.connect()) {
+      List<Held> first = new ArrayList<>();
+      for (int i = 0; i < 30; i++) {
+        RawClient client = server.connect();
+        clients.add(client);
+        client.call(longRequest(30_000)); // Its next buffer is as large.
+        byte[] one = client.frame(produce());
+        byte[] two = client.frame(longRequest(40_000));
+        client.sendBytes(ByteBuffer.allocate(one.length + two.length).put(one).put(two).array());
+        first.add(produces.take());
+      }
+      server.goRoundWithoutRequests(5);
+      assertThat(server.server().receiveMemoryUsedBytes()).isBetween(1L, MUCH_MEMORY_BYTES / 2L);
+
+      stalled.sendBytes(firstHalf(stalled.frame(longRequest(2 * MUCH_MEMORY_BYTES))));
+      awaitClosed(server, stalled, waiting);
+
+      for (int i = 0; i < clients.size(); i++) {
+        first.get(i).answer().complete(new ProduceResponseData());
+        clients.get(i).receive();
+        assertThat(TestServer.echoed(clients.get(i).receive())).startsWith("long");
+      }
+    } finally {
+      for (RawClient client : clients) {
+        client.close();
+      }
+    }
+  }
+
+  /** Lets a request wait for the memory of a stalled one, until the node has closed that. */
+  private static void awaitClosed(TestServer server, RawClient stalled, RawClient waiting)
+      throws Exception {
+    server.goRoundWithoutRequests(50);
+    CompletableFuture<String> echoed =
+        CompletableFuture.supplyAsync(() -> {
+          try {
+            return TestServer.echoed(waiting.call(longRequest(MUCH_MEMORY_BYTES)));
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        });
+    assertThat(server.events().awaitMemorySpent()).isTrue();
+    server.advanceMs(11_000);
+    assertThat(echoed.join()).startsWith("long");
+    assertThat(stalled.isClosedByBroker()).isTrue();
+  }
+
+  private static TestServer start(HeldRequests produces, int memoryBytes) throws IOException {
+    return TestServer.start(
+        Map.of(ApiKeys.METADATA, TestServer::echo, ApiKeys.PRODUCE, produces),
+        TestServer.limits(old -> old.withReceiveMemoryBytes(memoryBytes)));
   }
 
   private static TestServer start() throws IOException {

@@ -176,6 +176,11 @@ final class BufferPool {
     updateScarcity();
   }
 
+  /** Whether more than half of the memory is taken, or somebody waits for memory. */
+  boolean isScarce() {
+    return isScarce;
+  }
+
   /** Bytes in buffers that connections and requests hold. */
   synchronized long usedBytes() {
     long inUse = usedBytes + overdraftBytes;

@@ -87,6 +87,9 @@ final class Connection implements Loop.Selectable {
   private boolean isQueued;
   private boolean isStarved;
 
+  /** The last turn ended with a request that has begun to arrive and has to wait. */
+  private boolean isHeldBack;
+
   /** Ends the time in which nothing is read or started; null unless the connection is muted. */
   private Timeout unmute;
 
@@ -226,7 +229,7 @@ final class Connection implements Loop.Selectable {
   /** Tries again to get memory to read into; returns whether that is settled. */
   boolean feed() {
     try {
-      if (isOpen && !reader.makeRoom()) {
+      if (isOpen && !isHeldBack && !reader.makeRoom()) {
         return false;
       }
     } catch (NoMemoryException e) {
@@ -293,17 +296,17 @@ final class Connection implements Loop.Selectable {
   }
 
   /**
-   * Whether a frame holds pooled memory and hardly any more of it comes, or came before it had to
-   * wait for memory. A long frame that is whole stalls while it cannot start.
+   * Whether the client keeps pooled memory from others: hardly any more of its frame comes, or came
+   * before it had to wait for memory, or its frame cannot start because it reads no responses.
    */
   boolean isStalled(long nowNanos) {
     if (reader.pooledBytes() == 0 || isMuted()) {
       return false;
     }
-    return reader.hasNext()
-        ? reader.frameBytes() > BufferPool.LARGEST_SMALL_BYTES
-            && nowNanos - lastMoveNanos > FramePace.PERIOD_NANOS
-        : reader.isInsideFrame() && pace.isTooSlow(nowNanos, reader.frameBytes());
+    return isHeldBack
+        ? reader.pooledBytes() > BufferPool.LARGEST_SMALL_BYTES
+            && isIdle(nowNanos, FramePace.PERIOD_NANOS)
+        : isInsideFrame() && pace.isTooSlow(nowNanos, reader.frameBytes());
   }
 
   /** Closes a connection from which no more is expected. */
@@ -362,7 +365,11 @@ final class Connection implements Loop.Selectable {
     }
     nowNanos = loop.nanoTime();
     turnEndNanos = nowNanos + turnNanosLeft;
-    boolean mayHaveMore = isOpen && (isReadable || (transport.hasUnread() && !isStarved));
+    if (isHeldBack) {
+      pace.restart(nowNanos);
+    }
+    boolean mayHaveMore =
+        isOpen && (isReadable || ((isHeldBack || transport.hasUnread()) && !isStarved));
     readsLeft = mayHaveMore ? READS_PER_TURN : 0;
     runTurn(mayHaveMore);
   }
@@ -390,6 +397,10 @@ final class Connection implements Loop.Selectable {
         loop.resumeAfterWrites(this);
       } else if (isOpen) {
         reader.rest();
+        isHeldBack = mustWait();
+        if (isHeldBack) {
+          reader.setAside();
+        }
         declareInterest();
         settleAccount();
       }
@@ -423,7 +434,7 @@ final class Connection implements Loop.Selectable {
 
   /** Reads once; returns whether more may be waiting. */
   private boolean receive() throws IOException {
-    if (reader.hasNext() || isClosing || isMuted() || isTurnOver()) {
+    if (reader.hasNext() || isClosing || isMuted() || isTurnOver() || mustWait()) {
       return false;
     }
     if (!reader.makeRoom()) {
@@ -433,7 +444,8 @@ final class Connection implements Loop.Selectable {
       return false;
     }
     boolean beginsFrame = !reader.isInsideFrame();
-    int read = reader.read(transport);
+    // What is read ahead may have to wait, so it never takes the second half of the pool.
+    int read = reader.read(transport, !service.pool().isScarce() && responses.admitsAnother());
     if (read < 0) {
       ended();
       return false;
@@ -472,7 +484,26 @@ final class Connection implements Loop.Selectable {
   }
 
   private boolean canStart() {
-    if (!reader.hasNext() || isClosing || isMuted()) {
+    return reader.hasNext() && !isClosing && admitsNext();
+  }
+
+  /** Whether the next request has begun to arrive, and the rest of it must stay in the socket. */
+  private boolean mustWait() {
+    if (!reader.hasApiKey()) {
+      return false;
+    }
+    if (reader.hasNext()) {
+      return !admitsNext();
+    }
+    if (responses.progress() == Progress.BLOCKED) {
+      return false; // The node waits for the client, which may read only after it has written.
+    }
+    // An append can still end in a wait or a throttle, which would hold back a half-read request.
+    return !admitsNext() || (service.pool().isScarce() && responses.holdsBuffer());
+  }
+
+  private boolean admitsNext() {
+    if (isMuted()) {
       return false;
     }
     short apiKey = reader.nextApiKey();
@@ -482,7 +513,7 @@ final class Connection implements Loop.Selectable {
   }
 
   private void startNext() {
-    pace.restart(lastMoveNanos);
+    pace.restart(nowNanos);
     try {
       short apiKey = reader.nextApiKey();
       ByteBuffer frame = reader.next();
@@ -579,7 +610,12 @@ final class Connection implements Loop.Selectable {
   /** Says what the loop should wake this connection for. */
   private void declareInterest() {
     boolean wantsBytes =
-        !isClosing && !isStarved && !isMuted() && !reader.hasNext() && !transport.isPaused();
+        !isClosing
+            && !isStarved
+            && !isHeldBack
+            && !isMuted()
+            && !reader.hasNext()
+            && !transport.isPaused();
     boolean wantsRoom = responses.progress() == Progress.BLOCKED;
     int interest =
         (wantsBytes ? SelectionKey.OP_READ : 0) | (wantsRoom ? SelectionKey.OP_WRITE : 0);
@@ -614,6 +650,6 @@ final class Connection implements Loop.Selectable {
   }
 
   private boolean isInsideFrame() {
-    return reader.isInsideFrame() && !reader.hasNext();
+    return reader.isInsideFrame() && !reader.hasNext() && !isHeldBack;
   }
 }

@@ -33,14 +33,14 @@ final class FramePace {
     restart(nowNanos);
   }
 
-  /** Another frame has begun. */
+  /** Another frame has begun, or one that the node held back goes on. A pause continues. */
   void restart(long nowNanos) {
     sinceNanos = nowNanos;
     bytes = 0;
     beganNanos = nowNanos;
     frameBytes = 0;
     isFoundSlow = false;
-    isPaused = false;
+    pausedNanos = nowNanos;
   }
 
   void received(int more, long nowNanos) {

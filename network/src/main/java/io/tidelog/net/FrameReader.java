@@ -21,6 +21,9 @@ final class FrameReader {
   private static final int MAX_USUAL_BYTES = 4 << 20;
   private static final int LOGIN_BUFFER_BYTES = 1 << 10;
 
+  /** So much is read of a frame that may have to wait: its API key, or all of a small request. */
+  private static final int PEEK_BYTES = 1 << 10;
+
   /**
    * Up to here a buffer that a read has filled makes the next one larger, for peers that send many
    * small frames.
@@ -100,17 +103,21 @@ final class FrameReader {
   /**
    * Reads once into the room that {@link #makeRoom} has made.
    *
+   * @param readsAhead if false, it only peeks at frames whose API key has not come
    * @return bytes read, -1 at the end of the stream
    */
-  int read(ReadableByteChannel channel) throws IOException {
+  int read(ReadableByteChannel channel, boolean readsAhead) throws IOException {
     ByteBuffer bytes = buffer.bytes();
     long expectedBytes = unread() < LENGTH_BYTES ? lastFrameBytes : frameBytes();
     boolean isLong = expectedBytes >= LONG_FRAME_BYTES;
     long end = isLong ? frameStart + expectedBytes : Long.MAX_VALUE;
+    if (!readsAhead) {
+      end = Math.min(end, frameStart + (hasApiKey() ? frameBytes() : 0) + PEEK_BYTES);
+    }
     bytes.limit((int) Math.min(end, bytes.capacity()));
     int read = channel.read(bytes);
     filled = !bytes.hasRemaining();
-    if (filled && !isLong) {
+    if (filled && !isLong && readsAhead) {
       long manyBytes = Math.min(MANY_FRAMES_BYTES, (long) MANY_FRAMES * lastFrameBytes);
       expect((int) Math.min(manyBytes, 2L * usualBytes));
     } else if (read < usualBytes / 2) {
@@ -132,7 +139,12 @@ final class FrameReader {
     return unread() >= LENGTH_BYTES && (!isAllowed(length()) || unread() >= frameBytes());
   }
 
-  /** The API key of the frame that {@link #next} would return, -1 if it holds none. */
+  /** Whether enough of the next frame has come for {@link #nextApiKey}. */
+  boolean hasApiKey() {
+    return unread() >= LENGTH_BYTES + Short.BYTES || hasNext();
+  }
+
+  /** The API key of the next frame, -1 if it holds none. */
   short nextApiKey() {
     boolean holdsOne = isAllowed(length()) && length() >= Short.BYTES;
     return holdsOne ? buffer.bytes().getShort(frameStart + LENGTH_BYTES) : -1;
@@ -186,6 +198,17 @@ final class FrameReader {
     }
   }
 
+  /** The next frame has to wait. Moves what a peek has read to the heap, and frees the buffer. */
+  void setAside() {
+    int have = unread();
+    if (pooledBytes() > 0 && have <= PEEK_BYTES) {
+      ByteBuffer kept = ByteBuffer.allocate(have).put(0, buffer.bytes(), frameStart, have);
+      close();
+      buffer = new ReceiveBuffer(kept.position(have), null);
+      frameStart = 0;
+    }
+  }
+
   /** Gives the buffer up; what has come of a frame is lost. */
   void close() {
     if (buffer != null) {
@@ -236,7 +259,9 @@ final class FrameReader {
    */
   private void recycle() {
     ByteBuffer bytes = buffer.bytes();
-    if (buffer.isUnshared()) {
+    if (!buffer.isPooled() && !isInLogin) {
+      close();
+    } else if (buffer.isUnshared()) {
       bytes.position(0);
       frameStart = 0;
     } else if (bytes.capacity() - frameStart < bytes.capacity() / 2) {

@@ -42,7 +42,20 @@ final class ResponseQueue {
 
   /** Whether a request of this API may be started now; see the package's documentation. */
   boolean admits(short apiKey) {
-    Pipeline next = Pipeline.of(apiKey);
+    return admits(Pipeline.of(apiKey));
+  }
+
+  /** Whether another request of the same kind as the last one may be started now. */
+  boolean admitsAnother() {
+    return admits(pipeline);
+  }
+
+  /** Whether the last request still needs its bytes, as a batch does until it is appended. */
+  boolean holdsBuffer() {
+    return incomplete > 0 && !requests.isEmpty() && requests.getLast().request().holdsBuffer();
+  }
+
+  private boolean admits(Pipeline next) {
     if (endsHere || !outbox.isEmpty() || requests.size() >= next.maxUnsent) {
       return false;
     }

@@ -51,12 +51,14 @@
  *
  * No request starts while responses wait for a full socket, or while {@value
  * io.tidelog.net.Connection#MAX_UNSENT} requests are in flight ({@value
- * io.tidelog.net.Connection#MAX_UNSENT_COMMITS} for commits and heartbeats). A connection is not
- * read while it holds a complete frame that cannot start, or while the receive memory is exhausted.
- * A client can therefore occupy one receive buffer, the buffers of its produce requests until the
- * end of the round or of their work on a worker, which some may wait for, and its responses as
- * objects and pinned slices. An eighth of the receive memory is reserved for small frames. While
- * connections wait for memory, a connection whose frame arrives too slowly is closed.
+ * io.tidelog.net.Connection#MAX_UNSENT_COMMITS} for commits and heartbeats). A request that cannot
+ * start stays in its socket, except for a peek at its API key, which waits on the heap. A
+ * connection reads ahead only while half of the receive memory is free, so whatever waits leaves
+ * that half to the others. A client can therefore occupy one receive buffer, the buffers of its
+ * produce requests until they are appended, and its responses as objects and pinned slices. An
+ * eighth of the receive memory is reserved for small frames. While connections wait for memory, a
+ * connection whose frame arrives too slowly is closed. The time in which the node does not read it
+ * never counts.
  */
 @Internal
 package io.tidelog.net;

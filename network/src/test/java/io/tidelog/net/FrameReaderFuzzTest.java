@@ -91,8 +91,12 @@ class FrameReaderFuzzTest implements FuzzTarget {
     try {
       while (true) {
         assertThat(reader.makeRoom()).isTrue();
-        if (reader.read(pieces) < 0) {
+        boolean readsAhead = (keepFor + frames.size()) % 3 > 0;
+        if (reader.read(pieces, readsAhead) < 0) {
           return;
+        }
+        if (!readsAhead && reader.hasApiKey()) {
+          reader.setAside();
         }
         while (reader.hasNext()) {
           ByteBuffer frame = reader.next();

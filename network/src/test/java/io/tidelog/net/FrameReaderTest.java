@@ -34,7 +34,7 @@ class FrameReaderTest {
     Arriving stream = Arriving.of(List.of(frame), 1 << 20);
     while (!huge.hasNext()) {
       assertThat(huge.makeRoom()).isTrue();
-      huge.read(stream);
+      huge.read(stream, true);
     }
     assertThat(huge.next().remaining()).isEqualTo(frame.length);
     assertThat(allocated[0]).isLessThan(4L * frame.length);
@@ -51,7 +51,7 @@ class FrameReaderTest {
       List<FrameBuffer> claims = new ArrayList<>();
       while (held.size() < frames.size()) {
         assertThat(reader.makeRoom()).isTrue();
-        reader.read(stream);
+        reader.read(stream, true);
         while (reader.hasNext()) {
           ByteBuffer frame = reader.next();
           claims.add(reader.claim());
@@ -81,7 +81,7 @@ class FrameReaderTest {
     long come = 0;
     while (!reader.hasNext()) {
       reader.makeRoom();
-      come += reader.read(stream);
+      come += reader.read(stream, true);
       assertThat(pool.usedBytes()).isLessThanOrEqualTo(BufferPool.SMALLEST_BYTES + 3 * come);
     }
     assertThat(reader.next().remaining()).isEqualTo(MAX_FRAME_BYTES);
@@ -101,7 +101,7 @@ class FrameReaderTest {
         reader.makeRoom();
         moves += pool.usedBytes() != used ? 1 : 0;
         used = pool.usedBytes();
-        reader.read(stream);
+        reader.read(stream, true);
       }
       reader.next();
       reader.rest();
@@ -136,7 +136,7 @@ class FrameReaderTest {
       reader.makeRoom();
       claims.forEach(FrameBuffer::release);
       claims.clear();
-      reader.read(stream);
+      reader.read(stream, true);
       used.add(pool.usedBytes());
       while (reader.hasNext()) {
         reader.next();
@@ -159,14 +159,14 @@ class FrameReaderTest {
     new Random(3).nextBytes(frame);
     Arriving stream = Arriving.of(List.of(frame), 3_000);
     assertThat(first.makeRoom()).isTrue();
-    first.read(stream);
+    first.read(stream, true);
     assertThat(second.makeRoom()).isFalse();
     small.release(rest);
     small.release(lastButOne);
     assertThat(second.makeRoom()).isTrue();
     while (!first.hasNext()) {
       assertThat(first.makeRoom()).isTrue();
-      first.read(stream);
+      first.read(stream, true);
     }
     assertThat(copy(first.next())).isEqualTo(frame);
   }
@@ -184,7 +184,7 @@ class FrameReaderTest {
     for (int round = 0; round < 1_000 && received < 4; round++) {
       for (int i = 0; i < readers.size(); i++) {
         if (readers.get(i).makeRoom()) {
-          readers.get(i).read(streams.get(i));
+          readers.get(i).read(streams.get(i), true);
         }
         if (readers.get(i).hasNext()) {
           received++;
@@ -209,7 +209,7 @@ class FrameReaderTest {
   private void assertRefused(int length, String message) throws Exception {
     FrameReader fresh = new FrameReader(pool, MAX_FRAME_BYTES);
     fresh.makeRoom();
-    fresh.read(new Arriving(ByteBuffer.allocate(4).putInt(0, length), 4));
+    fresh.read(new Arriving(ByteBuffer.allocate(4).putInt(0, length), 4), true);
     assertThat(fresh.hasNext()).isTrue();
     assertThatThrownBy(fresh::next)
         .isInstanceOf(BadFrameException.class)
