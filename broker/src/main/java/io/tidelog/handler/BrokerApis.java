@@ -68,8 +68,7 @@ public final class BrokerApis implements Closeable {
         new FetchApis(
             node, address, config.fetchSessionSlots(), config.fetchMaxBytes(), around, workers);
     ShareApis shares =
-        new ShareApis(
-            node, groups::shareServices, address, config.fetchMaxBytes(), around, workers);
+        new ShareApis(node, groups::shareServices, config.fetchMaxBytes(), around, workers);
     node.features().add(shares);
     SlowRequests slow = new SlowRequests(cache, workers, node.access());
     ResponseBudget responses = new ResponseBudget(cache.limits().requestMemoryBytes());

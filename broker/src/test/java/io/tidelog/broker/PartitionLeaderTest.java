@@ -15,6 +15,7 @@ import io.tidelog.log.Offer;
 import io.tidelog.log.SourceId;
 import io.tidelog.net.Await;
 import io.tidelog.producer.TransactionGuard;
+import io.tidelog.replica.LeaderReplica;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
 import io.tidelog.security.acl.Permission;
@@ -263,6 +264,30 @@ class PartitionLeaderTest {
     assertThat(error(receive(second).errorCode())).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
     assertThat(error(produce("b").errorCode())).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
     assertThat(cluster.current(topic).log().view().end()).isEqualTo(1);
+  }
+
+  @Test
+  void a_stopping_leader_names_only_its_successor() throws Exception {
+    cluster.replicas().drainLeaders().join();
+
+    client.wire().send(client.produceRequest(topic, 0, Batches.of("a")));
+    ProduceResponseData response = ((ProduceResponse) client.wire().receive()).data();
+    assertThat(error(first(response).errorCode())).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    assertThat(first(response).currentLeader().leaderId()).isEqualTo(-1);
+    assertThat(response.nodeEndpoints()).isEmpty();
+
+    cluster.publish(change(topic).setLeader(2));
+    assertThat(produce("a").currentLeader().leaderId()).isEqualTo(2);
+  }
+
+  @Test
+  void a_deposed_leader_does_not_name_itself_to_a_consumer() throws Exception {
+    ((LeaderReplica) cluster.current(topic)).leader().depose();
+
+    PartitionData rejected = client.fetch(topic, 0, 0);
+
+    assertThat(error(rejected.errorCode())).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    assertThat(rejected.currentLeader().leaderId()).isEqualTo(-1);
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.tidelog.handler.common;
 
+import io.tidelog.replica.MetadataCache;
 import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.Node;
@@ -48,5 +49,13 @@ public final class Brokers {
     TopicImage topic = image.topics().getTopic(topicId);
     PartitionRegistration state = topic == null ? null : topic.partitions().get(index);
     return state == null || state.leader < 0 ? null : state;
+  }
+
+  /**
+   * Whether NOT_LEADER_OR_FOLLOWER may name this leader. The metadata still names a broker that
+   * hands over, and some clients follow a hint without a backoff until their retries are spent.
+   */
+  public static boolean isOtherLeader(PartitionRegistration state, MetadataCache cache) {
+    return state != null && state.leader != cache.node().nodeId();
   }
 }

@@ -571,6 +571,10 @@ final class FetchPass {
     if (state.leaderEpoch <= found.partition().leaderEpoch()) {
       state = found.partition().state();
     }
+    if (data.errorCode() == Errors.NOT_LEADER_OR_FOLLOWER.code()
+        && !Brokers.isOtherLeader(state, params.cache())) {
+      return;
+    }
     int leaderId = state.leader;
     data.currentLeader().setLeaderId(leaderId).setLeaderEpoch(state.leaderEpoch);
     if (response.nodeEndpoints().find(leaderId) == null && !params.isFromFollower()) {

@@ -315,7 +315,7 @@ final class ProduceOperation implements AppendQueue.Entry {
     MetadataImage image = cache.image();
     PartitionProduceResponse result = append.response();
     PartitionRegistration state = Brokers.withLeader(image, append.topicId(), result.index());
-    if (state == null) {
+    if (!Brokers.isOtherLeader(state, cache)) {
       return;
     }
     result.currentLeader().setLeaderId(state.leader).setLeaderEpoch(state.leaderEpoch);

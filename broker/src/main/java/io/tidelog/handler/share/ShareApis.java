@@ -3,7 +3,6 @@ package io.tidelog.handler.share;
 import io.tidelog.coordinator.share.ShareServices;
 import io.tidelog.feature.NodeCall;
 import io.tidelog.feature.NodeFeature;
-import io.tidelog.handler.common.AdvertisedAddress;
 import io.tidelog.health.FeatureReport;
 import io.tidelog.metrics.ShareProbe;
 import io.tidelog.protocol.Request;
@@ -27,7 +26,6 @@ import org.apache.kafka.common.protocol.Errors;
 public final class ShareApis implements NodeFeature {
   private final CombinedNode node;
   private final Supplier<? extends ShareServices> services;
-  private final AdvertisedAddress address;
   private final int maxBytes;
   private final Surroundings around;
   private final Workers workers;
@@ -40,13 +38,11 @@ public final class ShareApis implements NodeFeature {
   public ShareApis(
       CombinedNode node,
       Supplier<? extends ShareServices> services,
-      AdvertisedAddress address,
       int maxBytes,
       Surroundings around,
       Workers workers) {
     this.node = node;
     this.services = services;
-    this.address = address;
     this.maxBytes = maxBytes;
     this.around = around;
     this.workers = workers;
@@ -77,7 +73,7 @@ public final class ShareApis implements NodeFeature {
       throw Errors.SHARE_SESSION_NOT_FOUND.exception();
     }
     if (handler == null) {
-      handler = new ShareHandler(node, services.get(), address, maxBytes, around, workers.disk());
+      handler = new ShareHandler(node, services.get(), maxBytes, around, workers.disk());
     }
     return handler;
   }

@@ -1,6 +1,5 @@
 package io.tidelog.handler.share;
 
-import io.tidelog.handler.common.AdvertisedAddress;
 import io.tidelog.handler.common.Brokers;
 import io.tidelog.handler.common.PartitionLookup;
 import io.tidelog.protocol.Request;
@@ -9,10 +8,8 @@ import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.Permission;
 import io.tidelog.share.PartitionId;
-import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.protocol.Errors;
@@ -23,16 +20,14 @@ final class ShareCall {
   private final Request request;
   private final MetadataCache cache;
   private final AccessControl access;
-  private final AdvertisedAddress address;
   private final Map<String, Errors> decisions = new HashMap<>();
   private final Map<Integer, Node> leaders = new TreeMap<>();
   private long aclVersion;
 
-  ShareCall(Request request, MetadataCache cache, AccessControl access, AdvertisedAddress address) {
+  ShareCall(Request request, MetadataCache cache, AccessControl access) {
     this.request = request;
     this.cache = cache;
     this.access = access;
-    this.address = address;
   }
 
   Request request() {
@@ -65,27 +60,19 @@ final class ShareCall {
     }
   }
 
-  /** The leader for the hint of an error response (KIP-951); null if there is none. */
+  /** The leader for the hint of an error response (KIP-951); null unless another broker leads. */
   PartitionRegistration leaderOf(PartitionId id) {
     PartitionRegistration state = Brokers.withLeader(cache.image(), id.topicId(), id.index());
-    if (state != null) {
-      endpointOf(state.leader).ifPresent(node -> leaders.put(node.id(), node));
+    if (!Brokers.isOtherLeader(state, cache)) {
+      return null;
     }
+    Brokers.find(cache.image(), state.leader, request.listenerName())
+        .ifPresent(node -> leaders.put(node.id(), node));
     return state;
   }
 
   /** The endpoints of the leaders that {@link #leaderOf} has returned. */
   Iterable<Node> leaders() {
     return leaders.values();
-  }
-
-  private Optional<Node> endpointOf(int brokerId) {
-    Optional<Node> registered = Brokers.find(cache.image(), brokerId, request.listenerName());
-    if (brokerId != cache.node().nodeId()) {
-      return registered;
-    }
-    InetSocketAddress own = address.of(request.peer());
-    String rack = registered.map(Node::rack).orElse(null);
-    return Optional.of(new Node(brokerId, own.getHostString(), own.getPort(), rack));
   }
 }

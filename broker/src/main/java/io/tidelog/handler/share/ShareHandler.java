@@ -4,7 +4,6 @@ import static org.apache.kafka.common.requests.ShareRequestMetadata.FINAL_EPOCH;
 import static org.apache.kafka.common.requests.ShareRequestMetadata.INITIAL_EPOCH;
 
 import io.tidelog.coordinator.share.ShareServices;
-import io.tidelog.handler.common.AdvertisedAddress;
 import io.tidelog.handler.common.LogErrors;
 import io.tidelog.handler.common.PartitionLookup;
 import io.tidelog.handler.share.ShareSessions.Session;
@@ -47,7 +46,6 @@ final class ShareHandler implements LoopHandler {
   private final MetadataCache cache;
   private final AccessControl access;
   private final ShareServices services;
-  private final AdvertisedAddress address;
   private final int maxBytes;
   private final WorkerPool disk;
   private final LogErrors errors;
@@ -58,14 +56,12 @@ final class ShareHandler implements LoopHandler {
   ShareHandler(
       CombinedNode node,
       ShareServices services,
-      AdvertisedAddress address,
       int maxBytes,
       Surroundings around,
       WorkerPool disk) {
     this.cache = node.cache();
     this.access = node.access();
     this.services = services;
-    this.address = address;
     this.maxBytes = maxBytes;
     this.disk = disk;
     this.errors = new LogErrors(cache);
@@ -102,7 +98,7 @@ final class ShareHandler implements LoopHandler {
 
   @Override
   public void handle(Request request, Responder responder) {
-    ShareCall call = new ShareCall(request, cache, access, address);
+    ShareCall call = new ShareCall(request, cache, access);
     if (request.body().data() instanceof ShareFetchRequestData fetch) {
       fetch(call, fetch, responder);
     } else {

@@ -7,7 +7,7 @@
  *
  * <p>Start reading at: {@code ShareHandler}, then {@code ShareFetch}.
  *
- * <p>Uses: config, coordinator.share, handler.common, limit, metadata, metrics, protocol, replica,
+ * <p>Uses: config, coordinator.share, handler.common, limit, metrics, protocol, replica,
  * security.acl, share, store, feature, health, Kafka's message and request classes.
  *
  * <p>Threads: a request runs on its event loop. A session may move between loops, so the sessions
