@@ -1,34 +1,46 @@
 package io.tidelog.objectstore;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNullElse;
 
+import io.tidelog.objectstore.ProxyVariables.Route;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.Authenticator;
 import java.net.HttpURLConnection;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
+import java.net.PasswordAuthentication;
 import java.net.Proxy;
 import java.net.Socket;
 import java.net.URI;
 import java.security.GeneralSecurityException;
 import java.util.Base64;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.http.SystemPropertyTlsKeyManagersProvider;
 import software.amazon.awssdk.http.urlconnection.ProxyConfiguration;
 import software.amazon.awssdk.http.urlconnection.UrlConnectionFactory;
-import software.amazon.awssdk.utils.StringUtils;
 
 /**
- * Creates the connections to a store, with the proxy and the key stores that the SDK would use. It
- * exists because the SDK's own factory gives no access to the TLS sockets.
+ * Creates the connections to a store, through its proxy and with the key stores that the SDK would
+ * use. It exists because the SDK's own factory gives no access to the TLS sockets.
  */
 @NullMarked
 final class HttpConnections implements UrlConnectionFactory {
-  private final ProxyConfiguration proxy = ProxyConfiguration.builder().build();
+  private final ProxyConfiguration properties =
+      ProxyConfiguration.builder().useEnvironmentVariablesValues(false).build();
+  private final ProxyVariables variables = new ProxyVariables(System.getenv());
+
+  /** The JDK reuses a connection only with the same authenticator. */
+  private final Map<Route, Authenticator> logins = new ConcurrentHashMap<>();
+
   private final SSLSocketFactory tls;
   private final int timeoutMs;
 
@@ -60,19 +72,54 @@ final class HttpConnections implements UrlConnectionFactory {
   }
 
   private HttpURLConnection open(URI uri) throws IOException {
-    String host = uri.getHost().toLowerCase(Locale.ROOT);
-    if (proxy.host() == null || proxy.nonProxyHosts().stream().anyMatch(host::matches)) {
+    Route route = routeTo(uri).orElse(null);
+    if (route == null) {
       return (HttpURLConnection) uri.toURL().openConnection();
     }
-    InetSocketAddress address = InetSocketAddress.createUnresolved(proxy.host(), proxy.port());
-    HttpURLConnection connection =
-        (HttpURLConnection) uri.toURL().openConnection(new Proxy(Proxy.Type.HTTP, address));
-    if (!StringUtils.isEmpty(proxy.username()) && !StringUtils.isEmpty(proxy.password())) {
-      byte[] login = (proxy.username() + ":" + proxy.password()).getBytes(UTF_8);
+    boolean hasLogin = route.proxy().type() == Proxy.Type.HTTP && !route.user().isEmpty();
+    if (hasLogin) {
+      // By default the JDK sends no password with CONNECT. It reads this at its first connection.
+      System.getProperties().putIfAbsent("jdk.http.auth.tunneling.disabledSchemes", "");
+    }
+    HttpURLConnection connection = (HttpURLConnection) uri.toURL().openConnection(route.proxy());
+    if (hasLogin && connection instanceof HttpsURLConnection) {
+      // A header would pass through the tunnel, and give the password to the store.
+      connection.setAuthenticator(logins.computeIfAbsent(route, HttpConnections::loginOf));
+    } else if (hasLogin) {
+      byte[] login = (route.user() + ":" + route.password()).getBytes(UTF_8);
       connection.addRequestProperty(
           "Proxy-Authorization", "Basic " + Base64.getEncoder().encodeToString(login));
     }
     return connection;
+  }
+
+  /** System properties come before variables. Empty leaves the choice to the JDK. */
+  private Optional<Route> routeTo(URI uri) throws IOException {
+    String host = uri.getHost().toLowerCase(Locale.ROOT);
+    if (properties.nonProxyHosts().stream().anyMatch(host::matches)) {
+      return Optional.empty();
+    } else if (properties.host() != null) {
+      return Optional.of(
+          new Route(
+              Proxy.Type.HTTP,
+              properties.host(),
+              properties.port(),
+              requireNonNullElse(properties.username(), ""),
+              requireNonNullElse(properties.password(), "")));
+    }
+    boolean hasProperty = System.getProperty(uri.getScheme() + ".proxyHost") != null;
+    return hasProperty ? Optional.empty() : variables.routeTo(uri);
+  }
+
+  private static Authenticator loginOf(Route route) {
+    return new Authenticator() {
+      @Override
+      protected @Nullable PasswordAuthentication getPasswordAuthentication() {
+        return getRequestorType() == RequestorType.PROXY
+            ? new PasswordAuthentication(route.user(), route.password().toCharArray())
+            : null;
+      }
+    };
   }
 
   /**
