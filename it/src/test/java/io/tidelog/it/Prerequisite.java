@@ -33,6 +33,7 @@ public enum Prerequisite {
   SLOW_DEVICES,
   XFS,
   HELM,
+  GPG,
   GO,
   NODE;
 
