@@ -9,6 +9,7 @@ replicaCount: 1
 clusterDomain: cluster.local
 
 # As in server.properties. Nested maps become names with dots, and a list becomes one value.
+# The chart stores them in a Secret.
 settings: {}
 # NAME[:PARTITIONS[:REPLICAS]][:CONFIG=VALUE]... Startup creates those that are missing.
 topics: []
@@ -38,7 +39,7 @@ extraEnv: []
 tlsSecret: ""
 # A Secret with client-users, client-passwords and node-password. All listeners then need a login.
 usersSecret: ""
-# Allows a cluster without a login. Any pod that reaches it can then act as a broker or a controller.
+# Allows listeners without a login. Any pod can then read and change all records, and act as a node.
 allowInsecure: false
 acls:
   # Users may then do only what ACLs allow. It needs usersSecret.

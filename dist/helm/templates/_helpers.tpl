@@ -42,8 +42,14 @@ done
 {{- if or (lt $count 1) (eq $count 2) }}
 {{- fail (printf "replicaCount is %v, expected 1 or at least 3." .Values.replicaCount) }}
 {{- end }}
-{{- with lookup "v1" "ConfigMap" .Release.Namespace .Release.Name }}
-{{- $before := len .data }}
+{{- /* The settings files of the installed release. An earlier chart has them in a ConfigMap. */}}
+{{- $installed := list }}
+{{- range (lookup "v1" "Secret" .Release.Namespace (print .Release.Name "-settings")).data }}
+{{- $installed = append $installed (b64dec .) }}
+{{- else }}
+{{- $installed = (lookup "v1" "ConfigMap" .Release.Namespace .Release.Name).data | default dict | values }}
+{{- end }}
+{{- with $before := len $installed }}
 {{- if or (lt $count $before) (and (eq $before 1) (gt $count 1)) }}
 {{- fail (printf "replicaCount cannot go from %d to %d. A cluster can only grow, and a single node stays one." $before $count) }}
 {{- end }}
@@ -62,11 +68,19 @@ done
 {{- if and .Values.backup.restoreOnEmptyVolume (or (gt $count 1) (not .Values.backup.location)) }}
 {{- fail "backup.restoreOnEmptyVolume needs backup.location and replicaCount=1. A pod of a cluster copies from the other pods." }}
 {{- end }}
-{{- $needsCertificate := and .Values.tlsSecret (regexMatch "(?m)^(listener\\.name\\.controller\\.)?ssl\\.client\\.auth=required$" (include "tidelog.settings" .)) }}
-{{- $isAllowed := has "true" (list (toString .Values.allowInsecure) (toString .Values.external.allowInsecure)) }}
-{{- if and (gt $count 1) (not (or .Values.usersSecret $needsCertificate $isAllowed)) }}
+{{- if and (include "tidelog.isOpen" (include "tidelog.settings" .)) (not (or .Values.allowInsecure .Values.external.allowInsecure)) }}
+{{- if gt $count 1 }}
 {{- fail "The ports of the controllers and the brokers would admit any pod. Set usersSecret, or allowInsecure=true. A running cluster without logins needs allowInsecure=true." }}
+{{- else if not (include "tidelog.isOpen" (join "\n" $installed)) }}
+{{- fail "Any pod could read and change all records. Set usersSecret, or allowInsecure=true." }}
 {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Not empty if these settings let a pod connect without a login or a certificate. */}}
+{{- define "tidelog.isOpen" -}}
+{{- $open := regexMatch "(?m)^ssl\\.client\\.auth=required$" . | ternary "PLAINTEXT" "PLAINTEXT|SSL" }}
+{{- regexFind (printf "(?im)^listener\\.security\\.protocol\\.map=.*\\b(CLIENT|NODE|CONTROLLER):(%s)" $open) . }}
 {{- end }}
 
 {{/* The settings that all pods share. */}}

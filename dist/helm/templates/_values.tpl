@@ -34,30 +34,8 @@ A null counts as not given. .value is the name of the chart's value, for errors.
 {{- end }}
 {{- end }}
 
-{{/* One line for each value without effect. None is an error, because earlier charts accepted them. */}}
+{{/* One line for each valid value without effect. */}}
 {{- define "tidelog.warnings" -}}
-{{- $known := dict
-  "storage" (list "size" "className")
-  "acls" (list "enabled" "superUsers")
-  "external" (list "addresses" "type" "annotations" "allowInsecure")
-  "metrics" (list "enabled")
-  "registry" (list "enabled")
-  "backup" (list "location" "secret" "restoreOnEmptyVolume") }}
-{{- $others := list "global" "image" "imagePullSecrets" "replicaCount" "clusterDomain" "settings" "topics" "resources" "safeStopSeconds"
-  "spread" "nodeSelector" "tolerations" "userId" "serviceAccountName" "podAnnotations" "extraEnv" "tlsSecret" "usersSecret" "allowInsecure" }}
-{{- range $name, $value := .Values }}
-{{- if hasKey $known $name }}
-{{- range $key, $entry := $value }}
-{{- if not (has $key (get $known $name)) }}
-WARNING: The chart has no value {{ print $name "." $key | quote }}, and ignores it. {{ $name }} has: {{ get $known $name | join ", " }}.
-{{- else if and (kindIs "string" $entry) (eq (lower $entry) "false") }}
-WARNING: {{ $name }}.{{ $key }} is the text "false", which counts as true. Remove the quotes.
-{{- end }}
-{{- end }}
-{{- else if not (has $name $others) }}
-WARNING: The chart has no value {{ quote $name }}, and ignores it. `helm show values` lists all values.
-{{- end }}
-{{- end }}
 {{- if and (.Values.acls).superUsers (not .Values.acls.enabled) }}
 WARNING: acls.superUsers has no effect without acls.enabled.
 {{- end }}
@@ -65,8 +43,5 @@ WARNING: acls.superUsers has no effect without acls.enabled.
 {{- if and (not .addresses) (or .annotations .allowInsecure (ne (.type | default "LoadBalancer") "LoadBalancer")) }}
 WARNING: The values of external have no effect without external.addresses.
 {{- end }}
-{{- end }}
-{{- if and (eq (int .Values.safeStopSeconds) 0) (ne (toString .Values.safeStopSeconds) "0") }}
-WARNING: safeStopSeconds is not a number, and counts as 0.
 {{- end }}
 {{- end }}

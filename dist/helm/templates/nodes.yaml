@@ -124,7 +124,7 @@ spec:
             {{- end }}
       volumes:
         - {name: tmp, emptyDir: {}}
-        - {name: settings, configMap: {name: {{ quote .Release.Name }}}}
+        - {name: settings, secret: {secretName: {{ .Release.Name }}-settings, defaultMode: 0440}}
         {{- with .Values.tlsSecret }}
         - name: tls
           secret:

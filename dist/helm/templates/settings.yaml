@@ -1,13 +1,13 @@
 {{- include "tidelog.check" . -}}
-# A settings file for each pod.
+# A settings file for each pod. Any setting of a plugin may be a password, so all are in a Secret.
 {{- /* `helm template` does not print NOTES.txt. */}}
 {{- include "tidelog.warnings" . | replace "\n" "\n# " }}
 apiVersion: v1
-kind: ConfigMap
+kind: Secret
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ .Release.Name }}-settings
   labels: {{- include "tidelog.selector" . | nindent 4 }}
-data:
+stringData:
   {{- $isCluster := gt (int .Values.replicaCount) 1 }}
   {{- range $id := until (int .Values.replicaCount) }}
   {{- $host := printf "%s-%d.%s" $.Release.Name $id (include "tidelog.domain" $) }}

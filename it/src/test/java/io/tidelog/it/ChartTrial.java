@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tidelog.testkit.Ports;
 import io.tidelog.testkit.security.TestAuthority;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -130,8 +131,11 @@ class ChartTrial {
 
   @Test
   void the_server_accepts_the_documented_values_and_a_cluster_only_grows() throws Exception {
-    install("one");
-    install("backup", "--values", Containers.RESOURCES.resolve("values-backup.yaml").toString());
+    refuse("Any pod could read", "one");
+    install("one", "--set", "allowInsecure=true");
+    install("one", "--reset-values");
+    String backup = Containers.RESOURCES.resolve("values-backup.yaml").toString();
+    install("backup", "--values", backup, "--set", "allowInsecure=true");
     install("many", "--set", "replicaCount=3,allowInsecure=true");
     install("many", "--set", "replicaCount=4,allowInsecure=true");
 
@@ -147,7 +151,7 @@ class ChartTrial {
   void the_values_for_the_platform_reach_the_pods_and_the_services() throws Exception {
     String values = Containers.RESOURCES.resolve("values-secure.yaml").toString();
     install("own", "--values", values, "--set", "external.type=LoadBalancer,userId=1001");
-    install("auto", "--set", "userId=auto");
+    install("auto", "--set", "userId=auto,allowInsecure=true");
 
     JsonNode pod = get("statefulset", "own").at("/spec/template");
     assertThat(pod.findValuesAsText("example.com/team")).containsExactly("orders");
@@ -156,8 +160,7 @@ class ChartTrial {
     assertThat(pod.findValue("env").findValuesAsText("name")).contains("TIDELOG_HEAP");
     assertThat(get("service", "own-0-external").findValuesAsText("example.com/internal"))
         .containsExactly("true");
-    assertThat(get("configmap", "own").at("/data/own-0").asText())
-        .contains("super.users=User:tidelog-node;User:admin");
+    assertThat(settingsOf("own", "own-0")).contains("super.users=User:tidelog-node;User:admin");
     assertThat(get("statefulset", "auto").findValues("runAsUser")).isEmpty();
     refuse("expected a number above 0", "auto", "--set", "userId=0");
     refuse("needs usersSecret", "auto", "--set", "acls.enabled=true");
@@ -287,6 +290,11 @@ class ChartTrial {
     }
   }
 
+  private static String settingsOf(String release, String pod) throws Exception {
+    byte[] file = get("secret", release + "-settings").at("/data/" + pod).binaryValue();
+    return new String(file, StandardCharsets.UTF_8);
+  }
+
   private static List<String> words(JsonNode array) {
     return array.valueStream().map(JsonNode::asText).toList();
   }
@@ -298,8 +306,7 @@ class ChartTrial {
     JsonNode container = pod.at("/containers/0");
     Path settings =
         Files.writeString(
-            Files.createTempDirectory(directory, name).resolve(name),
-            get("configmap").at("/data/" + name).asText());
+            Files.createTempDirectory(directory, name).resolve(name), settingsOf("kafka", name));
     List<String> options =
         new ArrayList<>(
             List.of(

@@ -1,21 +1,30 @@
 package io.tidelog.it;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import com.sun.net.httpserver.HttpServer;
 import io.tidelog.broker.BrokerSettings;
 import java.io.IOException;
 import java.io.StringReader;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What Helm makes of the values that users type. */
 class ChartValuesTest {
@@ -36,9 +45,25 @@ class ChartValuesTest {
   }
 
   private Shell.Run helm(String file, String set) throws IOException {
+    return helmWithoutConsent(file, "allowInsecure=true," + set, "client");
+  }
+
+  /** With "server", Helm looks the installed release up. */
+  private Shell.Run helmWithoutConsent(String file, String set, String lookup) throws IOException {
     Path values = Files.writeString(directory.resolve("values.yaml"), file);
     Path chart = PackageTree.PROJECT.resolve("dist/helm");
-    return shell.start("helm", "template", "kafka", chart, "-f", values, "--set", "image=x," + set);
+    return shell.start(
+        "helm",
+        "template",
+        "kafka",
+        chart,
+        "-f",
+        values,
+        "--set",
+        "image=x," + set,
+        "--dry-run=" + lookup,
+        "--disable-openapi-validation",
+        "--take-ownership");
   }
 
   private static JsonNode find(List<String> output, String kind, String name) throws IOException {
@@ -53,9 +78,9 @@ class ChartValuesTest {
   }
 
   private Map<String, String> settings(String file, String set) throws Exception {
-    JsonNode files = find(helm(file, set).output(), "ConfigMap", "kafka");
+    JsonNode files = find(helm(file, set).output(), "Secret", "kafka-settings");
     Properties values = new Properties();
-    values.load(new StringReader(files.at("/data/kafka-0").asText()));
+    values.load(new StringReader(files.at("/stringData/kafka-0").asText()));
     BrokerSettings settings = BrokerSettings.of(values);
     assertThat(settings.withoutEffect()).isEmpty();
     return settings.explicit();
@@ -121,19 +146,136 @@ class ChartValuesTest {
         .containsEntry("log.retention.ms", "-1");
   }
 
-  @Test
-  void a_cluster_without_a_login_needs_consent() throws Exception {
-    for (String open : List.of("", "allowInsecure: 'false'", "tlsSecret: tls")) {
-      Shell.Run run = helm(open, "replicaCount=3");
-      assertThat(run.process().waitFor()).as(open).isEqualTo(1);
-      assertThat(run.errors()).contains("Set usersSecret, or allowInsecure=true");
+  private static String rejection(Shell.Run run) throws Exception {
+    assertThat(run.process().getInputStream().readAllBytes()).isEmpty();
+    assertThat(run.process().waitFor()).isEqualTo(1);
+    return run.errors();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"replicaCount: 1", "replicaCount: 3"})
+  void listeners_without_a_login_need_consent(String file) throws Exception {
+    for (String open :
+        List.of(
+            "allowInsecure=false",
+            "tlsSecret=tls",
+            "tlsSecret=tls,settings.listener.name.controller.ssl.client.auth=required")) {
+      assertThat(rejection(helmWithoutConsent(file, open, "client")))
+          .contains("Set usersSecret, or allowInsecure=true");
     }
     for (String chosen :
         List.of(
             "allowInsecure=true",
             "usersSecret=users",
             "tlsSecret=tls,settings.ssl.client.auth=required")) {
-      assertThat(warnings("replicaCount: 3", chosen)).isEmpty();
+      assertThat(helmWithoutConsent(file, chosen, "client").output())
+          .noneMatch(line -> line.contains("WARNING"));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"secrets/kafka-settings", "configmaps/kafka"})
+  void an_upgrade_of_one_node_needs_consent_only_if_it_removes_the_login(String object)
+      throws Exception {
+    Map<String, String> responses = new ConcurrentHashMap<>();
+    HttpServer kubernetes = serveAsKubernetes(responses);
+    try {
+      install(responses, object, "PLAINTEXT");
+      assertThat(helmWithoutConsent("", "replicaCount=1", "server").output()).isNotEmpty();
+      assertThat(rejection(helmWithoutConsent("", "replicaCount=3,usersSecret=u", "server")))
+          .contains("cannot go from 1 to 3");
+
+      install(responses, object, "SASL_PLAINTEXT");
+      assertThat(rejection(helmWithoutConsent("", "replicaCount=1", "server")))
+          .contains("Any pod could read and change all records");
+    } finally {
+      kubernetes.stop(0);
+    }
+  }
+
+  private static void install(Map<String, String> responses, String object, String protocol) {
+    String file = "listener.security.protocol.map=CLIENT:" + protocol;
+    boolean isSecret = object.startsWith("secrets");
+    responses.put(
+        "/api/v1/namespaces/default/" + object,
+        """
+        {"apiVersion": "v1", "kind": "%s", "data": {"kafka-0": "%s"}}\
+        """
+            .formatted(
+                isSecret ? "Secret" : "ConfigMap",
+                isSecret ? Base64.getEncoder().encodeToString(file.getBytes(UTF_8)) : file));
+  }
+
+  /** Serves as much of Kubernetes' API as Helm's lookup needs, and makes Helm use it. */
+  private HttpServer serveAsKubernetes(Map<String, String> responses) throws IOException {
+    String discovery =
+        """
+        /version {"major": "1", "minor": "35", "gitVersion": "v1.35.0"}
+        /api {"versions": ["v1"]}
+        /api/v1 {"groupVersion": "v1", "resources": [\
+        {"name": "secrets", "kind": "Secret", "namespaced": true},\
+        {"name": "configmaps", "kind": "ConfigMap", "namespaced": true},\
+        {"name": "services", "kind": "Service", "namespaced": true}]}
+        /apis {"groups": [{"name": "apps", "versions": [{"groupVersion": "apps/v1", "version": "v1"}]}]}
+        /apis/apps/v1 {"groupVersion": "apps/v1", "resources": [\
+        {"name": "statefulsets", "kind": "StatefulSet", "namespaced": true}]}
+        """;
+    discovery.lines().map(line -> line.split(" ", 2)).forEach(row -> responses.put(row[0], row[1]));
+    HttpServer server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    server.createContext(
+        "/",
+        exchange -> {
+          String body = responses.get(exchange.getRequestURI().getPath());
+          exchange.getResponseHeaders().add("Content-Type", "application/json");
+          exchange.sendResponseHeaders(body == null ? 404 : 200, 0);
+          exchange.getResponseBody().write((body == null ? "" : body).getBytes(UTF_8));
+          exchange.close();
+        });
+    server.start();
+    shell.set("HELM_KUBEAPISERVER", "http://127.0.0.1:" + server.getAddress().getPort());
+    return server;
+  }
+
+  @Test
+  void no_setting_lands_outside_the_secret() throws Exception {
+    String set = "settings.ssl.key.password=hunter2,settings.rsm.config.account=hunter2";
+    List<String> objects =
+        List.of(String.join("\n", helm("", set).output()).split("(?m)^---$", -1));
+
+    assertThat(objects)
+        .filteredOn(object -> object.contains("hunter2"))
+        .singleElement()
+        .asString()
+        .contains("kind: Secret");
+    assertThat(objects).anyMatch(object -> object.contains("secretName: kafka-settings"));
+  }
+
+  @Test
+  void misspelt_names_and_wrong_types_are_rejected() throws Exception {
+    String file =
+        """
+        userSecret: users
+        acls: {enable: true}
+        storage: {storageClass: fast}
+        metrics: {enabled: "false"}
+        external: {allowInsecure: "no", type: Nodeport}
+        safeStopSeconds: 10m
+        """;
+    assertThat(rejection(helm(file, "replicaCount=1")))
+        .contains("'userSecret'", "'enable'", "'storageClass'", "/metrics/enabled")
+        .contains("/external/allowInsecure", "/external/type", "/safeStopSeconds");
+    assertThat(rejection(helmWithoutConsent("allowInsecure: 'false'", "replicaCount=3", "client")))
+        .contains("/allowInsecure");
+  }
+
+  @Test
+  void every_example_of_the_manual_is_accepted() throws Exception {
+    String page = Files.readString(PackageTree.PROJECT.resolve("docs/operate/kubernetes.md"));
+    List<MatchResult> examples =
+        Pattern.compile("(?s)```yaml\n(.*?)```").matcher(page).results().toList();
+    assertThat(examples).isNotEmpty();
+    for (MatchResult example : examples) {
+      assertThat(warnings(example.group(1), "userId=auto")).isEmpty();
     }
   }
 
@@ -155,26 +297,19 @@ class ChartValuesTest {
   void each_value_without_effect_gets_a_warning() throws Exception {
     String file =
         """
-        tls: {enabled: true}
-        storage: {storageClass: fast}
-        metrics: {enabled: "false"}
         acls: {superUsers: [admin]}
         external: {type: NodePort}
-        safeStopSeconds: 10m
         """;
-    assertThat(warnings(file, "replicaCount=3,allowInsecure=true"))
+    assertThat(warnings(file, "replicaCount=3"))
         .satisfiesExactly(
-            line -> assertThat(line).contains("metrics.enabled is the text"),
-            line -> assertThat(line).contains("no value \"storage.storageClass\"", "className"),
-            line -> assertThat(line).contains("no value \"tls\""),
             line -> assertThat(line).contains("acls.superUsers has no effect"),
-            line -> assertThat(line).contains("without external.addresses"),
-            line -> assertThat(line).contains("safeStopSeconds is not a number"));
+            line -> assertThat(line).contains("without external.addresses"));
   }
 
   @Test
   void the_charts_own_values_and_those_of_a_parent_chart_get_no_warning() throws Exception {
     Path secure = PackageTree.PROJECT.resolve("it/src/test/resources/image/values-secure.yaml");
-    assertThat(warnings(Files.readString(secure), "global.a=b,safeStopSeconds=0")).isEmpty();
+    assertThat(warnings(Files.readString(secure), "global.a=b,enabled=true,safeStopSeconds=0"))
+        .isEmpty();
   }
 }
