@@ -11,6 +11,7 @@ import io.tidelog.store.Surroundings;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
 import java.util.TreeMap;
@@ -90,6 +91,20 @@ public final class ClusterGrowth {
   /** The settings to add to the node's own, or to replace there. */
   public Map<String, String> settings() {
     return Collections.unmodifiableMap(added);
+  }
+
+  /** Whether the controller would be the node's first listener that admits any other host. */
+  public boolean opensNode() {
+    BrokerSettings grown = withStaticQuorum();
+    return admitsAnyone(grown, grown.controllerListeners())
+        && !admitsAnyone(single, single.listeners());
+  }
+
+  private static boolean admitsAnyone(BrokerSettings settings, List<Listener> listeners) {
+    return listeners.stream()
+        .filter(listener -> !settings.protocols().authenticates(listener.name()))
+        .map(Listener::toBind)
+        .anyMatch(address -> address.isUnresolved() || !address.getAddress().isLoopbackAddress());
   }
 
   private BrokerSettings withStaticQuorum() {

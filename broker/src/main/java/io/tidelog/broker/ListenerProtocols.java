@@ -49,6 +49,17 @@ final class ListenerProtocols {
     return protocolMap.getOrDefault(listener, listener);
   }
 
+  /** Whether every client of the listener must prove who it is. */
+  boolean authenticates(String listener) {
+    String protocol = protocolOf(listener);
+    String clientAuth =
+        values.getOrDefault(
+            new ListenerName(listener).configPrefix() + CLIENT_AUTH,
+            values.getOrDefault(CLIENT_AUTH, ""));
+    return protocol.startsWith("SASL")
+        || (protocol.equals("SSL") && clientAuth.strip().equalsIgnoreCase("required"));
+  }
+
   /** The listeners that use TLS, SASL or a principal builder. */
   Map<String, SecurityProtocol> secured() {
     Map<String, SecurityProtocol> secured = new LinkedHashMap<>();

@@ -93,6 +93,11 @@ final class ClusterGrowCommand implements Callable<Integer> {
       description = "Where --add-nodes writes HOST/server.properties (default: ${DEFAULT-VALUE}).")
   private Path out;
 
+  @Option(
+      names = "--allow-insecure",
+      description = "Accept that other hosts can connect to the controller without a login.")
+  private boolean allowsInsecure;
+
   @Mixin private ExecuteOption execute;
 
   ClusterGrowCommand(Streams streams) {
@@ -108,6 +113,11 @@ final class ClusterGrowCommand implements Callable<Integer> {
     Output output = new Output(streams, false);
     try {
       ClusterGrowth growth = new ClusterGrowth(new NioDisk(), single, controller);
+      if (!allowsInsecure && growth.opensNode()) {
+        throw CommandException.usage(
+            "anyone who can reach %s could control this node, which is now closed to them; give the controller's listener SASL or client certificates (see docs/secure/authentication.md), or add --allow-insecure on a network that you trust"
+                .formatted(controller));
+      }
       if (newHosts == null) {
         printSettings(single, growth, output);
       } else {

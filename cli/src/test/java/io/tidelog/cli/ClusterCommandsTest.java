@@ -215,6 +215,37 @@ class ClusterCommandsTest {
     }
   }
 
+  /** Only plans, so nothing listens on or connects to the address of the example. */
+  @Test
+  void growing_needs_consent_only_where_it_opens_a_closed_node() throws Exception {
+    serveAlone(directory.resolve("one").toString(), "127.0.0.1:" + Ports.firstOfFree(1), "a");
+    String local = "listeners=PLAINTEXT://127.0.0.1:9092";
+    String secured =
+        "listeners=CLIENT://:9092\ninter.broker.listener.name=CLIENT\nssl.client.auth=required\n"
+            + "listener.security.protocol.map=CLIENT:SSL,CONTROLLER:";
+
+    for (String closed :
+        List.of(
+            local,
+            secured + "PLAINTEXT",
+            secured + "SSL\nlistener.name.controller.ssl.client.auth=none")) {
+      CommandRun refused = planGrowth(closed);
+      assertThat(refused.exitCode()).as(closed).isEqualTo(ExitCode.USAGE);
+      assertThat(refused.err()).contains("192.0.2.1:9093", "--allow-insecure");
+    }
+    ok(planGrowth(local, "--allow-insecure"));
+    ok(planGrowth(secured + "SSL"));
+    ok(planGrowth("listeners=PLAINTEXT://:9092"));
+  }
+
+  private CommandRun planGrowth(String settings, String... options) throws IOException {
+    Path file = Files.writeString(directory.resolve("server.properties"), settings);
+    List<String> args = new ArrayList<>(List.of("cluster", "grow", file.toString()));
+    args.addAll(List.of("--data=" + directory.resolve("one"), "--controller=192.0.2.1:9093"));
+    args.addAll(List.of(options));
+    return CommandRun.of(args.toArray(String[]::new));
+  }
+
   private static void serveAlone(String data, String address, String line) throws Exception {
     try (RunningCommand serve =
         RunningCommand.start("serve", "--data", data, "--listen", address)) {
