@@ -97,7 +97,9 @@ class CliBrokerWideIT {
         .containsExactly("ledger 1 4242");
     assertThat(cli.fails(ExitCode.FAILED, abort + "2 --execute")).contains("no open transaction");
     assertThat(cli.json(abort + "1").rows("hanging", "status")).containsExactly("planned");
-    assertThat(cli.ok(read).out()).isEqualTo("before\n");
+    var held = cli.run("", false, read + " --timeout=5");
+    assertThat(held.out()).isEqualTo("before\n");
+    assertThat(held.exitCode()).as(held.err()).isEqualTo(ExitCode.FAILED);
 
     cli.ok(abort + "1 --execute");
     assertThat(cli.ok(read).out()).isEqualTo("before\nafter\n");

@@ -130,7 +130,9 @@ public final class ConsumeCommand implements Callable<Integer> {
 
   @Option(
       names = {"-e", "--exit-at-end"},
-      description = "Exit at the end offsets that the topic had when the command started.")
+      description =
+          "Exit at the end offsets that the topic had when the command started."
+              + " Waits up to --timeout for the transactions that were open then, and fails if one stays open.")
   private boolean exitAtEnd;
 
   @Option(

@@ -23,7 +23,7 @@ final class OpenTransactions {
   /** Most transactions end sooner, and a reader that follows a topic need not hear of those. */
   private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(3);
 
-  /** The offsets from the last stable offset to below the high watermark. */
+  /** The offsets from the last stable offset to below the high watermark; often none. */
   private record Unstable(long from, long to) {}
 
   private final Partitions lookup;
@@ -38,6 +38,10 @@ final class OpenTransactions {
       CompletableFuture.completedFuture(Map.of());
 
   private CompletableFuture<Map<TopicPartition, Unstable>> next = current;
+
+  /** The result of {@link #look}, which later lookups do not replace. */
+  private CompletableFuture<Map<TopicPartition, Unstable>> first = current;
+
   private long lookedAtNs = System.nanoTime();
 
   OpenTransactions(BrokerAdmin admin, IsolationLevel isolation, Warnings warnings) {
@@ -50,6 +54,7 @@ final class OpenTransactions {
   void look(Collection<TopicPartition> partitions) {
     startLookup(partitions);
     current = next;
+    first = next;
     var _ = current.copy().completeOnTimeout(Map.of(), PATIENCE_NS, TimeUnit.NANOSECONDS).join();
   }
 
@@ -76,14 +81,24 @@ final class OpenTransactions {
       Map<TopicPartition, Long> ends = lookup.availableEndOffsets(partitions);
       lookup
           .available(ends.keySet(), OffsetSpec.latest(), isolation)
-          .forEach((partition, stable) -> {
-            long end = ends.getOrDefault(partition, stable);
-            if (stable < end) {
-              found.put(partition, new Unstable(stable, end));
-            }
-          });
+          .forEach((partition, stable) ->
+              found.put(partition, new Unstable(stable, ends.getOrDefault(partition, stable))));
     }
     return found;
+  }
+
+  /**
+   * The high watermarks at the last {@link #look}, or later ones where that failed. Every record
+   * that was committed by then is below them. Empty if no transaction can hold the consumer back.
+   */
+  Map<TopicPartition, Long> highWatermarks(Collection<TopicPartition> partitions) {
+    Map<TopicPartition, Long> ends = new HashMap<>();
+    if (isolation == IsolationLevel.READ_COMMITTED) {
+      first.join().forEach((partition, range) -> ends.put(partition, range.to()));
+      List<TopicPartition> unknown = partitions.stream().filter(p -> !ends.containsKey(p)).toList();
+      ends.putAll(lookup.offsets(unknown, OffsetSpec.latest()));
+    }
+    return ends;
   }
 
   /** The end of the log, given the end that the consumer sees. */

@@ -1,5 +1,8 @@
 package io.tidelog.cli.records;
 
+import static java.util.Comparator.comparing;
+import static java.util.stream.Collectors.toMap;
+
 import io.tidelog.cli.client.BrokerOptions;
 import io.tidelog.cli.client.StartingPoint;
 import io.tidelog.cli.terminal.CommandException;
@@ -7,10 +10,12 @@ import io.tidelog.text.Suggestion;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -42,7 +47,7 @@ final class Reading {
   private final Until until;
   private final OpenTransactions transactions;
 
-  /** The end offsets when the partitions were assigned. */
+  /** The end offsets when the partitions were assigned, or after the transactions open then. */
   private final Map<TopicPartition, Long> ends = new HashMap<>();
 
   /** The first offset that is not printed; absent without --to, and until its time has come. */
@@ -198,8 +203,12 @@ final class Reading {
     while (!printing.isDone()) {
       findLimits();
       if (isAtEnd()) {
-        transactions.report(this::positionIfWanted);
-        return;
+        Map<TopicPartition, Long> held = findHeldBack();
+        if (held.isEmpty()) {
+          return;
+        }
+        extendEnds(awaitTransactions(held, printing));
+        continue;
       }
       ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
       findLimits();
@@ -229,6 +238,57 @@ final class Reading {
     }
   }
 
+  /** The high watermark of each partition whose wanted records a transaction may hide. */
+  private Map<TopicPartition, Long> findHeldBack() {
+    Map<TopicPartition, Long> held = transactions.highWatermarks(consumer.assignment());
+    held.entrySet()
+        .removeIf(end -> {
+          long position = positionIfWanted(end.getKey());
+          return position < 0 || position >= end.getValue();
+        });
+    return held;
+  }
+
+  /** Waits until some of these partitions have a later end, and returns those ends. */
+  private Map<TopicPartition, Long> awaitTransactions(
+      Map<TopicPartition, Long> held, Printing printing) {
+    printing.restartWait();
+    while (true) {
+      Map<TopicPartition, Long> later = new HashMap<>(consumer.endOffsets(held.keySet()));
+      later.entrySet().removeIf(end -> end.getValue() <= ends.get(end.getKey()));
+      if (!later.isEmpty()) {
+        printing.restartWait();
+        return later;
+      } else if (printing.isIdle() || printing.quietMs() > broker.timeoutMs()) {
+        throw incomplete(held);
+      } else if (transactions.lookAgain(consumer.assignment())) {
+        transactions.report(this::positionIfWanted);
+      }
+      LockSupport.parkNanos(POLL.toNanos());
+    }
+  }
+
+  private void extendEnds(Map<TopicPartition, Long> later) {
+    ends.putAll(later);
+    if (until.to() != null && until.to().kind() != StartingPoint.Kind.OFFSET) {
+      List<TopicPartition> limited = later.keySet().stream().filter(limits::containsKey).toList();
+      limits.putAll(limitsOf(limited));
+    }
+    consumer.resume(later.keySet());
+  }
+
+  private CommandException incomplete(Map<TopicPartition, Long> held) {
+    TopicPartition first = Collections.min(held.keySet(), comparing(TopicPartition::toString));
+    return CommandException.failed(
+        "the output may lack committed records: an open transaction holds back offsets %d to %d of %s%s. `tidelog explain lso %s` names it, and a larger --timeout waits longer for it."
+            .formatted(
+                consumer.position(first),
+                held.get(first) - 1,
+                first,
+                held.size() == 1 ? "" : ", and " + (held.size() - 1) + " more partition(s)",
+                first.topic()));
+  }
+
   /** -1 if the partition is not assigned, or --to asks for nothing from its position on. */
   private long positionIfWanted(TopicPartition partition) {
     if (!consumer.assignment().contains(partition)) {
@@ -250,12 +310,22 @@ final class Reading {
     }
     List<TopicPartition> open =
         consumer.assignment().stream().filter(p -> !limits.containsKey(p)).toList();
-    if (to.kind() == StartingPoint.Kind.TIME && !open.isEmpty()) {
-      limits.putAll(offsetsAt(open, to.number()));
-    } else {
-      open.forEach(
-          p -> limits.put(p, to.kind() == StartingPoint.Kind.END ? ends.get(p) : to.number()));
+    if (open.isEmpty()) {
+      return;
+    } else if (to.kind() == StartingPoint.Kind.TIME) {
+      transactions.look(consumer.assignment()); // The time may have come after reading began.
     }
+    limits.putAll(limitsOf(open));
+  }
+
+  private Map<TopicPartition, Long> limitsOf(List<TopicPartition> partitions) {
+    StartingPoint to = until.to();
+    if (to.kind() == StartingPoint.Kind.TIME) {
+      return offsetsAt(partitions, to.number());
+    }
+    return partitions.stream()
+        .collect(
+            toMap(p -> p, p -> to.kind() == StartingPoint.Kind.END ? ends.get(p) : to.number()));
   }
 
   private void write(
@@ -265,6 +335,7 @@ final class Reading {
     for (ConsumerRecord<byte[], byte[]> record : records) {
       if (record.offset() >= limit) {
         consumer.pause(List.of(partition));
+        consumer.seek(partition, record.offset()); // The end of a transaction may raise the limit.
         break;
       } else if (!printing.offer(record)) {
         break;

@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tidelog.cli.CommandRun;
 import io.tidelog.cli.RunningCommand;
 import io.tidelog.cli.Tidelog;
+import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.testkit.kafka.TestClients;
 import java.io.ByteArrayOutputStream;
@@ -15,6 +15,7 @@ import java.io.PrintStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
@@ -26,6 +27,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ConsumeTest {
   @TempDir static Path data;
@@ -73,16 +76,25 @@ class ConsumeTest {
       cli.ok("last\n", "produce " + topic);
 
       try (var follower = RunningCommand.start(cli.args("consume " + topic))) {
+        Map<String, RunningCommand> copies = new HashMap<>();
         for (String end : List.of("-e", "--to now", "--tail 1 -e", "-g held -e")) {
-          CommandRun run = cli.run("consume " + topic + " " + end);
-          assertThat(run.out()).as(end).isEqualTo("first\n");
-          assertThat(run.err().lines()).as(end).singleElement().asString().contains(held);
+          copies.put(
+              end, RunningCommand.start(cli.args("consume " + topic + " --timeout 5 " + end)));
         }
         assertThat(cli.run("consume " + topic + " --idle-timeout 1s").err()).contains(held);
-        assertThat(cli.run("consume " + topic + " --from 4 -e").err()).contains("offsets 4 to 4");
+        assertThat(cli.run("consume " + topic + " --from 4 -e --idle-timeout 100ms").err())
+            .contains("offsets 4 to 4");
         assertThat(consume("--to 3")).isEqualTo("first\n");
         assertThat(consume("-e --client isolation.level=read_uncommitted"))
             .isEqualTo("first\naborted\nopen\nlast\n");
+        for (var copy : copies.entrySet()) {
+          try (RunningCommand run = copy.getValue()) {
+            assertThat(run.nextLine()).as(copy.getKey()).isEqualTo("first");
+            assertThat(run.nextLine()).as(copy.getKey()).isNull();
+            assertThat(run.exitCode()).as(copy.getKey()).isEqualTo(ExitCode.FAILED);
+            assertThat(run.err()).contains("may lack committed records: " + held);
+          }
+        }
         await().atMost(Duration.ofSeconds(30)).until(() -> follower.err().contains(held));
 
         producer.commitTransaction();
@@ -91,6 +103,35 @@ class ConsumeTest {
       }
     }
     assertThat(consume("-e")).isEqualTo("first\nopen\nlast\n");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"-e, true", "-e, false", "--to end, true", "--to now, true", "-g waits -e, true"})
+  void reading_to_the_end_waits_for_an_open_transaction_and_not_for_the_next(
+      String end, boolean commits) throws Exception {
+    try (var producer = TestClients.producer(cli.address(), Map.of("transactional.id", topic));
+        var next = TestClients.producer(cli.address(), Map.of("transactional.id", topic + "n"))) {
+      producer.initTransactions();
+      next.initTransactions();
+      cli.ok("first\n", "produce " + topic);
+      producer.beginTransaction();
+      producer.send(new ProducerRecord<>(topic, "open")).get();
+      cli.ok("last\n", "produce " + topic);
+
+      try (var copy = RunningCommand.start(cli.args("consume " + topic + " " + end))) {
+        assertThat(copy.nextLine()).isEqualTo("first");
+        next.beginTransaction();
+        next.send(new ProducerRecord<>(topic, "later")).get();
+        if (commits) {
+          producer.commitTransaction();
+          assertThat(copy.nextLine()).isEqualTo("open");
+        } else {
+          producer.abortTransaction();
+        }
+        assertThat(copy.nextLine()).isEqualTo("last");
+        assertThat(copy.exitCode()).as(copy.err()).isEqualTo(ExitCode.OK);
+      }
+    }
   }
 
   @Test
