@@ -4,24 +4,19 @@ import io.tidelog.feature.NodeCall;
 import io.tidelog.metrics.RequestObserver;
 import io.tidelog.protocol.Peer;
 import io.tidelog.protocol.Request;
-import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
-import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.Permission;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
-import org.apache.kafka.common.message.DescribeConfigsRequestData;
-import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
@@ -143,8 +138,7 @@ public final class Activity implements RequestObserver {
 
   private Client connect(Request request, long nowNanos) {
     Caller caller = Caller.of(request);
-    String user =
-        Caller.cut(request.principal().getPrincipalType() + ":" + request.principal().getName());
+    String user = Objects.requireNonNull(caller.user());
     String key = caller.host() + " " + user.length() + " " + user + caller.clientId();
     Client client =
         clients.findOrAdd(key, nowNanos, () -> new Client(caller, user, clients, cache));
@@ -233,40 +227,18 @@ public final class Activity implements RequestObserver {
         .toList();
   }
 
-  /** The {@link NodeCall} of {@link ClientRow#CALL}. */
-  public Optional<Supplier<CompletableFuture<DescribeConfigsResponseData>>> listClients(
-      Request request, DescribeConfigsRequestData asked, CombinedNode node) {
-    int self = cache.node().nodeId();
-    if (!ClientRow.CALL.isAskedBy(asked, self)) {
-      return Optional.empty();
-    }
-    AccessControl access = node.access();
-    // Another node applies the ACLs of its own user.
-    boolean isNode = access.allowsQuietly(request, Permission.CLUSTER_ACTION);
-    if (!isNode && !access.allowsQuietly(request, Permission.DESCRIBE_CLUSTER)) {
-      return Optional.empty();
-    }
-    Predicate<String> showsTopic = shown(Permission.DESCRIBE_TOPIC, isNode, request, access);
-    Predicate<String> showsGroup = shown(Permission.DESCRIBE_GROUP, isNode, request, access);
-    return Optional.of(() -> {
-      String topic = ClientRow.CALL.query(asked).topic();
-      long nowNanos = nanoClock.getAsLong();
-      List<ClientRow> rows =
-          clients.all().stream()
-              .map(client -> client.row(nowNanos).about(showsTopic, showsGroup))
-              .filter(row -> topic == null || row.concerns(topic))
-              .toList();
-      return CompletableFuture.completedFuture(
-          ClientRow.CALL.response(self, new ClientRow.Result(rows)));
-    });
-  }
-
-  /** Asks the authorizer once for each name. For one thread at a time. */
-  public static Predicate<String> shown(
-      Permission permission, boolean isNode, Request request, AccessControl access) {
-    Map<String, Boolean> known = new HashMap<>();
-    return name ->
-        isNode
-            || known.computeIfAbsent(name, one -> access.allowsQuietly(request, permission, one));
+  /** Serves {@link ClientRow#CALL}. */
+  public CompletableFuture<ClientRow.Result> listClients(
+      ClientRow.Query query, NodeCall.Asked asked) {
+    Predicate<String> showsTopic = asked.shows(Permission.DESCRIBE_TOPIC);
+    Predicate<String> showsGroup = asked.shows(Permission.DESCRIBE_GROUP);
+    String topic = query.topic();
+    long nowNanos = nanoClock.getAsLong();
+    return CompletableFuture.completedFuture(
+        new ClientRow.Result(
+            clients.all().stream()
+                .map(client -> client.row(nowNanos).about(showsTopic, showsGroup))
+                .filter(row -> topic == null || row.concerns(topic))
+                .toList()));
   }
 }

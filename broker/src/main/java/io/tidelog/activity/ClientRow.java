@@ -1,6 +1,7 @@
 package io.tidelog.activity;
 
 import io.tidelog.feature.JsonCall;
+import io.tidelog.security.acl.Permission;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -29,9 +30,9 @@ public record ClientRow(
     List<TopicUse> topics,
     @Nullable Trouble lastError,
     List<Trouble> errors) {
-  /** Lists a node's clients. It needs Describe on the cluster. */
+  /** Lists a node's clients. */
   public static final JsonCall<Query, Result> CALL =
-      new JsonCall<>("tidelog.clients", Query.class, Result.class);
+      new JsonCall<>("tidelog.clients", Permission.DESCRIBE_CLUSTER, Query.class, Result.class);
 
   private static final Comparator<ClientRow> ORDER =
       Comparator.<ClientRow, String>comparing(row -> row.caller.clientId())

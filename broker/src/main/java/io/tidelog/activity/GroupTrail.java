@@ -5,7 +5,9 @@ import static io.tidelog.activity.Activity.msBetween;
 import io.tidelog.activity.Change.Kind;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +25,10 @@ public final class GroupTrail extends Recent.Entry {
   private static final int TRAIL_BYTES = 400;
   private static final int PARTICIPANT_BYTES = 200;
   private static final int CHANGE_BYTES = 120;
+  private static final int TOPIC_BYTES = 100;
+
+  /** Longer than the history of a stopped group reaches back. */
+  private static final long TOPIC_MEMORY_MS = TimeUnit.HOURS.toMillis(2);
 
   /** How long a change or a silent client is kept. */
   private static final long MEMORY_MS = TimeUnit.MINUTES.toMillis(30);
@@ -38,6 +44,11 @@ public final class GroupTrail extends Recent.Entry {
   private final Map<String, Seen> participants = new LinkedHashMap<>(2, 0.75f, true);
   private final Deque<Noted> changes = new ArrayDeque<>(1);
   private final Progress progress;
+
+  /** When each topic was last seen in an assignment. */
+  private final Map<String, Long> assignedNanos = new HashMap<>(2);
+
+  private long topicBytes;
 
   /** A sum, because a join must not walk all members on the event loop. */
   private long participantBytes;
@@ -87,7 +98,7 @@ public final class GroupTrail extends Recent.Entry {
     }
 
     long bytes() {
-      return PARTICIPANT_BYTES + (isMember ? 2L : 4L) * caller.clientId().length();
+      return PARTICIPANT_BYTES + (isMember ? 2L : 4L) * caller.chars();
     }
   }
 
@@ -104,7 +115,7 @@ public final class GroupTrail extends Recent.Entry {
   }
 
   private Seen participant(String memberId, Caller caller, long nowNanos) {
-    String key = memberId.isEmpty() ? caller.toString() : keyOf(memberId);
+    String key = memberId.isEmpty() ? caller.user() + " " + caller : keyOf(memberId);
     Seen seen = participants.get(key);
     if (seen == null) {
       if (participants.size() == MAX_PARTICIPANTS) {
@@ -186,12 +197,26 @@ public final class GroupTrail extends Recent.Entry {
 
   /** A caller is counted here too, because the table of clients may have forgotten it. */
   private void resize() {
-    long size = TRAIL_BYTES + 2L * groupId.length() + progress.bytes() + participantBytes;
+    long size =
+        TRAIL_BYTES + 2L * groupId.length() + progress.bytes() + participantBytes + topicBytes;
     for (Noted change : changes) {
-      size += CHANGE_BYTES + 2L * change.caller.clientId().length();
+      size += CHANGE_BYTES + 2L * change.caller.chars();
       size += change.reason == null ? 0 : 2L * change.reason.length();
     }
     table.resize(this, size);
+  }
+
+  /**
+   * Notes the topics that are assigned now, and returns all that the history may cover. A member of
+   * a classic group can assign itself any name, so it must not matter here whether a topic exists.
+   */
+  public synchronized List<String> assigned(Collection<String> topics, long nowNanos) {
+    topics.forEach(topic -> assignedNanos.put(topic, nowNanos));
+    assignedNanos.values().removeIf(nanos -> msBetween(nanos, nowNanos) > TOPIC_MEMORY_MS);
+    topicBytes =
+        assignedNanos.keySet().stream().mapToLong(topic -> TOPIC_BYTES + 2L * topic.length()).sum();
+    resize();
+    return List.copyOf(assignedNanos.keySet());
   }
 
   /** The oldest first. */

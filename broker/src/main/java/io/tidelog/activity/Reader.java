@@ -27,8 +27,16 @@ public record Reader(
     @Nullable Repeats repeats,
     @Nullable Skip skip) {
   public Reader with(Repeats other) {
+    return with(caller, other);
+  }
+
+  public Reader with(Caller other) {
+    return with(other, repeats);
+  }
+
+  private Reader with(Caller by, @Nullable Repeats other) {
     return new Reader(
-        caller,
+        by,
         topic,
         partition,
         offset,

@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
 public final class ClockWatch implements NodeFeature {
   private static final Logger LOG = LoggerFactory.getLogger(ClockWatch.class);
   public static final JsonCall<Query, Reading> CALL =
-      new JsonCall<>("tidelog.clock", Query.class, Reading.class);
+      new JsonCall<>("tidelog.clock", Permission.CLUSTER_ACTION, Query.class, Reading.class);
   private static final long INTERVAL_MS = 60_000;
   private static final long RETRY_MS = 1_000;
 
@@ -148,13 +148,9 @@ public final class ClockWatch implements NodeFeature {
 
   @Override
   public List<NodeCall> calls() {
-    return List.of((request, query, serving) ->
-        CALL.isAskedBy(query, self)
-                && serving.access().allowsQuietly(request, Permission.CLUSTER_ACTION)
-            ? Optional.of(() ->
-                CompletableFuture.completedFuture(
-                    CALL.response(self, new Reading(clock.millis(), retention.own()))))
-            : Optional.empty());
+    return List.of(
+        CALL.servedBy((_, _) ->
+            CompletableFuture.completedFuture(new Reading(clock.millis(), retention.own()))));
   }
 
   @Override

@@ -4,7 +4,6 @@ import io.tidelog.health.Fields;
 import io.tidelog.health.ReportConfigs;
 import io.tidelog.security.acl.Permission;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -34,16 +33,10 @@ public record LineCall(String key, String kind, Permission permission) {
 
   /** The broker's side. */
   public NodeCall servedBy(Function<List<String>, CompletableFuture<List<String>>> work) {
-    return (request, query, node) -> {
-      int id = node.cache().node().nodeId();
-      if (!ReportConfigs.startsWith(query, id, key)
-          || !node.access().allowsQuietly(request, permission)) {
-        return Optional.empty();
-      }
-      List<String> keys = query.resources().get(0).configurationKeys();
-      return Optional.of(
-          () -> work.apply(keys.subList(1, keys.size())).thenApply(lines -> response(id, lines)));
-    };
+    return new NodeCall(
+        key,
+        permission,
+        asked -> work.apply(asked.arguments()).thenApply(lines -> response(asked.broker(), lines)));
   }
 
   private DescribeConfigsResponseData response(int brokerId, List<String> lines) {

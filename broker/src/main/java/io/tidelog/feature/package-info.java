@@ -5,8 +5,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.feature.NodeFeature}.
  *
- * <p>Uses: config, disk, coordinator.group, coordinator.txn, log, health, protocol, replica,
- * security.acl, store, metadata, checkpoint, log, Kafka's message classes.
+ * <p>Uses: config, disk, coordinator.group, coordinator.txn, log, health, replica, security.acl,
+ * store, checkpoint, Kafka's message classes.
  *
  * <p>Threads: the thread that starts the broker, and the disk workers for calls.
  */

@@ -55,6 +55,9 @@ public final class ReportConfigs {
    */
   static final String TRACKED = "tidelog.health.tracked";
 
+  /** The names of the two calls. */
+  public static final List<String> CALLS = List.of(REPORT, TRACKED);
+
   private ReportConfigs() {}
 
   public static DescribeConfigsRequestData request(int broker, List<String> keys) {

@@ -1,9 +1,9 @@
 package io.tidelog.lag;
 
 import io.tidelog.feature.JsonCall;
+import io.tidelog.security.acl.Permission;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,19 +15,27 @@ import org.jspecify.annotations.Nullable;
 public record GroupAges(String group, @Nullable Long commitAgoMs, List<Age> partitions) {
   /** A node responds for the groups that it coordinates, and that the user may describe. */
   public static final JsonCall<Query, Result> CALL =
-      new JsonCall<>("tidelog.group-ages", Query.class, Result.class);
+      new JsonCall<>("tidelog.group-ages", Permission.DESCRIBE_GROUP, Query.class, Result.class);
 
   public static final int MAX_GROUPS = 250;
 
-  /** At most {@link #MAX_GROUPS}. */
+  /** A node examines the first {@link #MAX_GROUPS} different groups. */
   public record Query(List<String> groups) {
     public Query {
       groups = List.copyOf(groups);
     }
   }
 
-  /** A node's response. */
-  public record Result(List<GroupAges> groups) {}
+  /**
+   * A node's response.
+   *
+   * @param postponed the groups that did not fit it; absent from a node of 0.8
+   */
+  public record Result(List<GroupAges> groups, List<String> postponed) {
+    public Result {
+      postponed = Objects.requireNonNullElse(postponed, List.of());
+    }
+  }
 
   /** How long the first record after the committed offset has waited; 0 if there is none. */
   public record Age(String topic, int partition, long lagMs) {}
@@ -37,11 +45,5 @@ public record GroupAges(String group, @Nullable Long commitAgoMs, List<Age> part
     return lagsMs.stream().anyMatch(Objects::isNull)
         ? null
         : lagsMs.stream().reduce(Math::max).orElse(null);
-  }
-
-  /** Leaves out the topics that a user may not see. */
-  public GroupAges about(Predicate<String> showsTopic) {
-    return new GroupAges(
-        group, commitAgoMs, partitions.stream().filter(one -> showsTopic.test(one.topic)).toList());
   }
 }

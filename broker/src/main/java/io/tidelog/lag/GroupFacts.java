@@ -6,6 +6,7 @@ import io.tidelog.activity.Progress;
 import io.tidelog.activity.Reader;
 import io.tidelog.activity.Trouble;
 import io.tidelog.feature.JsonCall;
+import io.tidelog.security.acl.Permission;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  *     share group's. Without a committed offset, their logs are read from the start.
  * @param history the oldest first
  * @param changes the oldest first
+ * @param assignedTopics those that members have had lately, whether they exist or not
  */
 public record GroupFacts(
     String group,
@@ -39,20 +41,23 @@ public record GroupFacts(
     List<Progress.Sample> history,
     List<Change> changes,
     List<Progress.Loss> losses,
-    List<Failure> errors) {
-  /** Only the group's coordinator responds. It needs Describe on the group. */
+    List<Failure> errors,
+    List<String> assignedTopics) {
+  /** Only the group's coordinator responds. */
   public static final JsonCall<Query, GroupFacts> CALL =
-      new JsonCall<>("tidelog.group", Query.class, GroupFacts.class);
+      new JsonCall<>("tidelog.group", Permission.DESCRIBE_GROUP, Query.class, GroupFacts.class);
 
   /** For a list of groups. A node responds for those that it coordinates, and checks no CRC. */
   public static final JsonCall<GroupAges.Query, Several> LIST_CALL =
-      new JsonCall<>("tidelog.groups", GroupAges.Query.class, Several.class);
+      new JsonCall<>(
+          "tidelog.groups", Permission.DESCRIBE_GROUP, GroupAges.Query.class, Several.class);
 
   public static final String ABSENT = "Dead";
 
-  /** A node of 0.7 reports no subscriptions. */
+  /** A node of 0.7 reports no subscriptions, and one of 0.8 no assigned topics. */
   public GroupFacts {
     unowned = Objects.requireNonNullElse(unowned, List.of());
+    assignedTopics = Objects.requireNonNullElse(assignedTopics, List.of());
   }
 
   /** Names the group. */
@@ -187,7 +192,8 @@ public record GroupFacts(
   /** Leaves out the topics that a user may not see, with the sums and the texts that cover them. */
   public GroupFacts about(Predicate<String> showsTopic) {
     List<Part> shown = partitions.stream().filter(part -> showsTopic.test(part.topic)).toList();
-    boolean isWhole = shown.size() == partitions.size();
+    boolean isWhole =
+        shown.size() == partitions.size() && assignedTopics.stream().allMatch(showsTopic);
     return new GroupFacts(
         group,
         share,
@@ -214,6 +220,7 @@ public record GroupFacts(
         losses.stream().filter(loss -> showsTopic.test(loss.topic())).toList(),
         errors.stream()
             .map(one -> new Failure(one.caller, one.trouble.about(showsTopic, any -> true)))
-            .toList());
+            .toList(),
+        assignedTopics.stream().filter(showsTopic).toList());
   }
 }

@@ -1,6 +1,7 @@
 package io.tidelog.lag;
 
 import io.tidelog.feature.JsonCall;
+import io.tidelog.security.acl.Permission;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -18,7 +19,8 @@ import org.jspecify.annotations.NullMarked;
 public record GroupProblems(List<Marked> groups, int unexamined) {
   /** A node responds for the groups that it coordinates, and that the user may describe. */
   public static final JsonCall<Query, GroupProblems> CALL =
-      new JsonCall<>("tidelog.group-problems", Query.class, GroupProblems.class);
+      new JsonCall<>(
+          "tidelog.group-problems", Permission.DESCRIBE_GROUP, Query.class, GroupProblems.class);
 
   static final GroupProblems NONE = new GroupProblems(List.of(), 0);
 

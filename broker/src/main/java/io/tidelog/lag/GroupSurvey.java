@@ -77,21 +77,28 @@ final class GroupSurvey {
   }
 
   /** Leaves out the groups that are not coordinated here. */
-  List<GroupAges> ages(Collection<String> groupIds) throws InterruptedException {
+  GroupAges.Result ages(Collection<String> groupIds, Predicate<String> showsTopic)
+      throws InterruptedException {
     Map<String, List<Wanted>> byGroup = new HashMap<>();
     Set<Wanted> all = new LinkedHashSet<>();
-    for (String id : groupIds) {
-      if (listed.containsKey(id)) {
-        List<Wanted> own = new ArrayList<>();
-        coordinated.committed(listed.get(id)).forEach((name, at) -> own.add(wanted(name, at)));
-        byGroup.put(id, own);
-        all.addAll(own);
+    List<String> postponed = new ArrayList<>();
+    int partitions = 0;
+    for (String id : groupIds.stream().filter(listed::containsKey).toList()) {
+      if (partitions >= PARTITIONS_AT_A_TIME) {
+        postponed.add(id);
+        continue;
       }
+      List<Wanted> own = new ArrayList<>();
+      coordinated.committed(listed.get(id)).forEach((name, at) -> own.add(wanted(name, at)));
+      partitions += own.size();
+      own.removeIf(one -> !showsTopic.test(one.topic()));
+      byGroup.put(id, own);
+      all.addAll(own);
     }
     Map<Wanted, LogFacts> logs = leaders.ask(all, null).logs();
     List<GroupAges> ages = new ArrayList<>();
     byGroup.forEach((id, own) -> ages.add(new GroupAges(id, commitAgoMs(id), agesIn(own, logs))));
-    return ages;
+    return new GroupAges.Result(ages, postponed);
   }
 
   /** It asks only about the partitions with a lag, whose leaders have just responded. */
@@ -158,11 +165,13 @@ final class GroupSurvey {
     for (String id : trails.keySet()) {
       ListedGroup group = listed.get(id);
       if (group != null && trails.get(id).takesReading(Coordinated.isEmpty(group), nowNanos)) {
-        var members = coordinated.groups().readOnCaller(id, () -> coordinated.members(group));
+        var members =
+            coordinated.groups().readOnCaller(id, () -> coordinated.members(group)).await();
+        trails.get(id).assigned(topicsIn(members), nowNanos);
         Followed own =
             new Followed(
                 coordinated.committed(group),
-                members.await().stream()
+                members.stream()
                     .flatMap(one -> assignedTo(one, group))
                     .collect(Collectors.toSet()));
         some.put(id, own);
@@ -207,7 +216,10 @@ final class GroupSurvey {
               nowNanos,
               progress -> {
                 for (Caller caller : callers) {
-                  noteLosses(progress, followed, readers.getOrDefault(caller, List.of()), nowNanos);
+                  // A leader of 0.8 names no users.
+                  for (Caller same : List.of(caller, caller.withUser(null))) {
+                    noteLosses(progress, followed, readers.getOrDefault(same, List.of()), nowNanos);
+                  }
                 }
                 new Lag(followed.committed, ends)
                     .reading(followed.assigned)
@@ -234,6 +246,13 @@ final class GroupSurvey {
     return Coordinated.isShare(group)
         ? Stream.empty()
         : member.partitions().stream().filter(coordinated::exists);
+  }
+
+  private static Set<String> topicsIn(List<GroupMember> members) {
+    return members.stream()
+        .flatMap(one -> one.partitions().stream())
+        .map(TopicPartition::topic)
+        .collect(Collectors.toSet());
   }
 
   private static Set<Caller> callersOf(List<Participant> participants) {
@@ -327,7 +346,8 @@ final class GroupSurvey {
           List.of(),
           List.of(),
           List.of(),
-          latest(withSeekers(id, reports)));
+          latest(withSeekers(id, reports)).stream().map(new Aliases()::of).toList(),
+          List.of());
     }
     return facts(group, activity.trailOf(id, nowNanos()), depth);
   }
@@ -381,6 +401,9 @@ final class GroupSurvey {
     var errors = latest(members.isEmpty() ? withSeekers(id, reports) : reports.errors());
     Long commitAgoMs = commitAgoMs(id);
     long nowNanos = nowNanos();
+    List<String> assignedTopics = trail.assigned(topicsIn(description.members()), nowNanos);
+    Aliases aliases = new Aliases();
+    List<Member> shownMembers = members.stream().map(aliases::of).toList();
     return trail.withProgress(
         nowNanos,
         progress -> {
@@ -406,11 +429,12 @@ final class GroupSurvey {
                     owner == null ? null : owner.key(),
                     Math.max(unmovedMs, commitAgoMs == null ? 0 : commitAgoMs),
                     logOf.apply(name),
-                    withRestarts(
-                        readerOf.apply(name),
-                        readers.getOrDefault(name, List.of()),
-                        offset,
-                        logOf.apply(name))));
+                    aliases.of(
+                        withRestarts(
+                            readerOf.apply(name),
+                            readers.getOrDefault(name, List.of()),
+                            offset,
+                            logOf.apply(name)))));
           }
           return new GroupFacts(
               id,
@@ -419,15 +443,16 @@ final class GroupSurvey {
               commitAgoMs,
               participants.stream().mapToLong(Participant::commitIntervalMs).max().orElse(0),
               progress.calmMs(nowNanos),
-              members,
+              shownMembers,
               parts.values().stream()
                   .filter(part -> part.owner() != null || part.committed() != null)
                   .toList(),
               unowned.stream().map(parts::get).toList(),
               history,
-              trail.changes(nowNanos),
+              trail.changes(nowNanos).stream().map(aliases::of).toList(),
               progress.losses(nowNanos),
-              errors);
+              errors.stream().map(aliases::of).toList(),
+              assignedTopics);
         });
   }
 
@@ -462,13 +487,23 @@ final class GroupSurvey {
     return participants.stream()
         .filter(one -> key.equals(one.member()))
         .findFirst()
-        .map(seen -> new Member(key, caller, partitions, seen.knownMs(), seen.commitAgoMs()))
-        .orElseGet(() -> new Member(key, caller, partitions, 0, null));
+        .map(seen ->
+            new Member(
+                key,
+                caller.withUser(seen.caller().user()),
+                partitions,
+                seen.knownMs(),
+                seen.commitAgoMs()))
+        .orElseGet(() -> new Member(key, caller.withUser(Aliases.NOBODY), partitions, 0, null));
   }
 
   private static @Nullable Reader readerOf(List<Reader> readers, @Nullable Member owner) {
     return readers.stream()
-        .filter(reader -> owner == null || reader.caller().equals(owner.caller()))
+        .filter(reader ->
+            owner == null
+                || reader.caller().equals(owner.caller())
+                // A leader of 0.8 names no users.
+                || reader.caller().equals(owner.caller().withUser(null)))
         .min(Comparator.comparingLong(Reader::agoMs))
         .orElse(null);
   }

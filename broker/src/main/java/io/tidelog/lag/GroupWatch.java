@@ -1,21 +1,18 @@
 package io.tidelog.lag;
 
 import io.tidelog.activity.Activity;
+import io.tidelog.activity.ClientRow;
 import io.tidelog.activity.Progress;
 import io.tidelog.feature.NodeCall;
 import io.tidelog.feature.NodeFeature;
 import io.tidelog.health.FeatureReport;
 import io.tidelog.health.FeatureReport.Problem;
-import io.tidelog.health.ReportConfigs;
 import io.tidelog.lag.GroupSurvey.Depth;
-import io.tidelog.protocol.Request;
-import io.tidelog.replica.CombinedNode;
 import io.tidelog.security.acl.Permission;
 import io.tidelog.store.Platform;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
@@ -23,11 +20,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.apache.kafka.common.errors.ApiException;
-import org.apache.kafka.common.message.DescribeConfigsRequestData;
-import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -159,102 +154,45 @@ public final class GroupWatch implements NodeFeature {
   @Override
   public List<NodeCall> calls() {
     return List.of(
-        activity::listClients,
-        this::reportLogs,
-        this::reportFacts,
-        this::reportList,
-        this::reportProblems,
-        this::reportAges);
+        ClientRow.CALL.servedBy(activity::listClients),
+        LeaderReport.CALL.servedBy(
+            (query, _) -> CompletableFuture.completedFuture(reporter().report(query))),
+        GroupFacts.CALL.servedBy(this::reportFacts),
+        GroupFacts.LIST_CALL.servedBy((query, asked) ->
+            survey(survey -> survey.several(shownIn(query, asked), shownTopics(asked)))),
+        GroupAges.CALL.servedBy((query, asked) ->
+            survey(survey -> survey.ages(shownIn(query, asked), shownTopics(asked)))),
+        GroupProblems.CALL.servedBy((_, asked) -> reportProblems(asked)));
   }
 
-  private int self() {
-    return host.node().cache().node().nodeId();
+  private static Predicate<String> shownTopics(NodeCall.Asked asked) {
+    return asked.shows(Permission.DESCRIBE_TOPIC);
   }
 
-  private boolean isNode(Request request) {
-    return host.node().access().allowsQuietly(request, Permission.CLUSTER_ACTION);
-  }
-
-  /** Another node applies the ACLs of its own user. */
-  private Predicate<String> shown(Permission permission, Request request) {
-    return Activity.shown(permission, isNode(request), request, host.node().access());
-  }
-
-  private Optional<Supplier<CompletableFuture<DescribeConfigsResponseData>>> reportLogs(
-      Request request, DescribeConfigsRequestData asked, CombinedNode node) {
-    if (!LeaderReport.CALL.isAskedBy(asked, self()) || !isNode(request)) {
-      return Optional.empty();
-    }
-    return Optional.of(() ->
-        CompletableFuture.completedFuture(
-            LeaderReport.CALL.response(self(), reporter().report(LeaderReport.CALL.query(asked)))));
-  }
-
-  private Optional<Supplier<CompletableFuture<DescribeConfigsResponseData>>> reportFacts(
-      Request request, DescribeConfigsRequestData asked, CombinedNode node) {
-    if (!GroupFacts.CALL.isAskedBy(asked, self())) {
-      return Optional.empty();
-    }
-    String id = GroupFacts.CALL.query(asked).group();
-    if (!shown(Permission.DESCRIBE_GROUP, request).test(id) || !coordinated().has(id)) {
-      // The command asks all nodes, and real configs would need another permission.
-      return Optional.of(
-          () -> CompletableFuture.completedFuture(ReportConfigs.response(self(), List.of())));
-    }
-    Predicate<String> showsTopic = shown(Permission.DESCRIBE_TOPIC, request);
-    return Optional.of(() ->
-        survey(survey ->
-            GroupFacts.CALL.response(self(), survey.facts(id, Depth.BATCHES).about(showsTopic))));
-  }
-
-  private List<String> shownIn(GroupAges.Query query, Request request) {
+  private static List<String> shownIn(GroupAges.Query query, NodeCall.Asked asked) {
     return query.groups().stream()
+        .distinct()
         .limit(GroupAges.MAX_GROUPS)
-        .filter(shown(Permission.DESCRIBE_GROUP, request))
+        .filter(asked.shows(Permission.DESCRIBE_GROUP))
         .toList();
   }
 
-  private Optional<Supplier<CompletableFuture<DescribeConfigsResponseData>>> reportList(
-      Request request, DescribeConfigsRequestData asked, CombinedNode node) {
-    if (!GroupFacts.LIST_CALL.isAskedBy(asked, self())) {
-      return Optional.empty();
-    }
-    List<String> ids = shownIn(GroupFacts.LIST_CALL.query(asked), request);
-    Predicate<String> showsTopic = shown(Permission.DESCRIBE_TOPIC, request);
-    return Optional.of(() ->
-        survey(survey -> GroupFacts.LIST_CALL.response(self(), survey.several(ids, showsTopic))));
+  /** The command asks all nodes, so the others have no result instead of an error. */
+  private CompletableFuture<? extends @Nullable GroupFacts> reportFacts(
+      GroupFacts.Query query, NodeCall.Asked asked) {
+    String id = query.group();
+    return asked.may().test(Permission.DESCRIBE_GROUP, id) && coordinated().has(id)
+        ? survey(survey -> survey.facts(id, Depth.BATCHES).about(shownTopics(asked)))
+        : CompletableFuture.completedFuture(null);
   }
 
   /** Without a group in use, it does not start the coordinator. */
-  private Optional<Supplier<CompletableFuture<DescribeConfigsResponseData>>> reportProblems(
-      Request request, DescribeConfigsRequestData asked, CombinedNode node) {
-    if (!GroupProblems.CALL.isAskedBy(asked, self())) {
-      return Optional.empty();
-    }
+  private CompletableFuture<GroupProblems> reportProblems(NodeCall.Asked asked) {
     List<String> ids =
-        activity.trails().keySet().stream()
-            .filter(shown(Permission.DESCRIBE_GROUP, request))
-            .toList();
-    Predicate<String> showsTopic = shown(Permission.DESCRIBE_TOPIC, request);
-    return Optional.of(() ->
-        (ids.isEmpty()
-                ? CompletableFuture.completedFuture(GroupProblems.NONE)
-                : survey(survey -> GroupProblems.of(survey.several(ids, showsTopic))))
-            .thenApply(found -> GroupProblems.CALL.response(self(), found)));
-  }
-
-  private Optional<Supplier<CompletableFuture<DescribeConfigsResponseData>>> reportAges(
-      Request request, DescribeConfigsRequestData asked, CombinedNode node) {
-    if (!GroupAges.CALL.isAskedBy(asked, self())) {
-      return Optional.empty();
-    }
-    List<String> ids = shownIn(GroupAges.CALL.query(asked), request);
-    Predicate<String> showsTopic = shown(Permission.DESCRIBE_TOPIC, request);
-    return Optional.of(() ->
-        survey(survey -> {
-          var ages = survey.ages(ids).stream().map(one -> one.about(showsTopic)).toList();
-          return GroupAges.CALL.response(self(), new GroupAges.Result(ages));
-        }));
+        activity.trails().keySet().stream().filter(asked.shows(Permission.DESCRIBE_GROUP)).toList();
+    return ids.isEmpty()
+        ? CompletableFuture.completedFuture(GroupProblems.NONE)
+        : survey(survey -> GroupProblems.of(survey.several(ids, shownTopics(asked))));
   }
 
   @Override

@@ -3,7 +3,9 @@ package io.tidelog.lag;
 import io.tidelog.activity.Caller;
 import io.tidelog.activity.Reader;
 import io.tidelog.feature.JsonCall;
+import io.tidelog.security.acl.Permission;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,21 +20,35 @@ record LeaderReport(
     List<Reader> readers,
     List<GroupFacts.Failure> errors,
     @Nullable List<Caller> seekers) {
-  /** Only a node may ask. */
+
   static final JsonCall<Query, LeaderReport> CALL =
-      new JsonCall<>("tidelog.group-logs", Query.class, LeaderReport.class);
+      new JsonCall<>(
+          "tidelog.group-logs", Permission.CLUSTER_ACTION, Query.class, LeaderReport.class);
 
   /** A partition. Its records are read only if there is an offset. */
-  record Wanted(String topic, int partition, @Nullable Long offset) {}
+  record Wanted(String topic, int partition, @Nullable Long offset) {
+    Wanted {
+      Objects.requireNonNull(topic);
+    }
+  }
 
   /**
    * Asks for all that a node knows about one group's clients.
    *
    * @param skipsCrc whether to read only the headers of batches
    */
-  record Inquiry(String group, List<Caller> callers, boolean skipsCrc) {}
+  record Inquiry(String group, List<Caller> callers, boolean skipsCrc) {
+    Inquiry {
+      Objects.requireNonNull(group);
+      callers = List.copyOf(callers);
+    }
+  }
 
-  record Query(List<Wanted> wanted, @Nullable Inquiry inquiry) {}
+  record Query(List<Wanted> wanted, @Nullable Inquiry inquiry) {
+    Query {
+      wanted = List.copyOf(wanted);
+    }
+  }
 
   record Log(Wanted wanted, LogFacts facts) {}
 }

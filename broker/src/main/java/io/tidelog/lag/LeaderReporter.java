@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -56,17 +57,19 @@ record LeaderReporter(
           List.of(),
           List.of());
     }
-    Set<Caller> callers = Set.copyOf(inquiry.callers());
+    Set<Caller> named = Set.copyOf(inquiry.callers());
+    // A coordinator of 0.8 names no users.
+    Predicate<Caller> callers = one -> named.contains(one) || named.contains(one.withUser(null));
     List<GroupFacts.Failure> errors = new ArrayList<>();
     activity.troubles(
         inquiry.group(),
-        callers::contains,
+        callers,
         (caller, trouble) -> errors.add(new GroupFacts.Failure(caller, trouble)));
     errors.removeIf(
         one -> one.trouble().missesTopic() && cache.find(one.trouble().topic()).isPresent());
     return new LeaderReport(
         logs,
-        activity.readers(callers::contains, topics::contains, any -> true),
+        activity.readers(callers, topics::contains, any -> true),
         errors,
         activity.seekers(inquiry.group()));
   }

@@ -8,8 +8,8 @@
  * {@link io.tidelog.lag.Explanation}.
  *
  * <p>Uses: metadata, producer, activity, coordinator, coordinator.group, feature, health, log,
- * member, protocol, record, replica, security.acl, segment, store, text, Kafka's message and record
- * classes, RE2/J, slf4j.
+ * member, record, replica, security.acl, segment, store, text, Kafka's message and record classes,
+ * RE2/J, slf4j.
  *
  * <p>Threads: surveys block on {@code tidelog-lag-}, whose threads end when no group is followed. A
  * leader reports on a disk worker, and waits for no other node.

@@ -4,10 +4,7 @@ import io.tidelog.feature.NodeCall;
 import io.tidelog.health.Fields;
 import io.tidelog.metrics.ShareProbe;
 import io.tidelog.metrics.ShareWindow;
-import io.tidelog.protocol.Request;
-import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.Features;
-import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.Permission;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -16,7 +13,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
@@ -71,20 +67,17 @@ public final class InFlight {
         .findFirst();
   }
 
-  /** A {@link NodeCall}. It needs the permissions of DescribeShareGroupOffsets, or a node's. */
-  public static Optional<Supplier<CompletableFuture<DescribeConfigsResponseData>>> accept(
-      Request request, DescribeConfigsRequestData query, CombinedNode node) {
-    String group = groupOf(query).orElse(null);
-    AccessControl access = node.access();
-    boolean isNode = group != null && access.allowsQuietly(request, Permission.CLUSTER_ACTION);
-    if (group == null
-        || (!isNode && !access.allowsQuietly(request, Permission.DESCRIBE_GROUP, group))) {
-      return Optional.empty();
-    }
-    Predicate<String> showsTopic =
-        topic -> isNode || access.allowsQuietly(request, Permission.DESCRIBE_TOPIC, topic);
-    return Optional.of(
-        () -> CompletableFuture.completedFuture(response(node.features(), group, showsTopic)));
+  /** It needs the permissions of DescribeShareGroupOffsets. */
+  public static NodeCall servedBy(Features features) {
+    return new NodeCall(
+        KEYS.getFirst(),
+        ConfigResource.Type.GROUP,
+        Permission.DESCRIBE_GROUP,
+        asked -> {
+          String group = asked.request().resources().getFirst().resourceName();
+          return CompletableFuture.completedFuture(
+              response(features, group, asked.shows(Permission.DESCRIBE_TOPIC)));
+        });
   }
 
   /** Reports this broker's partitions. Not for event loops. */

@@ -60,7 +60,8 @@ class ExplanationTest {
         history,
         changes,
         losses,
-        errors);
+        errors,
+        List.of());
   }
 
   private List<Kind> kinds() {

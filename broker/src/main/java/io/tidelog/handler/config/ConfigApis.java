@@ -97,9 +97,10 @@ public final class ConfigApis {
     Map<ApiKeys, RequestHandler> handlers =
         new EnumMap<>(
             handlers(node, groupSettings, around.scheduler().lane(Lane.REQUESTS)::execute));
+    CallBudget budget = new CallBudget(node.cache().limits().requestMemoryBytes());
     handlers.compute(
         ApiKeys.DESCRIBE_CONFIGS,
-        (api, configs) -> new NodeCalls(node, transactions, around, diskWorkers, configs));
+        (api, configs) -> new NodeCalls(node, transactions, around, diskWorkers, budget, configs));
     return handlers;
   }
 

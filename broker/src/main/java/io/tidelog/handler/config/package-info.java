@@ -5,7 +5,7 @@
  * <p>Start reading at: {@link io.tidelog.handler.config.ConfigApis}.
  *
  * <p>Uses: checkpoint, clock, config, controller, coordinator.group, coordinator.txn,
- * handler.common, health, limit, metadata, producer, protocol, replica, security.acl, store,
+ * handler.common, health, limit, metadata, producer, protocol, replica, security.acl, store, disk,
  * feature, Kafka's message and request classes, slf4j.
  *
  * <p>Threads: handlers are stateless and run on the event loops. The controller's thread completes

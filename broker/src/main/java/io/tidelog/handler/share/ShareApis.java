@@ -85,7 +85,7 @@ public final class ShareApis implements NodeFeature {
 
   @Override
   public List<NodeCall> calls() {
-    return List.of(InFlight::accept);
+    return List.of(InFlight.servedBy(node.features()));
   }
 
   @Override

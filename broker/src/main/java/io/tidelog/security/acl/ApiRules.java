@@ -114,6 +114,7 @@ public final class ApiRules {
               DESCRIBE_GROUP,
               DESCRIBE_CLUSTER,
               CLUSTER_ACTION,
+              ALTER_CLUSTER,
               READ_TOPIC);
       case INCREMENTAL_ALTER_CONFIGS ->
           handlerChecks(

@@ -1,5 +1,6 @@
 package io.tidelog.cli.client;
 
+import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.feature.BrokerRounds;
 import io.tidelog.feature.JsonCall;
 import io.tidelog.health.Facts;
@@ -23,6 +24,9 @@ public final class BrokerCalls implements AutoCloseable {
   private final long timeoutMs;
 
   private final BrokerRounds rounds = new BrokerRounds(System::nanoTime);
+
+  /** Why a call can never fit the budget of a broker; null if none has said so. */
+  private volatile String overBudget;
 
   /**
    * The responses to one call.
@@ -58,6 +62,9 @@ public final class BrokerCalls implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+    if (overBudget != null) {
+      throw CommandException.failed(overBudget);
+    }
     return new Responses<>(
         results,
         brokers.keySet().stream().filter(id -> !results.containsKey(id)).toList(),
@@ -67,7 +74,13 @@ public final class BrokerCalls implements AutoCloseable {
   private <Q, R> CompletableFuture<Optional<R>> send(int id, JsonCall<Q, R> call, Q query) {
     return requests
         .send(brokers.get(id), new DescribeConfigsRequest.Builder(call.request(id, query)))
-        .thenApply(response -> resultOf(call, (DescribeConfigsResponseData) response.data()));
+        .thenApply(response -> {
+          var data = (DescribeConfigsResponseData) response.data();
+          data.results().stream()
+              .filter(result -> result.errorCode() == Errors.POLICY_VIOLATION.code())
+              .forEach(result -> overBudget = "broker " + id + ": " + result.errorMessage());
+          return resultOf(call, data);
+        });
   }
 
   /** Throws if the broker is not ready, as a coordinator that loads its groups. */

@@ -12,7 +12,9 @@ import io.tidelog.cli.terminal.Streams;
 import io.tidelog.lag.GroupAges;
 import io.tidelog.lag.Lag;
 import io.tidelog.member.GroupMember;
+import java.util.ArrayDeque;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -114,16 +116,22 @@ final class GroupsDescribeCommand implements Callable<Integer> {
   private Map<String, GroupAges> ages(BrokerAdmin admin, Set<String> groups) {
     Map<String, GroupAges> ages = new HashMap<>();
     try (BrokerCalls calls = new BrokerCalls(broker, admin)) {
-      for (List<String> some : BrokerAdmin.batches(groups)) {
-        calls
-            .ask(
+      Deque<List<String>> batches = new ArrayDeque<>(BrokerAdmin.batches(groups));
+      while (!batches.isEmpty()) {
+        List<String> some = batches.remove();
+        var responses =
+            calls.ask(
                 GroupAges.CALL,
                 new GroupAges.Query(some),
-                results ->
-                    results.stream().mapToInt(one -> one.groups().size()).sum() >= some.size())
-            .results()
-            .values()
-            .forEach(result -> result.groups().forEach(one -> ages.put(one.group(), one)));
+                all ->
+                    all.stream().mapToInt(one -> one.groups().size() + one.postponed().size()).sum()
+                        >= some.size());
+        for (GroupAges.Result result : responses.results().values()) {
+          result.groups().forEach(one -> ages.put(one.group(), one));
+          if (!result.postponed().isEmpty() && result.postponed().size() < some.size()) {
+            batches.add(result.postponed());
+          }
+        }
       }
     }
     return ages;

@@ -164,6 +164,7 @@ final class WatchedGroup implements AutoCloseable {
         history,
         List.of(),
         List.of(),
+        List.of(),
         List.of());
   }
 

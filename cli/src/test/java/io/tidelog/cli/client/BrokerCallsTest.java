@@ -20,7 +20,7 @@ import picocli.CommandLine;
 class BrokerCallsTest {
   @Test
   void a_coordinator_that_is_not_ready_differs_from_a_broker_that_denies_the_call() {
-    var response = GroupAges.CALL.response(1, new GroupAges.Result(List.of()));
+    var response = GroupAges.CALL.response(1, new GroupAges.Result(List.of(), List.of()));
     var result = response.results().get(0).setConfigs(List.of());
     result.setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code());
     assertThat(BrokerCalls.resultOf(GroupAges.CALL, response)).isEmpty();

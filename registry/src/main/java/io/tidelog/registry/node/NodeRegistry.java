@@ -19,12 +19,12 @@ import io.tidelog.registry.store.RegistryException;
 import io.tidelog.registry.store.SchemaStore;
 import io.tidelog.registry.store.Subjects;
 import io.tidelog.registry.store.Unsupported;
+import io.tidelog.registry.store.View;
 import io.tidelog.replica.CombinedNode;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -61,7 +61,7 @@ public final class NodeRegistry implements NodeFeature, SchemaIds {
   private Subjects inspected;
 
   private long inspectedTo;
-  private Optional<Problem> unsupported = Optional.empty();
+  private List<Problem> unsupported = List.of();
 
   public NodeRegistry(CombinedNode node, Groups groups, InstantSource clock) {
     this.log = new NodeLog(node, groups, clock, () -> isClosed);
@@ -120,9 +120,10 @@ public final class NodeRegistry implements NodeFeature, SchemaIds {
       if (all != inspected || all.next() != inspectedTo) {
         inspected = all;
         inspectedTo = all.next();
-        unsupported = problemWith(Unsupported.in(all));
+        unsupported =
+            Unsupported.in(all).stream().limit(MAX_LISTED).map(NodeRegistry::problemWith).toList();
       }
-      unsupported.ifPresent(found::add);
+      found.addAll(unsupported);
       AmbiguousMessages.in(all).stream()
           .limit(MAX_LISTED)
           .map(NodeRegistry::problemWith)
@@ -140,28 +141,23 @@ public final class NodeRegistry implements NodeFeature, SchemaIds {
     }
   }
 
+  /** Health shows a problem only with Describe on its topic, as the registry shows a subject. */
   private static Problem problemWith(AmbiguousMessages.Found found) {
     return new Problem(
         RegistrySpec.SCHEMAS_AMBIGUOUS,
-        "",
+        View.topicOf(found.subject()),
         "consumers may read the Protobuf message %s of subject %s, version %d, as another message"
             .formatted(OneLine.of(found.message()), OneLine.of(found.subject()), found.version()),
         "It follows a map, and with normalize=true clients disagree on its index. Only records whose own type is such a nested message are affected. Turn off normalize.schemas in the producer, or declare the message before the map.");
   }
 
-  private static Optional<Problem> problemWith(List<Unsupported> all) {
-    return all.stream()
-        .limit(MAX_LISTED)
-        .map(found -> OneLine.of(found.feature()) + " in " + OneLine.of(found.subject()))
-        .reduce((first, second) -> first + ", " + second)
-        .map(list ->
-            new Problem(
-                RegistrySpec.SCHEMAS_UNSUPPORTED,
-                "",
-                "the schema registry does not support "
-                    + list
-                    + (all.size() > MAX_LISTED ? ", and more" : ""),
-                "Another registry has stored this in _schemas. `tidelog schemas inspect` lists each case with its effect."));
+  private static Problem problemWith(Unsupported found) {
+    return new Problem(
+        RegistrySpec.SCHEMAS_UNSUPPORTED,
+        View.topicOf(found.subject()),
+        "the schema registry does not support %s in %s"
+            .formatted(OneLine.of(found.feature()), OneLine.of(found.subject())),
+        "Another registry has stored this in _schemas. `tidelog schemas inspect` lists each case with its effect.");
   }
 
   @Override
