@@ -19,7 +19,9 @@ final class ApiIndex {
   private ApiIndex() {}
 
   static void register(Routes routes) {
-    routes.get("/api", "Lists these routes.", call -> Map.of("routes", entries(routes.all())));
+    routes
+        .get("/api", "Lists these routes.", call -> Map.of("routes", entries(routes.all())))
+        .forAnybody();
   }
 
   static List<Entry> entries(List<Route> routes) {

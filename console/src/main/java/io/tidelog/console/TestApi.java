@@ -7,6 +7,7 @@ import io.tidelog.console.backend.ClientLoop;
 import io.tidelog.console.testing.LocalBroker;
 import io.tidelog.console.testing.LocalClient;
 import io.tidelog.console.testing.MetadataWatch;
+import io.tidelog.console.testing.TestMemory;
 import io.tidelog.faults.InjectedFaults;
 import io.tidelog.faults.MovableClock;
 import io.tidelog.faults.TestControls;
@@ -30,6 +31,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -135,7 +137,8 @@ public final class TestApi implements AutoCloseable {
     action("/resume", "Ends a pause.", call -> node.run().resume());
     action("/clock/advance", "Moves the clock forward.", call -> advance(call.body(Advance.class)));
     action("/reset", "Deletes all data.", call -> reset());
-    new TestClientRoutes(this::clientOf, this::state).addTo(routes, this::permitted);
+    new TestClientRoutes(this::clientOf, this::state).addTo(routes, this::withStatuses);
+    routes.all().forEach(route -> route.needs(Permission.ALTER_CLUSTER)); // The site checks it.
     site = new Site(Site.Mode.TEST_API, routes.all(), settings.siteCheck(), gate());
 
     ServerSettings values = node.internals().node().cache().settings();
@@ -157,10 +160,11 @@ public final class TestApi implements AutoCloseable {
     return url;
   }
 
-  private LocalClient clientOf(User user) {
+  private LocalClient clientOf(Call call) {
+    User user = call.user();
     synchronized (node) {
       int begun = generation.get();
-      var broker = new LocalBroker(node.internals(), loop, loop::execute, user.peer());
+      var broker = new LocalBroker(node.internals(), loop, loop::execute, user.peer(), user::may);
       return new LocalClient(
           () -> {
             if (generation.get() != begun) {
@@ -169,7 +173,8 @@ public final class TestApi implements AutoCloseable {
             return List.of(broker);
           },
           node.watch(),
-          node.controls().clock());
+          node.controls().clock(),
+          call::atEnd);
     }
   }
 
@@ -191,20 +196,23 @@ public final class TestApi implements AutoCloseable {
   }
 
   private Handler guarded(Handler handler) {
-    return permitted(call -> {
+    return withStatuses(call -> {
       synchronized (node) {
         return handler.handle(call);
       }
     });
   }
 
-  private Handler permitted(Handler handler) {
+  private Handler withStatuses(Handler handler) {
     return call -> {
-      call.user().require(Permission.ALTER_CLUSTER);
       try {
         return handler.handle(call);
       } catch (IllegalArgumentException e) {
         throw HttpException.badRequest(e.getMessage());
+      } catch (TopicAuthorizationException e) {
+        throw HttpException.forbidden(e.getMessage());
+      } catch (TestMemory.FullException e) {
+        throw HttpException.unavailable(e.getMessage());
       } catch (IllegalStateException e) {
         throw HttpException.conflict(e.getMessage());
       }

@@ -3,6 +3,7 @@ package io.tidelog.console;
 import io.tidelog.console.testing.LocalClient;
 import io.tidelog.console.testing.NewRecord;
 import io.tidelog.console.testing.StoredRecord;
+import io.tidelog.console.testing.TestMemory;
 import io.tidelog.http.Call;
 import io.tidelog.http.Handler;
 import io.tidelog.http.HttpException;
@@ -10,7 +11,6 @@ import io.tidelog.http.Json;
 import io.tidelog.http.Reply;
 import io.tidelog.http.Route;
 import io.tidelog.http.Routes;
-import io.tidelog.http.User;
 import io.tidelog.security.acl.Permission;
 import java.time.Duration;
 import java.util.List;
@@ -28,8 +28,12 @@ import org.jspecify.annotations.Nullable;
  * @param state the response of a route that has no result of its own
  */
 @NullMarked
-record TestClientRoutes(Function<User, LocalClient> clients, Supplier<Object> state) {
+record TestClientRoutes(Function<Call, LocalClient> clients, Supplier<Object> state) {
   private static final int MAX_SEND_BYTES = 16 << 20;
+
+  /** A body becomes a record, then a batch, then a request. */
+  private static final int BODY_COPIES = 4;
+
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(60);
 
   /** Expectation Failed. Clients and proxies repeat a request after the statuses for timeouts. */
@@ -50,22 +54,45 @@ record TestClientRoutes(Function<User, LocalClient> clients, Supplier<Object> st
   record Records(List<StoredRecord> records) {}
 
   void addTo(Routes routes, UnaryOperator<Handler> guard) {
-    Function<Handler, Handler> wrap = guard.compose(TestClientRoutes::reportingTimeouts);
-    routes.write("POST", "/topics", "Creates a topic.", wrap.apply(this::createTopic));
+    Function<Handler, Handler> wrap = guard.compose(TestClientRoutes::bounded);
+    routes
+        .write("POST", "/topics", "Creates a topic.", wrap.apply(this::createTopic))
+        .needs(Permission.CREATE_TOPIC);
     routes
         .post("/records/send", "Writes a record.", wrap.apply(this::send))
+        .needs(Permission.WRITE_TOPIC)
         .maxBodyBytes(MAX_SEND_BYTES);
-    routes.post("/records/read", "The committed records.", wrap.apply(this::read));
+    routes
+        .post("/records/read", "The committed records.", wrap.apply(this::read))
+        .needs(Permission.READ_TOPIC);
     Route.Kind wait = Route.Kind.WAIT;
-    routes.add(wait, "POST", "/records/await", "Waits for records.", wrap.apply(this::await));
-    routes.add(
-        wait, "POST", "/groups/await-caught-up", "Waits for commits.", wrap.apply(this::caughtUp));
-    routes.add(
-        wait, "POST", "/groups/await-assignment", "Waits for members.", wrap.apply(this::assigned));
+    routes
+        .add(wait, "POST", "/records/await", "Waits for records.", wrap.apply(this::await))
+        .needs(Permission.READ_TOPIC);
+    routes
+        .add(
+            wait,
+            "POST",
+            "/groups/await-caught-up",
+            "Waits for commits.",
+            wrap.apply(this::caughtUp))
+        .needs(Permission.DESCRIBE_GROUP);
+    routes
+        .add(
+            wait,
+            "POST",
+            "/groups/await-assignment",
+            "Waits for members.",
+            wrap.apply(this::assigned))
+        .needs(Permission.DESCRIBE_GROUP);
   }
 
-  private static Handler reportingTimeouts(Handler handler) {
+  /** Charges the body to the budget, and gives a timeout its status. */
+  private static Handler bounded(Handler handler) {
     return call -> {
+      TestMemory.Claim heap = TestMemory.OF_JVM.claim();
+      call.atEnd(heap::close);
+      heap.add((long) BODY_COPIES * call.bytes().length);
       try {
         return handler.handle(call);
       } catch (AssertionError timeout) {
@@ -77,7 +104,7 @@ record TestClientRoutes(Function<User, LocalClient> clients, Supplier<Object> st
   private Object createTopic(Call call) {
     Topic topic = call.body(Topic.class);
     clients
-        .apply(call.user())
+        .apply(call)
         .createTopic(
             required("name", topic.name),
             Objects.requireNonNullElse(topic.partitions, 1),
@@ -92,12 +119,12 @@ record TestClientRoutes(Function<User, LocalClient> clients, Supplier<Object> st
     for (StoredRecord.Header header : record.headers()) {
       required("headers.key", required("headers.key", header).key());
     }
-    return streamed(clients.apply(call.user()).send(record, DEFAULT_TIMEOUT));
+    return streamed(clients.apply(call).send(record, DEFAULT_TIMEOUT));
   }
 
   private Reply read(Call call) {
     String topic = readable(call, call.body(Read.class).topic);
-    return streamed(new Records(clients.apply(call.user()).records(topic, DEFAULT_TIMEOUT)));
+    return streamed(new Records(clients.apply(call).records(topic, DEFAULT_TIMEOUT)));
   }
 
   private Reply await(Call call) {
@@ -105,22 +132,19 @@ record TestClientRoutes(Function<User, LocalClient> clients, Supplier<Object> st
     String topic = readable(call, wait.topic);
     int count = required("count", wait.count);
     return streamed(
-        new Records(
-            clients.apply(call.user()).awaitRecords(topic, count, timeout(wait.timeoutMs))));
+        new Records(clients.apply(call).awaitRecords(topic, count, timeout(wait.timeoutMs))));
   }
 
   private Object caughtUp(Call call) {
     AwaitCaughtUp wait = call.body(AwaitCaughtUp.class);
-    clients
-        .apply(call.user())
-        .awaitCaughtUp(describable(call, wait.group), timeout(wait.timeoutMs));
+    clients.apply(call).awaitCaughtUp(describable(call, wait.group), timeout(wait.timeoutMs));
     return state.get();
   }
 
   private Object assigned(Call call) {
     AwaitAssignment wait = call.body(AwaitAssignment.class);
     clients
-        .apply(call.user())
+        .apply(call)
         .awaitAssignment(
             describable(call, wait.group),
             Objects.requireNonNullElse(wait.members, 1),

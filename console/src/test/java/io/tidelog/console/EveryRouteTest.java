@@ -9,6 +9,7 @@ import io.tidelog.http.Route;
 import io.tidelog.http.Route.Example;
 import io.tidelog.http.Route.Kind;
 import io.tidelog.registry.RegistrySettings;
+import io.tidelog.security.acl.Permission;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -27,13 +28,17 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AccessControlEntryFilter;
 import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourcePatternFilter;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -99,10 +104,15 @@ class EveryRouteTest {
   }
 
   private static AclBinding forAlice(AclOperation operation, ResourceType type) {
+    return acl("alice", operation, type, AclPermissionType.ALLOW);
+  }
+
+  private static AclBinding acl(
+      String user, AclOperation operation, ResourceType type, AclPermissionType effect) {
     return new AclBinding(
         new ResourcePattern(
             type, type == ResourceType.CLUSTER ? "kafka-cluster" : "*", PatternType.LITERAL),
-        new AccessControlEntry("User:alice", "*", operation, AclPermissionType.ALLOW));
+        new AccessControlEntry("User:" + user, "*", operation, effect));
   }
 
   private static List<Request> requests(Predicate<Kind> kinds) {
@@ -188,6 +198,73 @@ class EveryRouteTest {
             .doesNotContain("orders", "billing", "payments");
       }
     }
+  }
+
+  @Test
+  void every_route_declares_its_permissions_and_holds_back_what_each_of_them_protects()
+      throws Exception {
+    assertThat(console.console().routes()).allMatch(Route::declaresAccess);
+    List<AclBinding> everything =
+        Stream.of(
+                ResourceType.TOPIC,
+                ResourceType.GROUP,
+                ResourceType.TRANSACTIONAL_ID,
+                ResourceType.CLUSTER)
+            .map(type -> acl("bob", AclOperation.ALL, type, AclPermissionType.ALLOW))
+            .toList();
+    // The first two would replace the permission on a topic, and a node may see everything.
+    List<AclBinding> always =
+        Stream.of(AclOperation.CREATE, AclOperation.DELETE, AclOperation.CLUSTER_ACTION)
+            .map(operation -> acl("bob", operation, ResourceType.CLUSTER, AclPermissionType.DENY))
+            .toList();
+    console
+        .admin()
+        .createAcls(Stream.concat(everything.stream(), always.stream()).toList())
+        .all()
+        .get();
+    SoftAssertions all = new SoftAssertions();
+    try {
+      for (Permission permission : Permission.values()) {
+        List<Request> declaring =
+            requests(_ -> true).stream()
+                .filter(one -> one.route.permissions().containsKey(permission))
+                .toList();
+        if (!declaring.isEmpty()) {
+          checkWithout(permission, declaring, all);
+        }
+      }
+    } finally {
+      var ofBob =
+          new AccessControlEntryFilter("User:bob", null, AclOperation.ANY, AclPermissionType.ANY);
+      console
+          .admin()
+          .deleteAcls(List.of(new AclBindingFilter(ResourcePatternFilter.ANY, ofBob)))
+          .all()
+          .get();
+    }
+    all.assertAll();
+  }
+
+  private static void checkWithout(
+      Permission permission, List<Request> requests, SoftAssertions all) throws Exception {
+    AclBinding denial =
+        acl("bob", permission.operation(), permission.resourceType(), AclPermissionType.DENY);
+    console.admin().createAcls(List.of(denial)).all().get();
+    String name =
+        switch (permission.resourceType()) {
+          case GROUP -> "billing";
+          case TRANSACTIONAL_ID -> "payments";
+          default -> "orders";
+        };
+    for (Request request : requests) {
+      Response response = request.sendAs(console.as("bob", "bob-secret"));
+      String what = request + " without " + permission + ": " + response;
+      switch (request.route.permissions().get(permission)) {
+        case REJECTED -> all.assertThat(response.status()).as(what).isEqualTo(403);
+        case LEFT_OUT -> all.assertThat(response.text()).as(what).doesNotContain(name);
+      }
+    }
+    console.admin().deleteAcls(List.of(denial.toFilter())).all().get();
   }
 
   @Test

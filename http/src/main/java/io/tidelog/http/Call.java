@@ -32,6 +32,7 @@ public final class Call {
   private final Map<String, List<String>> query = new LinkedHashMap<>();
   private final User user;
   private final BooleanSupplier isOverdue;
+  private final List<Runnable> atEnd = new ArrayList<>();
   private long readBytes;
 
   public Call(Route route, Input input, User user, BooleanSupplier isOverdue) {
@@ -183,6 +184,16 @@ public final class Call {
 
   public long readBytes() {
     return readBytes;
+  }
+
+  /** Runs the action once the response is sent, or has failed. */
+  public void atEnd(Runnable action) {
+    atEnd.add(action);
+  }
+
+  /** For the server. */
+  public void end() {
+    atEnd.forEach(Runnable::run);
   }
 
   /** Whether a long loop should return what it has: its time is up, or the console is stopping. */

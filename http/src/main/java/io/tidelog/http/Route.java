@@ -1,9 +1,11 @@
 package io.tidelog.http;
 
+import io.tidelog.security.acl.Permission;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -43,6 +45,14 @@ public final class Route {
    */
   public record Example(String url, String body) {}
 
+  /** What a user gets without a permission. The handler checks it, and tests deny each one. */
+  public enum Denial {
+    /** Status 403. */
+    REJECTED,
+    /** A response without the resources on which the user lacks it. */
+    LEFT_OUT
+  }
+
   private final Kind kind;
   private final String method;
   private final String pattern;
@@ -51,6 +61,8 @@ public final class Route {
   private final Handler handler;
   private final Map<String, String> params = new LinkedHashMap<>();
   private final List<Example> examples = new ArrayList<>();
+  private final Map<Permission, Denial> permissions = new EnumMap<>(Permission.class);
+  private boolean isForAnybody;
   private int maxBodyBytes = DEFAULT_BODY_BYTES;
 
   Route(Kind kind, String method, String pattern, String summary, Handler handler) {
@@ -60,6 +72,34 @@ public final class Route {
     this.segments = pattern.split("/", -1);
     this.summary = summary;
     this.handler = handler;
+    this.isForAnybody = kind == Kind.HEALTH || kind == Kind.SESSION;
+  }
+
+  /** Declares a permission without which the request is rejected. */
+  public Route needs(Permission permission) {
+    permissions.put(permission, Denial.REJECTED);
+    return this;
+  }
+
+  /** Declares that the response has only the resources on which the user has this permission. */
+  public Route filtersBy(Permission permission) {
+    permissions.put(permission, Denial.LEFT_OUT);
+    return this;
+  }
+
+  /** Declares that the response says nothing about a resource that ACLs protect. */
+  public Route forAnybody() {
+    isForAnybody = true;
+    return this;
+  }
+
+  /** No site serves a route without such a declaration. */
+  public boolean declaresAccess() {
+    return isForAnybody || !permissions.isEmpty();
+  }
+
+  public Map<Permission, Denial> permissions() {
+    return Collections.unmodifiableMap(permissions);
   }
 
   /** Declares a query parameter. A request with an undeclared one is rejected. */

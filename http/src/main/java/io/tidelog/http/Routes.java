@@ -1,6 +1,7 @@
 package io.tidelog.http;
 
 import io.tidelog.http.Route.Kind;
+import io.tidelog.security.acl.Permission;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -42,7 +43,7 @@ public final class Routes {
 
   /** A scrape. Where the console has a login, it needs Describe on the cluster. */
   public Route metrics(String pattern, String summary, Handler handler) {
-    return add(Kind.METRICS, GET, pattern, summary, handler);
+    return add(Kind.METRICS, GET, pattern, summary, handler).needs(Permission.DESCRIBE_CLUSTER);
   }
 
   /** A health check. Anybody may call it, and its handler must not block. */

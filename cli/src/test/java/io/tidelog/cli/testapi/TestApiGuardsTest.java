@@ -218,4 +218,63 @@ class TestApiGuardsTest {
       assertThat(node.runAs("", "reset").err()).contains("login");
     }
   }
+
+  @Test
+  void a_user_creates_no_topic_without_create_and_sees_none_without_describe() throws Exception {
+    String jaas = "org.apache.kafka.common.security.plain.PlainLoginModule required";
+    try (ServedTestApi node =
+            ServedTestApi.start(
+                data,
+                "listeners=SASL_PLAINTEXT://127.0.0.1:0",
+                "sasl.enabled.mechanisms=PLAIN",
+                "listener.name.sasl_plaintext.plain.sasl.jaas.config="
+                    + jaas
+                    + " user_admin=a user_guest=g;",
+                "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+                "super.users=User:admin");
+        Admin admin =
+            Admin.create(
+                Map.of(
+                    "bootstrap.servers",
+                    node.bootstrap(),
+                    "security.protocol",
+                    "SASL_PLAINTEXT",
+                    "sasl.mechanism",
+                    "PLAIN",
+                    "sasl.jaas.config",
+                    jaas + " username=admin password=a;"))) {
+      String fresh = "{'topic':'fresh'}";
+      assertThat(node.post("/records/send", "{'topic':'payroll'}", "admin:a").join().status())
+          .isEqualTo(200);
+      allowGuest(admin, AclOperation.READ, ResourceType.TOPIC, "fresh");
+      allowGuest(admin, AclOperation.WRITE, ResourceType.TOPIC, "fresh");
+      assertThat(node.post("/records/read", fresh, "guest:g").join().error())
+          .contains("lacks the permission ALTER");
+      allowGuest(admin, AclOperation.ALTER, ResourceType.CLUSTER, "kafka-cluster");
+
+      assertThat(node.post("/records/send", fresh, "guest:g").join().status()).isEqualTo(403);
+      assertThat(node.post("/records/read", fresh, "guest:g").join().error())
+          .contains("does not exist")
+          .doesNotContain("payroll");
+      assertThat(
+              node.post("/records/await", "{'topic':'fresh','count':1,'timeoutMs':0}", "guest:g")
+                  .join()
+                  .error())
+          .contains("does not exist")
+          .doesNotContain("payroll");
+
+      allowGuest(admin, AclOperation.CREATE, ResourceType.TOPIC, "fresh");
+      assertThat(node.post("/records/send", fresh, "guest:g").join().status()).isEqualTo(200);
+    }
+  }
+
+  private static void allowGuest(
+      Admin admin, AclOperation operation, ResourceType type, String name) throws Exception {
+    var entry = new AccessControlEntry("User:guest", "*", operation, AclPermissionType.ALLOW);
+    admin
+        .createAcls(
+            List.of(new AclBinding(new ResourcePattern(type, name, PatternType.LITERAL), entry)))
+        .all()
+        .get();
+  }
 }

@@ -1,9 +1,11 @@
 package io.tidelog.cli.testapi;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tidelog.cli.testapi.ServedTestApi.Response;
+import io.tidelog.console.testing.TestMemory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -141,6 +143,33 @@ class TestApiRecordsTest {
     ok("/records/send", "{'topic':'invoices'}");
 
     assertThat(waits).allSatisfy(wait -> assertThat(wait.join().body().path("records")).hasSize(2));
+  }
+
+  @Test
+  void sends_reads_and_waits_share_one_budget_and_give_it_back() {
+    String large = "{'topic':'large','value':'%s'}".formatted("A".repeat(800_000));
+    String headers = "{'key':''},".repeat(20_000);
+    ok("/records/send", large);
+    ok("/records/send", "{'topic':'headers','headers':[%s{'key':''}]}".formatted(headers));
+    try (TestMemory.Claim others = TestMemory.OF_JVM.claim()) {
+      await().ignoreExceptions().until(() -> leaveFree(others, 1_500_000));
+
+      for (int i = 0; i < 4; i++) {
+        await().until(() -> node.post("/records/read", "{'topic':'large'}").join().status() == 200);
+      }
+      assertThat(rejection(503, "/records/send", large)).contains("MiB, which is their limit");
+      assertThat(rejection(503, "/records/await", "{'topic':'headers','count':2}"))
+          .contains("MiB, which is their limit");
+      ok("/records/send", "{'topic':'large'}");
+    }
+    ok("/records/read", "{'topic':'headers'}");
+  }
+
+  /** Fails while a finished request has not given its heap back yet. */
+  private static boolean leaveFree(TestMemory.Claim claim, long bytes) {
+    claim.add(TestMemory.OF_JVM.maxBytes());
+    claim.add(-bytes);
+    return true;
   }
 
   @Test

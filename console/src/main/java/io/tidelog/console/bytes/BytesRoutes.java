@@ -53,6 +53,7 @@ public final class BytesRoutes {
             "/api/playground",
             "Builds a batch, flips bits in it, and returns its bytes and a broker's verdict.",
             call -> Playground.run(call.body(Playground.Draft.class), source.clock().millis()))
+        .forAnybody()
         .example(
             "/api/playground", "{\"records\":[{\"key\":\"user-42\",\"value\":\"hello kafka\"}]}");
     api.registerLog(routes);
@@ -65,10 +66,12 @@ public final class BytesRoutes {
             PARTITION + "/log",
             "Describes a log: offsets, segments, retention, compaction and open transactions.",
             this::overview)
+        .needs(Permission.DESCRIBE_TOPIC)
         .param("segment", "An offset. Selects the page of segments that holds it.")
         .example(EXAMPLE + "/log");
     routes
         .scan(PARTITION + "/batches", "Lists the batches of a segment.", this::batches)
+        .needs(Permission.READ_TOPIC)
         .param("segment", "The base offset of the segment.")
         .param("position", "Starts with the batch that holds this byte of the file.")
         .param("before", "Ends with the last batch that starts before this byte of the file.")
@@ -76,6 +79,7 @@ public final class BytesRoutes {
         .example(EXAMPLE + "/batches?segment=0");
     routes
         .scan(PARTITION + "/batch", "Returns the bytes and fields of a stored batch.", this::batch)
+        .needs(Permission.READ_TOPIC)
         .param("offset", "An offset in the batch. Use this, or segment and position.")
         .param("segment", "The base offset of the segment.")
         .param("position", "A byte of the file that lies in the batch.")
@@ -85,6 +89,7 @@ public final class BytesRoutes {
         .example(EXAMPLE + "/batch?segment=0&position=0");
     routes
         .scan(PARTITION + "/lookup", "Finds an offset or a time, step by step.", this::lookup)
+        .needs(Permission.READ_TOPIC)
         .param("offset", "The offset to find. Use this or time.")
         .param("time", "Milliseconds since 1970. Finds the first record at or after this time.")
         .example(EXAMPLE + "/lookup?offset=0");
@@ -97,16 +102,19 @@ public final class BytesRoutes {
             PARTITION + "/verify",
             "Returns the progress or the findings of the last verification.",
             call -> verifications.status(verificationKey(call)))
+        .needs(Permission.READ_TOPIC)
         .example(EXAMPLE + "/verify");
     routes
         .post(
             PARTITION + "/verify", "Starts to verify the partition. Changes no data.", this::verify)
+        .needs(Permission.READ_TOPIC)
         .example(EXAMPLE + "/verify");
     routes
         .post(
             PARTITION + "/verify/cancel",
             "Cancels the verification of the partition.",
             call -> verifications.cancel(verificationKey(call)))
+        .needs(Permission.READ_TOPIC)
         .example(EXAMPLE + "/verify/cancel");
   }
 

@@ -9,6 +9,7 @@ import io.tidelog.http.Routes;
 import io.tidelog.http.Source;
 import io.tidelog.metrics.QuorumMetrics;
 import io.tidelog.metrics.snapshot.Health;
+import io.tidelog.security.acl.Permission;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.function.LongSupplier;
@@ -47,10 +48,12 @@ public final class MetricsRoutes {
     MetricsRoutes metrics = new MetricsRoutes(broker, failedLogins);
     routes.onClose(metrics::close);
     routes.metrics("/metrics", "Returns all metrics in Prometheus's text format.", metrics::scrape);
-    routes.get(
-        "/api/health/cluster",
-        "Asks all nodes, and returns the findings of `tidelog health`.",
-        call -> HealthApi.of(metrics.survey(), call.user()));
+    routes
+        .get(
+            "/api/health/cluster",
+            "Asks all nodes, and returns the findings of `tidelog health`.",
+            call -> HealthApi.of(metrics.survey(), call.user()))
+        .filtersBy(Permission.DESCRIBE_TOPIC);
     routes.health(
         "/healthz",
         "Returns 200 unless the broker needs a restart.",

@@ -105,7 +105,10 @@ final class AclsApi {
   }
 
   void register(Routes routes) {
-    Listing.paged(routes.get("/api/acls", "Lists the ACLs.", this::list))
+    Listing.paged(
+            routes
+                .get("/api/acls", "Lists the ACLs.", this::list)
+                .needs(Permission.DESCRIBE_CLUSTER))
         .param("q", "Keeps the ACLs whose principal or resource name contains this text.")
         .param("principal", "Keeps those that affect this principal, also through User:*.")
         .param("resource", "Keeps those on this type of resource, such as topic.")
@@ -113,9 +116,15 @@ final class AclsApi {
     String example =
         "{\"acls\": [{\"principal\": \"User:carol\", \"operation\": \"read\", \"resource\":"
             + " \"topic\", \"name\": \"orders\"}]}";
-    Lockout.guarded(routes.write("POST", "/api/acls", "Adds ACLs.", this::add))
+    Lockout.guarded(
+            routes
+                .write("POST", "/api/acls", "Adds ACLs.", this::add)
+                .needs(Permission.ALTER_CLUSTER))
         .example("/api/acls", example);
-    Lockout.guarded(routes.write("DELETE", "/api/acls", "Removes these ACLs.", this::remove))
+    Lockout.guarded(
+            routes
+                .write("DELETE", "/api/acls", "Removes these ACLs.", this::remove)
+                .needs(Permission.ALTER_CLUSTER))
         .example("/api/acls", example);
   }
 

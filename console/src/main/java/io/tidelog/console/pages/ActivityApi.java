@@ -11,6 +11,7 @@ import io.tidelog.lag.Explanation;
 import io.tidelog.lag.GroupAges;
 import io.tidelog.lag.GroupFacts;
 import io.tidelog.lag.GroupProblems;
+import io.tidelog.security.acl.Permission;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -74,15 +75,21 @@ final class ActivityApi {
   void register(Routes routes) {
     routes
         .get("/api/group/explanation", "Says why a group is behind.", this::explain)
+        .needs(Permission.DESCRIBE_GROUP)
+        .filtersBy(Permission.DESCRIBE_TOPIC)
         .param("id", "The group id.")
         .example("/api/group/explanation?id=billing");
-    routes.get(
-        "/api/group-problems", "Lists the first groups that have a problem.", this::problems);
+    routes
+        .get("/api/group-problems", "Lists the first groups that have a problem.", this::problems)
+        .filtersBy(Permission.DESCRIBE_GROUP);
     Listing.paged(
-            routes.get(
-                "/api/topics/{topic}/clients",
-                "Lists the clients that have lately used a topic, on all nodes.",
-                this::clients))
+            routes
+                .get(
+                    "/api/topics/{topic}/clients",
+                    "Lists the clients that have lately used a topic, on all nodes.",
+                    this::clients)
+                .needs(Permission.DESCRIBE_TOPIC)
+                .needs(Permission.DESCRIBE_CLUSTER))
         .example("/api/topics/orders/clients");
   }
 

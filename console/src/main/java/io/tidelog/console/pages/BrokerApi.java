@@ -47,14 +47,18 @@ final class BrokerApi {
   }
 
   void register(Routes routes) {
-    routes.get(
-        "/api/broker",
-        "Returns the broker's health, listeners, disks, budgets and request counts.",
-        this::state);
-    routes.get(
-        "/api/broker/traffic",
-        "Returns throughput and latency for the last 15 minutes.",
-        this::traffic);
+    routes
+        .get(
+            "/api/broker",
+            "Returns the broker's health, listeners, disks, budgets and request counts.",
+            this::state)
+        .needs(Permission.DESCRIBE_CLUSTER);
+    routes
+        .get(
+            "/api/broker/traffic",
+            "Returns throughput and latency for the last 15 minutes.",
+            this::traffic)
+        .needs(Permission.DESCRIBE_CLUSTER);
     broker
         .around()
         .scheduler()

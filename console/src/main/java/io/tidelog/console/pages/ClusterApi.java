@@ -58,10 +58,12 @@ final class ClusterApi {
 
   void register(Routes routes) {
     Listing.paged(
-        routes.get(
-            "/api/cluster",
-            "Lists the nodes, and the partitions that are offline, under-replicated or moving.",
-            this::state));
+        routes
+            .get(
+                "/api/cluster",
+                "Lists the nodes, and the partitions that are offline, under-replicated or moving.",
+                this::state)
+            .needs(Permission.DESCRIBE_CLUSTER));
   }
 
   private State state(Call call) throws IOException {

@@ -13,6 +13,7 @@ import io.tidelog.http.Routes;
 import io.tidelog.inspect.GroupSummary;
 import io.tidelog.inspect.OffsetReset;
 import io.tidelog.member.GroupMember;
+import io.tidelog.security.acl.Permission;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -60,6 +61,7 @@ final class GroupChangesApi {
   void register(Routes routes) {
     routes
         .post("/api/group/plan", "Computes the offsets that a reset would commit.", this::plan)
+        .needs(Permission.DESCRIBE_GROUP)
         .param("id", "The group id.")
         .example("/api/group/plan?id=billing", "{\"to\": \"beginning\"}");
     routes
@@ -68,6 +70,8 @@ final class GroupChangesApi {
             "/api/group/offsets",
             "Commits offsets for a group that has no members.",
             this::commit)
+        .needs(Permission.READ_GROUP)
+        .needs(Permission.READ_TOPIC)
         .param("id", "The group id.")
         .maxBodyBytes(MAX_OFFSETS_BODY_BYTES)
         .example(
@@ -79,6 +83,7 @@ final class GroupChangesApi {
             "/api/group",
             "Deletes a group that has no members, and its offsets.",
             this::delete)
+        .needs(Permission.DELETE_GROUP)
         .param("id", "The group id.")
         .example("/api/group?id=billing");
   }

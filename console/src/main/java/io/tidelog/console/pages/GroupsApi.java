@@ -12,6 +12,7 @@ import io.tidelog.lag.Cause;
 import io.tidelog.lag.Lag;
 import io.tidelog.member.GroupMember;
 import io.tidelog.metrics.ShareWindow;
+import io.tidelog.security.acl.Permission;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -111,23 +112,34 @@ final class GroupsApi {
 
   void register(Routes routes) {
     Listing.sorted(
-            routes.get("/api/groups", "Lists the groups with their lag.", this::list),
+            routes
+                .get("/api/groups", "Lists the groups with their lag.", this::list)
+                .filtersBy(Permission.DESCRIBE_GROUP)
+                .filtersBy(Permission.DESCRIBE_TOPIC),
             "id, state or lag")
         .param("q", "Only groups whose id contains this text, in any case.")
         .param("topic", "Only groups with a committed offset in this topic, and their lag there.")
         .param(
             "explain", "Adds the first problem or the main cause of each group that clients use.");
     Listing.sorted(
-            routes.get(
-                "/api/group", "Describes a group: its members, offsets and lag.", this::describe),
+            routes
+                .get(
+                    "/api/group",
+                    "Describes a group: its members, offsets and lag.",
+                    this::describe)
+                .needs(Permission.DESCRIBE_GROUP)
+                .filtersBy(Permission.DESCRIBE_TOPIC),
             "partition or lag")
         .param("id", "The group id.")
         .example("/api/group?id=billing");
     Listing.paged(
-            routes.get(
-                "/api/group/in-flight",
-                "Lists the unfinished records of a share group, by partition.",
-                this::inFlight))
+            routes
+                .get(
+                    "/api/group/in-flight",
+                    "Lists the unfinished records of a share group, by partition.",
+                    this::inFlight)
+                .needs(Permission.DESCRIBE_GROUP)
+                .filtersBy(Permission.DESCRIBE_TOPIC))
         .param("id", "The group id.")
         .example("/api/group/in-flight?id=billing");
   }

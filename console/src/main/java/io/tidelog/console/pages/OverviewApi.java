@@ -40,12 +40,18 @@ final class OverviewApi {
   }
 
   void register(Routes routes) {
-    routes.get(
-        "/api/overview", "Returns the cluster's id and the totals of its topics.", this::overview);
-    routes.get(
-        "/api/broker/configs",
-        "Lists the broker's configs, without secrets.",
-        call -> Map.of("configs", clusters.of(call.user()).brokerConfigs()));
+    routes
+        .get(
+            "/api/overview",
+            "Returns the cluster's id and the totals of its topics.",
+            this::overview)
+        .filtersBy(Permission.DESCRIBE_TOPIC);
+    routes
+        .get(
+            "/api/broker/configs",
+            "Lists the broker's configs, without secrets.",
+            call -> Map.of("configs", clusters.of(call.user()).brokerConfigs()))
+        .needs(Permission.DESCRIBE_CLUSTER_CONFIGS);
   }
 
   private Overview overview(Call call) throws IOException {

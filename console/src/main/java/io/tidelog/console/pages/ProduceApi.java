@@ -107,6 +107,7 @@ final class ProduceApi {
   void register(Routes routes) {
     routes
         .write("POST", "/api/topics/{topic}/records", "Produces one record.", this::produce)
+        .needs(Permission.WRITE_TOPIC)
         .maxBodyBytes(MAX_RECORD_BODY_BYTES)
         .example("/api/topics/orders/records", "{\"key\": \"order-7\", \"value\": \"paid\"}");
     routes
@@ -114,6 +115,7 @@ final class ProduceApi {
             "/api/topics/{topic}/schemas",
             "Names the schemas that encode the keys and values of new records.",
             this::schemas)
+        .needs(Permission.DESCRIBE_TOPIC)
         .example("/api/topics/orders/schemas");
   }
 

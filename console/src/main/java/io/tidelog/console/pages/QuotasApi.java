@@ -38,10 +38,14 @@ final class QuotasApi {
   }
 
   void register(Routes routes) {
-    Listing.paged(routes.get("/api/quotas", "Lists the client quotas.", this::list))
+    Listing.paged(
+            routes
+                .get("/api/quotas", "Lists the client quotas.", this::list)
+                .needs(Permission.DESCRIBE_CLUSTER_CONFIGS))
         .param("q", "Keeps the users, client ids and addresses that contain this text.");
     routes
         .write("PATCH", "/api/quotas", "Sets or deletes quotas of one entity.", this::alter)
+        .needs(Permission.ALTER_CLUSTER_CONFIGS)
         .example(
             "/api/quotas",
             "{\"entity\": {\"user\": \"carol\"}, \"quotas\": {\"producer_byte_rate\": 1048576}}");

@@ -51,8 +51,10 @@ final class SchemasApi {
 
   void register(Routes routes) {
     Listing.sorted(
-            routes.get(
-                "/api/schemas", "Lists the subjects of the node's schema registry.", this::list),
+            routes
+                .get(
+                    "/api/schemas", "Lists the subjects of the node's schema registry.", this::list)
+                .filtersBy(Permission.DESCRIBE_TOPIC),
             "subject")
         .param("q", "Only subjects that contain this text.")
         .example("/api/schemas");
@@ -61,6 +63,7 @@ final class SchemasApi {
             "/api/schemas/subject",
             "Returns the versions of a subject, and the schemas of two of them.",
             this::describe)
+        .needs(Permission.DESCRIBE_TOPIC)
         .param("name", "The subject.")
         .param("version", "The default is the latest.")
         .param("against", "The version to compare it with. The default is the one before.")

@@ -6,6 +6,7 @@ import io.tidelog.http.Call;
 import io.tidelog.http.HttpException;
 import io.tidelog.http.Reply;
 import io.tidelog.http.Routes;
+import io.tidelog.security.acl.Permission;
 import java.util.Map;
 import java.util.Objects;
 import org.apache.kafka.common.internals.Topic;
@@ -27,10 +28,12 @@ final class TopicChangesApi {
   void register(Routes routes) {
     routes
         .write("POST", "/api/topics", "Creates a topic.", this::create)
+        .needs(Permission.CREATE_TOPIC)
         .example("/api/topics", "{\"name\": \"invoices\", \"partitions\": 3}");
     routes
         .write(
             "DELETE", "/api/topics/{topic}", "Deletes a topic and all its records.", this::delete)
+        .needs(Permission.DELETE_TOPIC)
         .example("/api/topics/orders");
     routes
         .write(
@@ -38,6 +41,7 @@ final class TopicChangesApi {
             "/api/topics/{topic}/partitions",
             "Raises a topic's partition count.",
             this::addPartitions)
+        .needs(Permission.ALTER_TOPIC)
         .example("/api/topics/orders/partitions", "{\"count\": 6}");
     routes
         .write(
@@ -45,6 +49,7 @@ final class TopicChangesApi {
             "/api/topics/{topic}/configs",
             "Sets or removes configs of a topic.",
             this::alterConfigs)
+        .needs(Permission.ALTER_TOPIC_CONFIGS)
         .example("/api/topics/orders/configs", "{\"configs\": {\"retention.ms\": \"86400000\"}}");
   }
 

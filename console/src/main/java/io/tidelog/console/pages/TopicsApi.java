@@ -11,6 +11,7 @@ import io.tidelog.console.backend.TopicData;
 import io.tidelog.http.Call;
 import io.tidelog.http.Routes;
 import io.tidelog.log.Durability;
+import io.tidelog.security.acl.Permission;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -82,18 +83,23 @@ final class TopicsApi {
 
   void register(Routes routes) {
     Listing.sorted(
-            routes.get("/api/topics", "Lists the topics.", this::list),
+            routes
+                .get("/api/topics", "Lists the topics.", this::list)
+                .filtersBy(Permission.DESCRIBE_TOPIC),
             "name, partitions, offsets or size")
         .param("q", "Only topics whose name contains this text, in any case.")
         .param("internal", "Includes the internal topics.");
     routes
         .get("/api/topics/{topic}", "Describes a topic.", this::describe)
+        .needs(Permission.DESCRIBE_TOPIC)
         .example("/api/topics/orders");
     Listing.sorted(
-            routes.get(
-                "/api/topics/{topic}/partitions",
-                "Lists a topic's partitions with their offsets.",
-                this::partitions),
+            routes
+                .get(
+                    "/api/topics/{topic}/partitions",
+                    "Lists a topic's partitions with their offsets.",
+                    this::partitions)
+                .needs(Permission.DESCRIBE_TOPIC),
             "partition, offsets or size")
         .example("/api/topics/orders/partitions");
     routes
@@ -101,12 +107,14 @@ final class TopicsApi {
             "/api/topics/{topic}/partitions/{partition}",
             "Describes a partition: its offsets and, in a cluster, its replicas.",
             this::partition)
+        .needs(Permission.DESCRIBE_TOPIC)
         .example("/api/topics/orders/partitions/0");
     routes
         .get(
             "/api/topics/{topic}/configs",
             "Lists a topic's configs, with the values in effect.",
             call -> Map.of("configs", clusters.of(call.user()).topicConfigs(call.path("topic"))))
+        .needs(Permission.DESCRIBE_TOPIC_CONFIGS)
         .example("/api/topics/orders/configs");
   }
 

@@ -7,6 +7,7 @@ import io.tidelog.console.backend.PartitionData;
 import io.tidelog.http.Call;
 import io.tidelog.http.Routes;
 import io.tidelog.inspect.TransactionSummary;
+import io.tidelog.security.acl.Permission;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -63,16 +64,23 @@ final class TransactionsApi {
 
   void register(Routes routes) {
     Listing.sorted(
-            routes.get(
-                "/api/transactions", "Lists the transactional ids and their states.", this::list),
+            routes
+                .get(
+                    "/api/transactions",
+                    "Lists the transactional ids and their states.",
+                    this::list)
+                .filtersBy(Permission.DESCRIBE_TRANSACTIONAL_ID)
+                .filtersBy(Permission.DESCRIBE_TOPIC),
             "started (open ones first), id or state")
         .param("q", "Only transactional ids that contain this text, in any case.")
         .param("open", "Only open transactions.");
     Listing.paged(
-        routes.get(
-            "/api/transactions/open",
-            "Lists the open transactions of each partition, which hold back its last stable offset.",
-            this::open));
+        routes
+            .get(
+                "/api/transactions/open",
+                "Lists the open transactions of each partition, which hold back its last stable offset.",
+                this::open)
+            .filtersBy(Permission.READ_TOPIC));
   }
 
   private Transactions list(Call call) throws IOException {

@@ -53,17 +53,25 @@ final class UsersApi {
   }
 
   void register(Routes routes) {
-    Listing.paged(routes.get("/api/users", "Lists the SCRAM users.", this::list))
+    Listing.paged(
+            routes
+                .get("/api/users", "Lists the SCRAM users.", this::list)
+                .needs(Permission.DESCRIBE_CLUSTER))
         .param("q", "Keeps the names that contain this text.");
     routes
         .write("POST", "/api/users", "Adds a SCRAM user.", this::add)
+        .needs(Permission.ALTER_CLUSTER)
         .example("/api/users", "{\"name\": \"carol\", \"password\": \"PASSWORD\"}");
     Lockout.guarded(
-            routes.write("PATCH", "/api/user", "Changes a user's password.", this::changePassword))
+            routes
+                .write("PATCH", "/api/user", "Changes a user's password.", this::changePassword)
+                .needs(Permission.ALTER_CLUSTER))
         .param("name", "The user name.")
         .example("/api/user?name=carol", "{\"password\": \"PASSWORD\"}");
     Lockout.guarded(
-            routes.write("DELETE", "/api/user", "Deletes a user's credentials.", this::delete))
+            routes
+                .write("DELETE", "/api/user", "Deletes a user's credentials.", this::delete)
+                .needs(Permission.ALTER_CLUSTER))
         .param("name", "The user name.")
         .example("/api/user?name=carol");
   }

@@ -15,6 +15,7 @@ import io.tidelog.http.Routes;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.record.RecordCursor;
 import io.tidelog.record.compress.KafkaCodecs;
+import io.tidelog.security.acl.Permission;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.InstantSource;
@@ -61,6 +62,7 @@ public final class RecordsApi {
     RecordsApi api = new RecordsApi(clusters, decoders, clock);
     routes
         .scan("/api/topics/{topic}/records", "Lists or searches the records of a topic.", api::list)
+        .needs(Permission.READ_TOPIC)
         .param("partition", "One partition. The default is all of them, merged by timestamp.")
         .param("order", "newest or oldest. The default is newest, or oldest with offset or time.")
         .param("offset", "The offset to start at, in each partition.")
@@ -80,6 +82,7 @@ public final class RecordsApi {
         .example("/api/topics/orders/records?limit=10");
     routes
         .scan("/api/topics/{topic}/raw", "Returns the bytes of one key or value.", api::raw)
+        .needs(Permission.READ_TOPIC)
         .param("partition", "The record's partition.")
         .param("offset", "The record's offset.")
         .param("part", "key or value. The default is value.")

@@ -9,15 +9,20 @@ import io.tidelog.protocol.Peer;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestDecoder;
 import io.tidelog.replica.CombinedNode;
+import io.tidelog.replica.Topic;
+import io.tidelog.security.acl.Permission;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BiPredicate;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.RequestUtils;
+import org.apache.kafka.common.resource.Resource;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -32,16 +37,36 @@ public final class LocalBroker {
   private final EventLoop loop;
   private final Executor executor;
   private final Peer peer;
+  private final BiPredicate<Permission, String> may;
 
   /**
    * @param executor passes each task to the loop
    * @param peer the user whose permissions apply
+   * @param may the same permissions, for what is read and changed without a request
    */
-  public LocalBroker(BrokerInternals internals, EventLoop loop, Executor executor, Peer peer) {
+  public LocalBroker(
+      BrokerInternals internals,
+      EventLoop loop,
+      Executor executor,
+      Peer peer,
+      BiPredicate<Permission, String> may) {
     this.internals = internals;
     this.loop = loop;
     this.executor = executor;
     this.peer = peer;
+    this.may = may;
+  }
+
+  /** Those that the user may describe. */
+  List<Topic> visibleTopics() {
+    return node().cache().all().stream()
+        .filter(topic -> may.test(Permission.DESCRIBE_TOPIC, topic.name()))
+        .toList();
+  }
+
+  boolean mayCreate(String topic) {
+    return may.test(Permission.CREATE_IN_CLUSTER, Resource.CLUSTER_NAME)
+        || may.test(Permission.CREATE_TOPIC, topic);
   }
 
   CombinedNode node() {

@@ -3,9 +3,9 @@ package io.tidelog.console.testing;
 import io.tidelog.text.Plural;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.kafka.common.message.ListTransactionsRequestData;
@@ -21,14 +21,20 @@ import org.jspecify.annotations.NullMarked;
 public final class LocalClient {
   private final RunningBrokers brokers;
   private final InstantSource clock;
+  private final Executor whenDelivered;
 
   /**
    * @param running returns the brokers that run at the moment
    * @param watch sees the requests of all of them
+   * @param whenDelivered runs a task when the test has got the records that a call returns
    */
   public LocalClient(
-      Supplier<List<LocalBroker>> running, MetadataWatch watch, InstantSource clock) {
+      Supplier<List<LocalBroker>> running,
+      MetadataWatch watch,
+      InstantSource clock,
+      Executor whenDelivered) {
     this.brokers = new RunningBrokers(running, watch);
+    this.whenDelivered = whenDelivered;
     this.clock = clock;
   }
 
@@ -50,17 +56,32 @@ public final class LocalClient {
   public List<StoredRecord> records(String topic, Duration timeout) {
     Wait wait = new Wait("the records of topic " + topic, timeout);
     TopicReader reader = new TopicReader(brokers, topic, wait);
-    return wait.until(() -> {
-      if (brokers.find(topic).isEmpty()) {
-        throw new IllegalArgumentException(brokers.unknownTopic(topic));
-      }
-      reader.readOn();
-      if (reader.isHeld()) {
-        requireMarkers(wait);
-        reader.readOn();
-      }
-      return reader.records();
-    });
+    return delivering(
+        reader,
+        () ->
+            wait.until(() -> {
+              if (brokers.find(topic).isEmpty()) {
+                throw new IllegalArgumentException(brokers.unknownTopic(topic));
+              }
+              reader.readOn();
+              if (reader.isHeld()) {
+                requireMarkers(wait);
+                reader.readOn();
+              }
+              return reader.records();
+            }));
+  }
+
+  private List<StoredRecord> delivering(TopicReader reader, Supplier<List<StoredRecord>> read) {
+    List<StoredRecord> records;
+    try {
+      records = read.get();
+    } catch (RuntimeException | Error failure) {
+      reader.close(); // At once, so that the other calls can go on.
+      throw failure;
+    }
+    whenDelivered.execute(reader::close);
+    return records;
   }
 
   /** A producer's commit returns before its markers are written, and a test reads at once. */
@@ -100,20 +121,20 @@ public final class LocalClient {
     Wait wait = new Wait(Plural.grouped(count, noun) + " in topic " + topic, timeout);
     TopicReader reader = new TopicReader(brokers, topic, wait);
     Sightings seen = new Sightings(new BrokerQueries(brokers, wait));
-    Map<StoredRecord, Boolean> verdicts = new IdentityHashMap<>();
-    return wait.until(
-        () -> {
-          reader.readOn();
-          List<StoredRecord> matching =
-              reader.records().stream()
-                  .filter(one -> verdicts.computeIfAbsent(one, condition::test))
-                  .toList();
-          if (matching.size() < count) {
-            throw new NotYet(() -> reader.describe(matching.size()));
-          }
-          return matching;
-        },
-        () -> seen.ofClients(other -> !other.equals(topic)) + seen.ofGroups());
+
+    return delivering(
+        reader,
+        () ->
+            wait.until(
+                () -> {
+                  reader.readOn();
+                  List<StoredRecord> matching = reader.matching(condition);
+                  if (matching.size() < count) {
+                    throw new NotYet(() -> reader.describe(matching.size()));
+                  }
+                  return matching;
+                },
+                () -> seen.ofClients(other -> !other.equals(topic)) + seen.ofGroups()));
   }
 
   /** Waits until the group has committed past every record of its topics. */

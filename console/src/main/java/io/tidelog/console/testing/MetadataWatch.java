@@ -7,13 +7,17 @@ import io.tidelog.protocol.Responder;
 import io.tidelog.protocol.SupportedApis;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Topic;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.requests.MetadataRequest;
 import org.jspecify.annotations.NullMarked;
@@ -33,31 +37,55 @@ public final class MetadataWatch {
   private static final int MAX_CLIENTS = 1_000;
   private static final int MAX_MISSING_TOPICS = 1_000;
   private static final int MAX_NAME_CHARS = 249;
+  private static final int ENTRY_BYTES = 100;
 
   /** How long a client may take from the metadata to its new subscription. */
   private static final long SUBSCRIBING_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Set<Uuid> inputs = new HashSet<>();
 
-  /** The client that has asked last is last. */
+  /**
+   * The client that has asked last is last. The facts of a group name no users, so the keys have
+   * none.
+   */
   private final Map<Caller, View> views = new LinkedHashMap<>();
 
-  private static final class View {
+  /** The first listing of all topics that had each topic. So no client needs a set of them all. */
+  private final Map<Uuid, Long> firstListings = new HashMap<>();
+
+  private long listings;
+  private long bytes;
+
+  private final class View {
+    /** Those that it has asked for by name since its last listing, and that this did not have. */
     final Set<Uuid> seen = new HashSet<>();
+
     final Set<String> missing = new HashSet<>();
     final Map<Uuid, Long> foundNanos = new HashMap<>();
-    boolean hasAskedForAll;
+
+    /** 0 if it has never asked for all topics. */
+    long listing;
+
+    long missingChars;
 
     boolean lacks(Topic topic) {
-      return missing.contains(topic.name()) || (hasAskedForAll && !seen.contains(topic.id()));
+      return missing.contains(topic.name())
+          || (listing > 0
+              && listing < firstListings.getOrDefault(topic.id(), Long.MAX_VALUE)
+              && !seen.contains(topic.id()));
     }
 
     void see(Topic topic) {
       if (lacks(topic)) {
         foundNanos.put(topic.id(), System.nanoTime());
+        seen.add(topic.id());
+        missingChars -= missing.remove(topic.name()) ? topic.name().length() : 0;
       }
-      seen.add(topic.id());
-      missing.remove(topic.name());
+    }
+
+    long bytes() {
+      return ENTRY_BYTES * (10L + seen.size() + missing.size() + foundNanos.size())
+          + 2 * missingChars;
     }
   }
 
@@ -72,7 +100,7 @@ public final class MetadataWatch {
       @Override
       public void dispatch(Request request, Responder responder) {
         if (request.body() instanceof MetadataRequest metadata) {
-          asked(Caller.of(request), metadata.topics(), cache);
+          asked(Caller.of(request).withUser(null), metadata.topics(), cache);
         }
         dispatcher.dispatch(request, responder);
       }
@@ -82,21 +110,50 @@ public final class MetadataWatch {
   /**
    * @param names null for all topics
    */
-  private synchronized void asked(
+  synchronized void asked(
       Caller caller, @Nullable List<@Nullable String> names, MetadataCache cache) {
-    View view = views.containsKey(caller) ? views.remove(caller) : new View();
-    views.put(caller, view);
-    if (views.size() > MAX_CLIENTS) {
-      views.remove(views.keySet().iterator().next());
-    }
+    View view = Objects.requireNonNullElseGet(forget(caller), View::new);
     if (names == null) {
-      view.seen.removeIf(id -> cache.find(id).isEmpty());
-      cache.all().forEach(view::see);
-      view.hasAskedForAll = true;
+      list(view, List.copyOf(cache.all()));
     } else {
       names.forEach(name -> askedFor(view, name, cache));
     }
     view.foundNanos.values().removeIf(nanos -> !isRecent(nanos));
+    views.put(caller, view);
+    bytes += view.bytes();
+    if (views.size() > MAX_CLIENTS) {
+      forget(views.keySet().iterator().next());
+    }
+    while (bytes > TestMemory.WATCH_BYTES) {
+      forget(
+          Collections.max(views.entrySet(), Comparator.comparingLong(one -> one.getValue().bytes()))
+              .getKey());
+    }
+  }
+
+  private @Nullable View forget(Caller caller) {
+    View view = views.remove(caller);
+    bytes -= view == null ? 0 : view.bytes();
+    return view;
+  }
+
+  private void list(View view, List<Topic> topics) {
+    // Seldom, because in a cluster this broker may not know a new topic yet.
+    if (firstListings.size() > 2 * topics.size() + MAX_MISSING_TOPICS) {
+      firstListings.keySet().retainAll(topics.stream().map(Topic::id).collect(Collectors.toSet()));
+    }
+    listings++;
+    for (Topic topic : topics) {
+      firstListings.putIfAbsent(topic.id(), listings);
+      view.see(topic);
+    }
+    view.seen.clear();
+    view.listing = listings;
+  }
+
+  /** The heap for the clients. */
+  synchronized long bytes() {
+    return bytes;
   }
 
   /**
@@ -109,7 +166,7 @@ public final class MetadataWatch {
     } else if (name != null
         && name.length() <= MAX_NAME_CHARS
         && view.missing.size() < MAX_MISSING_TOPICS) {
-      view.missing.add(name);
+      view.missingChars += view.missing.add(name) ? name.length() : 0;
     }
   }
 
@@ -122,7 +179,7 @@ public final class MetadataWatch {
   }
 
   synchronized boolean mayYetSubscribe(Caller member, Topic topic) {
-    View view = views.get(member);
+    View view = views.get(member.withUser(null));
     return view != null
         && inputs.contains(topic.id())
         && (view.lacks(topic) || isRecent(view.foundNanos.get(topic.id())));

@@ -49,9 +49,13 @@ record RunningBrokers(Supplier<List<LocalBroker>> current, MetadataWatch watch) 
   }
 
   String unknownTopic(String name) throws NotYet {
-    List<Topic> topics = List.copyOf(newest().node().cache().all());
     return unknown(
-        "topic", name, topics.stream().filter(one -> !one.isInternal()).map(Topic::name).toList());
+        "topic",
+        name,
+        newest().visibleTopics().stream()
+            .filter(one -> !one.isInternal())
+            .map(Topic::name)
+            .toList());
   }
 
   /** Says that a name does not exist, and which do. */

@@ -37,7 +37,7 @@ record Sightings(BrokerQueries queries) {
     }
     Set<String> unread = new TreeSet<>();
     for (LocalBroker broker : queries.brokers().all()) {
-      broker.node().cache().all().stream()
+      broker.visibleTopics().stream()
           .filter(topic -> !topic.isInternal() && hasRecords(topic))
           .map(Topic::name)
           .filter(showsTopic)
@@ -126,7 +126,7 @@ record Sightings(BrokerQueries queries) {
    * taken to be meant for that client.
    */
   Optional<String> lateTopic(GroupFacts facts) throws NotYet, InterruptedException {
-    for (Topic topic : queries.brokers().newest().node().cache().all()) {
+    for (Topic topic : queries.brokers().newest().visibleTopics()) {
       for (GroupFacts.Member member : facts.members()) {
         if (queries.brokers().watch().mayYetSubscribe(member.caller(), topic)
             && !facts.topics().contains(topic.name())

@@ -1,6 +1,7 @@
 package io.tidelog.console.testing;
 
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,24 @@ public record StoredRecord(
     public String toString() {
       return key + "=" + text(value);
     }
+  }
+
+  /** A copy whose text begins with the same characters, and takes little heap. */
+  StoredRecord start(int chars) {
+    List<Header> first =
+        headers.stream()
+            .limit(chars)
+            .map(one ->
+                new Header(
+                    one.key.substring(0, Math.min(chars, one.key.length())),
+                    start(one.value, chars)))
+            .toList();
+    return new StoredRecord(
+        topic, partition, offset, timestampMs, start(key, chars), start(value, chars), first);
+  }
+
+  private static byte @Nullable [] start(byte @Nullable [] bytes, int chars) {
+    return bytes == null ? null : Arrays.copyOf(bytes, Math.min(bytes.length, 4 * chars));
   }
 
   private static String text(byte @Nullable [] bytes) {

@@ -18,15 +18,18 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /** Collects the committed records of one topic from its leaders. Not thread-safe. */
 @NullMarked
-final class TopicReader {
+final class TopicReader implements AutoCloseable {
   static final int MAX_RECORDS = 100_000;
 
   private static final int MAX_BYTES = 64 << 20;
@@ -34,10 +37,17 @@ final class TopicReader {
   private static final int SHOWN_LINES = 10;
   private static final int SHOWN_CHARS = 200;
 
+  /** The objects of a record or a header, and their places in lists. */
+  private static final int RECORD_BYTES = 160;
+
+  private static final int HEADER_BYTES = 96;
+
   private final RunningBrokers brokers;
   private final String name;
   private final Wait wait;
   private final List<Position> positions = new ArrayList<>();
+  private final TestMemory.Claim heap = TestMemory.OF_JVM.claim();
+  private final Map<StoredRecord, Boolean> verdicts = new IdentityHashMap<>();
   private Uuid topicId = Uuid.ZERO_UUID;
   private int count;
   private long bytes;
@@ -97,6 +107,8 @@ final class TopicReader {
     if (!topic.id().equals(topicId)) {
       topicId = topic.id();
       positions.clear();
+      verdicts.clear();
+      heap.close();
       count = 0;
       bytes = 0;
     }
@@ -116,7 +128,9 @@ final class TopicReader {
     RunningBrokers.Leader leader = brokers.leaderOf(topic, index);
     LogView view = leader.partition().offsets();
     Position position = new Position(index, view.highWatermark());
-    new TopicReader(brokers, topic.name(), wait).readOn(leader, view, position, 1);
+    try (TopicReader reader = new TopicReader(brokers, topic.name(), wait)) {
+      reader.readOn(leader, view, position, 1);
+    }
     return position.records.isEmpty() && !position.isHeld;
   }
 
@@ -127,7 +141,11 @@ final class TopicReader {
     while (position.next < view.stable() && count < enough) {
       Chunk chunk = read(leader, position.next);
       if (chunk.batches.hasRemaining()) {
-        take(chunk, position, enough);
+        heap.add(chunk.batches.capacity());
+        synchronized (TestMemory.OF_JVM.decoding) {
+          take(chunk, position, enough);
+        }
+        heap.add(-chunk.batches.capacity());
       } else {
         position.next = view.stable(); // Compaction has removed the last offsets.
       }
@@ -171,6 +189,7 @@ final class TopicReader {
           while (count < enough && cursor.next()) {
             if (cursor.offset() >= position.next) {
               charge(1, cursor.sizeBytes());
+              heap.add((long) RECORD_BYTES + cursor.sizeBytes());
               position.records.add(copy(cursor, position.index));
             }
           }
@@ -212,7 +231,9 @@ final class TopicReader {
   private StoredRecord copy(RecordCursor record, int partition) {
     List<StoredRecord.Header> headers = new ArrayList<>();
     for (HeaderCursor header = record.headers(); header.next(); ) {
-      headers.add(new StoredRecord.Header(header.keyText(), copy(header.value())));
+      String key = header.keyText();
+      heap.add((long) HEADER_BYTES + key.length()); // A character may take two bytes.
+      headers.add(new StoredRecord.Header(key, copy(header.value())));
     }
     return new StoredRecord(
         name,
@@ -242,6 +263,13 @@ final class TopicReader {
     return positions.stream().flatMap(one -> one.records.stream()).toList();
   }
 
+  /** Tests each record once, so the condition must be the same in all calls. */
+  List<StoredRecord> matching(Predicate<StoredRecord> condition) {
+    return records().stream()
+        .filter(one -> verdicts.computeIfAbsent(one, condition::test))
+        .toList();
+  }
+
   /** What the topic holds, and what a test may have expected to count. */
   String describe(int matching) {
     List<String> lines = new ArrayList<>();
@@ -252,7 +280,9 @@ final class TopicReader {
             + (count == 0 ? "." : ":"));
     records().stream()
         .limit(SHOWN_LINES)
-        .forEach(one -> lines.add("  " + Escape.of(one.toString(), SHOWN_CHARS, at -> false)));
+        .forEach(one ->
+            lines.add(
+                "  " + Escape.of(one.start(SHOWN_CHARS).toString(), SHOWN_CHARS, at -> false)));
     if (count > SHOWN_LINES) {
       lines.add("  and " + (count - SHOWN_LINES) + " more");
     }
@@ -268,5 +298,11 @@ final class TopicReader {
                 "An open transaction hides the records of %s-%d from offset %d on."
                     .formatted(name, one.index, one.next)));
     return String.join("\n", lines);
+  }
+
+  /** Frees the budget of its records. */
+  @Override
+  public void close() {
+    heap.close();
   }
 }

@@ -1,6 +1,7 @@
 package io.tidelog.console.testing;
 
 import io.tidelog.replica.Topic;
+import io.tidelog.text.Escape;
 import io.tidelog.text.Plural;
 import java.util.List;
 import java.util.Map;
@@ -9,6 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
@@ -121,9 +123,15 @@ record TopicWriter(RunningBrokers brokers, String name, Wait deadline) {
 
   private Topic findOrCreate() throws NotYet, InterruptedException {
     LocalBroker broker = brokers.newest();
-    if (broker.node().cache().find(name).isEmpty()
-        && !broker.node().cache().settings().createsTopicsOnDemand()) {
+    Topic existing = broker.node().cache().find(name).orElse(null);
+    if (existing != null) {
+      return existing;
+    } else if (!broker.node().cache().settings().createsTopicsOnDemand()) {
       throw new IllegalArgumentException(brokers.unknownTopic(name));
+    } else if (!broker.mayCreate(name)) {
+      throw new TopicAuthorizationException(
+          "The topic %s does not exist, and the user lacks the permission CREATE on it."
+              .formatted(Escape.of(name)));
     }
     CompletableFuture<Topic> found = broker.node().autoCreator().findOrCreate(name);
     try {

@@ -11,6 +11,7 @@ import io.tidelog.console.testing.RawHttp;
 import io.tidelog.console.testing.Response;
 import io.tidelog.http.HttpException;
 import io.tidelog.http.Reply;
+import io.tidelog.http.Route;
 import io.tidelog.http.Routes;
 import io.tidelog.http.access.Gate;
 import io.tidelog.http.access.SiteCheck;
@@ -80,6 +81,7 @@ class SiteTest {
     routes.get("/api/fails/{bytes}", "", call -> failing(call.pathInt("bytes", 0, 1 << 20)));
     routes.metrics("/metrics", "", call -> Reply.text(200, "text/plain", "up 1"));
     routes.health("/healthz", "", call -> Reply.text(200, "text/plain", "ok"));
+    routes.all().forEach(Route::forAnybody);
     SiteCheck hosts = new SiteCheck(SiteCheck.Scope.LOOPBACK, List.of("Console.Example"));
     site = new Site(mode, routes.all(), hosts, Gate.open());
     ServerSettings defaults = new ServerSettings(Map.of());
@@ -440,5 +442,15 @@ class SiteTest {
 
   private static String statusOf(Socket socket) throws IOException {
     return new String(socket.getInputStream().readNBytes(12), StandardCharsets.UTF_8).substring(9);
+  }
+
+  @Test
+  void no_site_serves_a_route_that_declares_no_permission() {
+    Routes routes = new Routes();
+    routes.get("/api/new", "", _ -> "secret");
+    SiteCheck hosts = new SiteCheck(SiteCheck.Scope.LOOPBACK, List.of());
+
+    assertThatThrownBy(() -> new Site(Site.Mode.READ_ONLY, routes.all(), hosts, Gate.open()))
+        .hasMessage("These routes declare no permission: [GET /api/new]");
   }
 }

@@ -296,7 +296,11 @@ class RegistryApiTest {
           .as(path)
           .isEqualTo(403);
       Response response = as("bob").send(route.method(), path, body);
-      if (path.contains("secret") || !route.method().equals("GET")) {
+      boolean isRejected = path.contains("secret") || !route.method().equals("GET");
+      assertThat(route.permissions().containsValue(Route.Denial.REJECTED))
+          .as("declared by " + route)
+          .isEqualTo(isRejected);
+      if (isRejected) {
         assertThat(codeOf(response)).as(route.toString()).isEqualTo(40301);
       } else {
         assertThat(response.text()).as(path).doesNotContainIgnoringCase("secret");

@@ -198,7 +198,9 @@ public final class IsolatedNode implements Node {
     next.failure = next.broker.failure();
     // The first task starts the loop's thread, which inherits the context.
     Executor inContext = task -> context.run(() -> next.loop.execute(task));
-    next.local = new LocalBroker(next.broker.internals(), next.loop, inContext, NodeLogin.peer());
+    next.local =
+        new LocalBroker(
+            next.broker.internals(), next.loop, inContext, NodeLogin.peer(), (_, _) -> true);
     run = next;
     try {
       if (settings.explicit().containsKey(ConsoleSettings.ADDRESS)
@@ -369,7 +371,8 @@ public final class IsolatedNode implements Node {
         new LocalClient(
             () -> peers.stream().flatMap(node -> node.local().stream()).toList(),
             peers.get(0).watch,
-            controls.clock()));
+            controls.clock(),
+            Runnable::run));
   }
 
   /** Empty while the broker is stopped, or paused in a cluster. */

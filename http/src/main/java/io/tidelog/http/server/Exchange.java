@@ -33,6 +33,7 @@ final class Exchange implements AutoCloseable {
   private final Semaphore memory;
   private final SessionOutputBufferImpl buffer = new SessionOutputBufferImpl(BUFFER_BYTES);
   private final OutputStream output;
+  private Runnable onClose = () -> {};
   private int reservedBytes;
   private boolean hasUnreadInput;
   private boolean hasResponded;
@@ -196,9 +197,14 @@ final class Exchange implements AutoCloseable {
     return head.method().equals("HEAD");
   }
 
+  void onClose(Runnable action) {
+    onClose = action;
+  }
+
   @Override
   public void close() {
     memory.release(reservedBytes);
+    onClose.run();
   }
 
   /**

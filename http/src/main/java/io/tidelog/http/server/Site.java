@@ -80,6 +80,10 @@ public final class Site {
   private record Match(Route route, Map<String, String> path) {}
 
   public Site(Mode mode, List<Route> routes, SiteCheck hosts, Gate gate) {
+    List<Route> undeclared = routes.stream().filter(route -> !route.declaresAccess()).toList();
+    if (!undeclared.isEmpty()) {
+      throw new IllegalArgumentException("These routes declare no permission: " + undeclared);
+    }
     this.mode = mode;
     this.routes =
         routes.stream()
@@ -210,6 +214,8 @@ public final class Site {
         gate.find(client).orElseThrow(() -> new HttpException(401, "This request needs a login."));
     if (route.kind() == Kind.METRICS) {
       user.require(Permission.DESCRIBE_CLUSTER);
+    } else if (mode == Mode.TEST_API) {
+      user.require(Permission.ALTER_CLUSTER);
     }
     if (route.kind() == Kind.WRITE && mode != Mode.WRITABLE && mode != Mode.TEST_API) {
       throw HttpException.forbidden(
@@ -273,6 +279,7 @@ public final class Site {
             new Call.Input(match.path, exchange.rawQuery(), exchange.client(), body),
             user,
             () -> isDraining || System.nanoTime() - endNanos >= 0);
+    exchange.onClose(call::end);
     Object result = route.handler().handle(call);
     if (route.kind() == Kind.WRITE) {
       LOG.info(

@@ -51,16 +51,20 @@ public final class RegistryApi {
 
   public static List<Route> routesOf(SchemaStore store) {
     RegistryApi api = new RegistryApi(store);
-    api.get("/", call -> Map.of());
-    api.get("/contexts", call -> List.of("."));
+    api.get("/", call -> Map.of()).forAnybody();
+    api.get("/contexts", call -> List.of(".")).forAnybody();
     api.get(
-        "/v1/metadata/id",
-        call -> {
-          var clusters =
-              Map.of(
-                  "kafka-cluster", store.clusterId(), "schema-registry-cluster", "schema-registry");
-          return Map.of("scope", Map.of("path", List.of(), "clusters", clusters));
-        });
+            "/v1/metadata/id",
+            call -> {
+              var clusters =
+                  Map.of(
+                      "kafka-cluster",
+                      store.clusterId(),
+                      "schema-registry-cluster",
+                      "schema-registry");
+              return Map.of("scope", Map.of("path", List.of(), "clusters", clusters));
+            })
+        .forAnybody();
     api.addSchemas();
     api.addSubjects();
     api.addSettings(Change.Kind.CONFIG, "/config", View::config);
@@ -71,13 +75,13 @@ public final class RegistryApi {
     return api.routes.all();
   }
 
-  private void get(String pattern, Handler handler) {
-    add("GET", pattern, handler);
+  private Route get(String pattern, Handler handler) {
+    return add("GET", pattern, handler);
   }
 
   /** A handler returns JSON, a stream for a list, or the text of a schema. */
-  private void add(String method, String pattern, Handler handler) {
-    routes
+  private Route add(String method, String pattern, Handler handler) {
+    return routes
         .add(
             Route.Kind.REGISTRY,
             method,
@@ -185,35 +189,40 @@ public final class RegistryApi {
   }
 
   private void addSchemas() {
-    get("/schemas/types", call -> List.of("JSON", "PROTOBUF", "AVRO"));
+    get("/schemas/types", call -> List.of("JSON", "PROTOBUF", "AVRO")).forAnybody();
     get(
-        "/schemas",
-        call -> {
-          View view = view(call);
-          Predicate<Version> isWanted = wanted(call);
-          boolean isLatestOnly = flag(call, "latestOnly");
-          return view.names(prefix(call), isWanted)
-              .flatMap(name ->
-                  isLatestOnly
-                      ? view.all().versionsOf(name).descendingMap().values().stream()
-                          .filter(isWanted)
-                          .limit(1)
-                      : view.all().versionsOf(name).values().stream().filter(isWanted))
-              .map(Version::toJson);
-        });
-    get("/schemas/ids/{id}", this::byId);
-    get("/schemas/ids/{id}/schema", call -> byId(call).get("schema").asText());
-    get("/schemas/ids/{id}/subjects", call -> usersOfId(call).map(Version::subject).distinct());
+            "/schemas",
+            call -> {
+              View view = view(call);
+              Predicate<Version> isWanted = wanted(call);
+              boolean isLatestOnly = flag(call, "latestOnly");
+              return view.names(prefix(call), isWanted)
+                  .flatMap(name ->
+                      isLatestOnly
+                          ? view.all().versionsOf(name).descendingMap().values().stream()
+                              .filter(isWanted)
+                              .limit(1)
+                          : view.all().versionsOf(name).values().stream().filter(isWanted))
+                  .map(Version::toJson);
+            })
+        .filtersBy(Permission.DESCRIBE_TOPIC);
+    get("/schemas/ids/{id}", this::byId).filtersBy(Permission.DESCRIBE_TOPIC);
+    get("/schemas/ids/{id}/schema", call -> byId(call).get("schema").asText())
+        .filtersBy(Permission.DESCRIBE_TOPIC);
+    get("/schemas/ids/{id}/subjects", call -> usersOfId(call).map(Version::subject).distinct())
+        .filtersBy(Permission.DESCRIBE_TOPIC);
     get(
-        "/schemas/ids/{id}/versions",
-        call ->
-            usersOfId(call)
-                .map(one ->
-                    Nodes.object().put("subject", one.subject()).put("version", one.number())));
-    get("/schemas/guids/{guid}", this::byGuid);
+            "/schemas/ids/{id}/versions",
+            call ->
+                usersOfId(call)
+                    .map(one ->
+                        Nodes.object().put("subject", one.subject()).put("version", one.number())))
+        .filtersBy(Permission.DESCRIBE_TOPIC);
+    get("/schemas/guids/{guid}", this::byGuid).filtersBy(Permission.DESCRIBE_TOPIC);
     get(
-        "/schemas/guids/{guid}/ids",
-        call -> List.of(Map.of("context", ".", "id", byGuid(call).get("id"))));
+            "/schemas/guids/{guid}/ids",
+            call -> List.of(Map.of("context", ".", "id", byGuid(call).get("id"))))
+        .filtersBy(Permission.DESCRIBE_TOPIC);
   }
 
   private Stream<Version> usersOfId(Call call) {
@@ -284,66 +293,75 @@ public final class RegistryApi {
 
   private void addSubjects() {
     get(
-        "/subjects",
-        call -> {
-          View view = view(call);
-          boolean isDeletedOnly = flag(call, "deletedOnly");
-          return view.names(prefix(call), wanted(call))
-              .filter(name -> !isDeletedOnly || view.live(name).isEmpty());
-        });
-    add("POST", SUBJECT, this::lookUp);
+            "/subjects",
+            call -> {
+              View view = view(call);
+              boolean isDeletedOnly = flag(call, "deletedOnly");
+              return view.names(prefix(call), wanted(call))
+                  .filter(name -> !isDeletedOnly || view.live(name).isEmpty());
+            })
+        .filtersBy(Permission.DESCRIBE_TOPIC);
+    add("POST", SUBJECT, this::lookUp).needs(Permission.DESCRIBE_TOPIC);
     add(
-        "DELETE",
-        SUBJECT,
-        call ->
-            change(
-                call,
-                Change.Kind.DELETE,
-                subject(call, Permission.DELETE_TOPIC),
-                0,
-                "permanent",
-                null));
+            "DELETE",
+            SUBJECT,
+            call ->
+                change(
+                    call,
+                    Change.Kind.DELETE,
+                    subject(call, Permission.DELETE_TOPIC),
+                    0,
+                    "permanent",
+                    null))
+        .needs(Permission.DELETE_TOPIC);
     get(
-        SUBJECT + "/versions",
-        call -> {
-          String subject = subject(call);
-          return viewOf(call, subject)
-              .versions(subject, flag(call, "deleted") || flag(call, "deletedOnly"))
-              .stream()
-              .filter(wanted(call))
-              .map(Version::number);
-        });
-    add("POST", SUBJECT + "/versions", this::register);
+            SUBJECT + "/versions",
+            call -> {
+              String subject = subject(call);
+              return viewOf(call, subject)
+                  .versions(subject, flag(call, "deleted") || flag(call, "deletedOnly"))
+                  .stream()
+                  .filter(wanted(call))
+                  .map(Version::number);
+            })
+        .needs(Permission.DESCRIBE_TOPIC);
+    add("POST", SUBJECT + "/versions", this::register).needs(Permission.WRITE_TOPIC);
     get(
-        VERSION,
-        call ->
-            withVersion(call, (view, version) -> view.toJson(version, call.text("format", ""))));
+            VERSION,
+            call ->
+                withVersion(call, (view, version) -> view.toJson(version, call.text("format", ""))))
+        .needs(Permission.DESCRIBE_TOPIC);
     get(
-        VERSION + "/schema",
-        call ->
-            withVersion(
-                call,
-                (view, version) ->
-                    view.toJson(version, call.text("format", "")).get("schema").asText()));
+            VERSION + "/schema",
+            call ->
+                withVersion(
+                    call,
+                    (view, version) ->
+                        view.toJson(version, call.text("format", "")).get("schema").asText()))
+        .needs(Permission.DESCRIBE_TOPIC);
     get(
-        VERSION + "/referencedby",
-        call -> withVersion(call, (view, version) -> view.referrerIds(version).stream()));
+            VERSION + "/referencedby",
+            call -> withVersion(call, (view, version) -> view.referrerIds(version).stream()))
+        .needs(Permission.DESCRIBE_TOPIC);
     add(
-        "DELETE",
-        VERSION,
-        call -> {
-          String subject = subject(call, Permission.DELETE_TOPIC);
-          int number = View.numberOf(call.path("version"));
-          // A retry must not delete the version that is the latest by then.
-          int pinned =
-              number < 0
-                  ? view(call).version(subject, number, flag(call, "permanent")).number()
-                  : number;
-          return change(call, Change.Kind.DELETE, subject, pinned, "permanent", null);
-        });
-    get(SUBJECT + "/metadata", this::byMetadata);
-    add("POST", "/compatibility" + SUBJECT + "/versions", call -> check(call, null));
-    add("POST", "/compatibility" + VERSION, call -> check(call, call.path("version")));
+            "DELETE",
+            VERSION,
+            call -> {
+              String subject = subject(call, Permission.DELETE_TOPIC);
+              int number = View.numberOf(call.path("version"));
+              // A retry must not delete the version that is the latest by then.
+              int pinned =
+                  number < 0
+                      ? view(call).version(subject, number, flag(call, "permanent")).number()
+                      : number;
+              return change(call, Change.Kind.DELETE, subject, pinned, "permanent", null);
+            })
+        .needs(Permission.DELETE_TOPIC);
+    get(SUBJECT + "/metadata", this::byMetadata).needs(Permission.DESCRIBE_TOPIC);
+    add("POST", "/compatibility" + SUBJECT + "/versions", call -> check(call, null))
+        .needs(Permission.DESCRIBE_TOPIC);
+    add("POST", "/compatibility" + VERSION, call -> check(call, call.path("version")))
+        .needs(Permission.DESCRIBE_TOPIC);
   }
 
   private Object withVersion(Call call, BiFunction<View, Version, Object> response) {
@@ -447,32 +465,35 @@ public final class RegistryApi {
   }
 
   private void addSettings(Change.Kind kind, String path, Setting setting) {
-    get(path, call -> setting.of(view(call), "", true));
+    get(path, call -> setting.of(view(call), "", true)).forAnybody();
     get(
-        path + "/{subject}",
-        call -> {
-          String subject = subject(call);
-          return setting.of(view(call), subject, flag(call, "defaultToGlobal"));
-        });
+            path + "/{subject}",
+            call -> {
+              String subject = subject(call);
+              return setting.of(view(call), subject, flag(call, "defaultToGlobal"));
+            })
+        .needs(Permission.DESCRIBE_TOPIC);
     for (String method : List.of("PUT", "DELETE")) {
       add(
-          method,
-          path,
-          call -> {
-            call.user().require(Permission.ALTER_CLUSTER_CONFIGS);
-            return change(call, kind, "", 0, "force", method.equals("PUT") ? body(call) : null);
-          });
+              method,
+              path,
+              call -> {
+                call.user().require(Permission.ALTER_CLUSTER_CONFIGS);
+                return change(call, kind, "", 0, "force", method.equals("PUT") ? body(call) : null);
+              })
+          .needs(Permission.ALTER_CLUSTER_CONFIGS);
       add(
-          method,
-          path + "/{subject}",
-          call ->
-              change(
-                  call,
-                  kind,
-                  subject(call, Permission.ALTER_TOPIC_CONFIGS),
-                  0,
-                  "force",
-                  method.equals("PUT") ? body(call) : null));
+              method,
+              path + "/{subject}",
+              call ->
+                  change(
+                      call,
+                      kind,
+                      subject(call, Permission.ALTER_TOPIC_CONFIGS),
+                      0,
+                      "force",
+                      method.equals("PUT") ? body(call) : null))
+          .needs(Permission.ALTER_TOPIC_CONFIGS);
     }
   }
 }
