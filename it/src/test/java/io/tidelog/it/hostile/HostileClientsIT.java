@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.tidelog.it.hostile.Crowd.Habit;
+import io.tidelog.testkit.Ports;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -77,17 +78,44 @@ class HostileClientsIT {
     pass(MINUTES == 0 ? 2 : 3);
   }
 
+  @Test
+  void no_private_call_and_no_request_of_the_test_api_stops_a_node() throws Exception {
+    try (Nodes nodes = new Nodes(root, 1)) {
+      int port = Ports.free();
+      nodes.start(DESCRIPTORS, "512m", Map.of("tidelog.test.api.address", Nodes.loopback(port)));
+      PrivateCalls calls = new PrivateCalls(nodes);
+      try (TestApiCalls api = new TestApiCalls(nodes, port)) {
+        HostileRun run =
+            new HostileRun(
+                nodes,
+                SEED,
+                Duration.ofSeconds(MINUTES * 30L),
+                "DescribeConfigs",
+                List.of(Habit.READS_SLOWLY));
+        run.add("the private calls", calls.rounds(), calls::round);
+        run.add("the test API", api.rounds(), api::round);
+        requireNoFault(run, 1);
+        calls.check();
+        api.check();
+      }
+    }
+  }
+
+  private void requireNoFault(HostileRun run, int count) throws Exception {
+    List<String> faults = run.run();
+    System.out.printf("HOSTILE seed %d, %d node(s): %s%n", SEED, count, run.summary());
+    assertThat(faults)
+        .withFailMessage(
+            "%s%n%s%nThe logs are in %s. To repeat: ./dev hostile %d %d",
+            String.join("\n", faults), run.lastSent(), root, MINUTES, SEED)
+        .isEmpty();
+  }
+
   private HostileRun pass(int count) throws Exception {
     try (Nodes nodes = new Nodes(root, count)) {
       nodes.start(DESCRIPTORS, Map.of());
       HostileRun run = new HostileRun(nodes, SEED, Duration.ofSeconds(MINUTES * 30L), APIS, HABITS);
-      List<String> faults = run.run();
-      System.out.printf("HOSTILE seed %d, %d node(s): %s%n", SEED, count, run.summary());
-      assertThat(faults)
-          .withFailMessage(
-              "%s%n%s%nThe logs are in %s. To repeat: ./dev hostile %d %d",
-              String.join("\n", faults), run.lastSent(), root, MINUTES, SEED)
-          .isEmpty();
+      requireNoFault(run, count);
       assertThat(run.visits().covered()).isNotEmpty().containsAll(run.cases());
       assertThat(run.crowd().opened()).containsOnlyKeys(HABITS);
       return run;

@@ -43,6 +43,14 @@ final class HostileRun {
     void run(int number) throws Exception;
   }
 
+  /** A further generator. */
+  interface Sender {
+    void round(int number, SplittableRandom random) throws Exception;
+  }
+
+  private record Further(String name, int leastRounds, Sender sender) {}
+
+  private final List<Further> further = new ArrayList<>();
   private final Nodes nodes;
   private final long seed;
   private final Duration duration;
@@ -92,6 +100,11 @@ final class HostileRun {
     }
   }
 
+  /** Adds a generator with a thread of its own. */
+  void add(String name, int leastRounds, Sender sender) {
+    further.add(new Further(name, leastRounds, sender));
+  }
+
   /** Returns the faults, or none if the nodes have passed. */
   List<String> run() throws Exception {
     long start = System.nanoTime();
@@ -135,6 +148,9 @@ final class HostileRun {
       for (int i = 0; i < SENDERS; i++) {
         repeat(threads, "sender " + i, 0, round -> visit());
       }
+      for (Further one : further) {
+        repeat(threads, one.name, 0, round -> one.sender.round(round, randomOf(2, round)));
+      }
       long start = System.nanoTime();
       awaitOrFail(
           duration.plus(GRACE),
@@ -142,6 +158,7 @@ final class HostileRun {
           () ->
               System.nanoTime() - start >= duration.toNanos()
                   && visits.covered().size() == cases.size()
+                  && further.stream().allMatch(one -> rounds.get(one.name).get() >= one.leastRounds)
                   && rounds.get("the crowd").get() >= firstWaves());
       // Each bystander has a whole round in the state that all of this has left.
       Map<String, Integer> before = new TreeMap<>();

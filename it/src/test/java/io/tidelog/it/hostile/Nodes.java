@@ -64,6 +64,10 @@ final class Nodes extends ClusterHarness implements AutoCloseable {
 
   /** Starts all nodes under this {@code ulimit -n}, with these further settings. */
   void start(int descriptors, Map<String, String> more) throws IOException {
+    start(descriptors, "256m", more);
+  }
+
+  void start(int descriptors, String heap, Map<String, String> more) throws IOException {
     for (Node node : nodes) {
       Map<String, String> settings = TestDurability.applyTo(securedSettingsOf(node));
       settings.putAll(more);
@@ -75,7 +79,7 @@ final class Nodes extends ClusterHarness implements AutoCloseable {
               .redirectErrorStream(true)
               .redirectOutput(logFile(node).toFile());
       Map<String, String> environment = builder.environment();
-      environment.put("TIDELOG_HEAP", "256m");
+      environment.put("TIDELOG_HEAP", heap);
       environment.put("TIDELOG_CLASS_ARCHIVES", "use");
       environment.put("TIDELOG_JAVA_OPTS", Sample.isLongRun() ? "" : "-XX:TieredStopAtLevel=1");
       // For plugins that a test has.
