@@ -7,7 +7,7 @@
  * <p>Start reading at: {@link io.tidelog.security.auth.Authentication}, then {@link
  * io.tidelog.security.auth.SaslAuthenticator}.
  *
- * <p>Uses: config, metadata, net, protocol, replica, Kafka's security classes, jose4j, slf4j.
+ * <p>Uses: config, disk, metadata, net, protocol, replica, Kafka's security classes, jose4j, slf4j.
  *
  * <p>Threads: two pools that start threads on demand. {@code tidelog-tls-N} computes handshakes and
  * reloads changed certificates; {@code tidelog-login-N} runs SASL steps and principal builders.
