@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.embedded.isolated.SoakRouter.Call;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -48,6 +49,7 @@ final class SoakLoad {
   private static final String ORDERS = "orders";
   private static final String EVENTS = "events";
   private static final String REPARTITION = "counts-repartition";
+  private static final String RECREATED = "temporary-job";
   private static final int TASKS = 4;
   private static final int EVENT_PARTITIONS = 100;
   private static final int PURGED_PARTITIONS = 8;
@@ -60,6 +62,7 @@ final class SoakLoad {
   private final SoakRouter router;
   private final SplittableRandom random = new SplittableRandom(1);
   private final SoakGroups groups;
+  private final SoakChurn churn;
   private int step;
 
   private record Producer(@Nullable String transactionalId, long id, short epoch) {}
@@ -68,6 +71,7 @@ final class SoakLoad {
     this.nodes = nodes;
     this.router = router;
     this.groups = new SoakGroups(nodes, router, random, EVENTS, EVENT_PARTITIONS);
+    this.churn = new SoakChurn(nodes, router, this);
   }
 
   /** Creates the topics that stay, including those of the coordinators. */
@@ -75,6 +79,13 @@ final class SoakLoad {
     createTopic(ORDERS, TASKS, Map.of());
     createTopic(EVENTS, EVENT_PARTITIONS, Map.of());
     createTopic(REPARTITION, PURGED_PARTITIONS, Map.of("retention.ms", "-1"));
+    startCoordinators();
+    churn.prepare();
+    churn.runRound(RECREATED);
+    nodes.advance(Duration.ofMinutes(1)); // Its members expire, and with the next step its group.
+  }
+
+  void startCoordinators() throws IOException {
     for (CoordinatorType type : List.of(CoordinatorType.GROUP, CoordinatorType.TRANSACTION)) {
       var find = new FindCoordinatorRequestData().setKey("any").setKeyType(type.id());
       router.send(List.of(new Call(new TopicPartition(ORDERS, 0), 3, find)));
@@ -90,6 +101,8 @@ final class SoakLoad {
     runShortLivedClients();
     purge();
     groups.runStep();
+    churn.runRound(RECREATED);
+    churn.runRound(RECREATED + "-" + step);
     if ((step + 1) % STEPS_PER_DAY == 0) {
       nodes.admin().deleteTopics(List.of(temporaryTopic())).all().get();
     }
@@ -139,14 +152,18 @@ final class SoakLoad {
         .forEach(index -> targets.add(new TopicPartition(EVENTS, index)));
     targets.add(new TopicPartition(temporaryTopic(), 0));
     targets.addAll(purgedPartitions());
-    List<Producer> producers = newProducers(Collections.nCopies(targets.size(), null));
-    List<ApiMessage> responses =
-        router.send(
-            IntStream.range(0, targets.size())
-                .mapToObj(i -> produce(producers.get(i), targets.get(i)))
-                .toList());
+    List<ApiMessage> responses = write(targets);
     var written = ((ProduceResponseData) responses.get(0)).responses().iterator().next();
     read(targets.get(0), written.partitionResponses().get(0).baseOffset());
+  }
+
+  /** Writes one record to each partition, each from a new producer. */
+  List<ApiMessage> write(List<TopicPartition> targets) throws IOException {
+    List<Producer> producers = newProducers(Collections.nCopies(targets.size(), null));
+    return router.send(
+        IntStream.range(0, targets.size())
+            .mapToObj(i -> produce(producers.get(i), targets.get(i)))
+            .toList());
   }
 
   private void read(TopicPartition partition, long offset) throws IOException {

@@ -110,6 +110,12 @@ final class SoakNodes extends ClusterHarness implements AutoCloseable {
     nodes.forEach(node -> node.scheduler.catchUp());
   }
 
+  /** Like {@link #advance}, but connections become idle too. */
+  void idle(Duration step) {
+    nodes.forEach(node -> node.scheduler.skipRealTime(step));
+    advance(step);
+  }
+
   /** Waits until no transaction is ending and all replicas are equal, so no write can time out. */
   void settle() {
     Waiting.until(

@@ -11,6 +11,8 @@ import java.lang.management.MemoryType;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import javax.management.JMException;
+import javax.management.ObjectName;
 
 /**
  * What all nodes together hold on one day.
@@ -47,7 +49,7 @@ record SoakReading(
   }
 
   /** The serial collector leaves some garbage in place, except in every n-th full collection. */
-  private static long liveHeapBytes() {
+  static long liveHeapBytes() {
     var period =
         ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
             .getVMOption("MarkSweepAlwaysCompactCount");
@@ -62,6 +64,17 @@ record SoakReading(
       leastBytes = Math.min(leastBytes, bytes);
     }
     return leastBytes;
+  }
+
+  /** The live objects by class, as {@code jcmd} prints them: rank, instances, bytes and name. */
+  static String classHistogram() throws JMException {
+    return ManagementFactory.getPlatformMBeanServer()
+        .invoke(
+            new ObjectName("com.sun.management:type=DiagnosticCommand"),
+            "gcClassHistogram",
+            new Object[] {new String[0]},
+            new String[] {String[].class.getName()})
+        .toString();
   }
 
   private void addSeries(String line) {

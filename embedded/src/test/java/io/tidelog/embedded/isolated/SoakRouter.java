@@ -86,6 +86,10 @@ final class SoakRouter implements AutoCloseable {
     return List.of(responses);
   }
 
+  ApiMessage send(Call call) throws IOException {
+    return send(List.of(call)).getFirst();
+  }
+
   /** Sends a request whose response takes long on a new connection, which the caller closes. */
   RawClient sendAlone(Call call) throws IOException {
     RawClient connection = RawClient.connect(nodes.address(leaderOf(call)));

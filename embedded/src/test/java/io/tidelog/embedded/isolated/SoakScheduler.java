@@ -5,6 +5,7 @@ import io.tidelog.faults.MovableClock;
 import io.tidelog.faults.Waiting;
 import io.tidelog.store.Platform;
 import io.tidelog.store.Scheduler;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -16,6 +17,7 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Runs a node's background work on the movable clock, and its backup rounds on request. Connections
@@ -27,6 +29,7 @@ final class SoakScheduler implements Scheduler, Platform {
   private final MovableClock clock;
   private final ClockScheduler tasks;
   private final long originNanos = System.nanoTime();
+  private final AtomicLong skippedNanos = new AtomicLong();
   private final BackupTimer backupTimer = new BackupTimer();
 
   /** Holds the delayed tasks back. */
@@ -64,6 +67,11 @@ final class SoakScheduler implements Scheduler, Platform {
     Waiting.until("its background tasks", tasks::isIdle);
   }
 
+  /** Advances the time of the connections, and of the tables of recent clients and groups. */
+  void skipRealTime(Duration step) {
+    skippedNanos.addAndGet(step.toNanos());
+  }
+
   void runBackupRound() {
     Waiting.result(
         "a backup round", CompletableFuture.runAsync(backupTimer::runDelayed, backupTimer));
@@ -74,7 +82,7 @@ final class SoakScheduler implements Scheduler, Platform {
     boolean isBackup = Thread.currentThread().getName().equals(BACKUP_THREAD);
     return isBackup
         ? originNanos + TimeUnit.MILLISECONDS.toNanos(clock.elapsedMs())
-        : System.nanoTime();
+        : System.nanoTime() + skippedNanos.get();
   }
 
   @Override

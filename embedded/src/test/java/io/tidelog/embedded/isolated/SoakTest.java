@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -14,8 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
-import javax.management.JMException;
-import javax.management.ObjectName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -76,7 +73,7 @@ class SoakTest {
 
   @Test
   void the_soak_fails_if_health_has_a_finding() {
-    assertThatThrownBy(() -> soak(1, 1, Map.of("tidelog.max.partitions", "220")))
+    assertThatThrownBy(() -> soak(1, 1, Map.of("tidelog.max.partitions", "270")))
         .hasMessageContainingAll("health on day 0", "tidelog.max.partitions");
   }
 
@@ -117,7 +114,7 @@ class SoakTest {
         endStep(nodes);
       }
       checkHealth(nodes, days + IDLE_DAYS);
-      printLargestClasses();
+      SoakReading.classHistogram().lines().limit(30).forEach(System.out::println);
       assertThat(read(nodes, days + IDLE_DAYS).counts())
           .as("the counts after the clients have left")
           .isEqualTo(readings.get(0).counts());
@@ -142,17 +139,6 @@ class SoakTest {
     Duration cpu = ProcessHandle.current().info().totalCpuDuration().orElseThrow();
     System.out.println("SOAK after " + cpu.toSeconds() + " s of CPU: " + reading);
     return reading;
-  }
-
-  private static void printLargestClasses() throws JMException {
-    Object histogram =
-        ManagementFactory.getPlatformMBeanServer()
-            .invoke(
-                new ObjectName("com.sun.management:type=DiagnosticCommand"),
-                "gcClassHistogram",
-                new Object[] {new String[0]},
-                new String[] {String[].class.getName()});
-    histogram.toString().lines().limit(30).forEach(System.out::println);
   }
 
   /** The figures whose mean in the second half of the readings after a day exceeds the first's. */
