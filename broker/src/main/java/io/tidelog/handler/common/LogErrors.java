@@ -77,14 +77,15 @@ public final class LogErrors {
       return Errors.KAFKA_STORAGE_ERROR; // The store has logged the lack of free space.
     }
     TopicPartition partition = found.partition().topicPartition();
+    Object replica = found.partition().appender(); // The same in every role.
     if (thrown instanceof CorruptLogException) {
-      if (shouldLog(found.partition().log())) {
+      if (shouldLog(replica)) {
         LOG.error("A request for {} found corrupt data: {}", partition, thrown.getMessage());
       }
       return Errors.CORRUPT_MESSAGE;
     }
     if (thrown instanceof IOException) {
-      if (shouldLog(thrown instanceof DiskFullException ? ANY_LOG : found.partition().log())) {
+      if (shouldLog(thrown instanceof DiskFullException ? ANY_LOG : replica)) {
         LOG.error("A request for {} failed with a disk error: {}", partition, thrown.getMessage());
       }
       return Errors.KAFKA_STORAGE_ERROR;
