@@ -92,7 +92,10 @@ public final class LogDirectory implements Closeable {
         around.scheduler().close();
         return new LogDirectory(replica);
       }
-      return new LogDirectory(new WritableDirectory(path.toAbsolutePath(), durability, around));
+      // A program that passes its own clock may move it, and expects no wait.
+      boolean checksClock = around.clock().equals(InstantSource.system());
+      return new LogDirectory(
+          new WritableDirectory(path.toAbsolutePath(), durability, around, checksClock));
     } catch (IOException | RuntimeException e) {
       around.scheduler().close();
       throw e;

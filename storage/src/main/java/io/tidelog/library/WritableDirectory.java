@@ -23,7 +23,6 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -65,7 +64,8 @@ final class WritableDirectory implements Directory {
   @GuardedBy("this")
   private final List<Snapshot> snapshots = new ArrayList<>();
 
-  WritableDirectory(Path path, Durability durability, Surroundings around) throws IOException {
+  WritableDirectory(Path path, Durability durability, Surroundings around, boolean checksClock)
+      throws IOException {
     if (MetaProperties.isInCluster(around.disk(), path)) {
       throw new IOException(
           path
@@ -89,11 +89,8 @@ final class WritableDirectory implements Directory {
             ? Optional.of(BrokerMetadata.scan(around.disk(), path))
             : Optional.empty();
     Map<TopicPartition, Policy> policies = new ConcurrentHashMap<>();
-    // A program that passes its own clock answers for it.
     Optional<ClockSteps> steps =
-        around.clock().equals(InstantSource.system())
-            ? Optional.of(ClockSteps.resume(around, List.of(path)))
-            : Optional.empty();
+        checksClock ? Optional.of(ClockSteps.resume(around, List.of(path))) : Optional.empty();
     try {
       this.store =
           LogStore.open(
