@@ -11,6 +11,11 @@ interface Facts {
   /** For facts that may take a while to appear, such as the first sample of the traffic. */
   void soon(String file, Callable<Collection<String>> lines) throws Exception;
 
+  /** Fails if a fact of the latest release is gone. */
+  static Facts kept() {
+    return keptSince(Release.latest());
+  }
+
   /** Fails if a fact is gone that this release or a later one has. */
   static Facts keptSince(Release first) {
     return new Facts() {

@@ -1,24 +1,19 @@
 package io.tidelog.released;
 
-import io.tidelog.disk.Internal;
 import java.io.IOException;
-import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Field;
 import java.lang.reflect.Member;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
-import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -28,62 +23,34 @@ import java.util.stream.Stream;
  * list contains every line of the released list.
  */
 final class PublicApi {
-  /** The sources whose public types are released, from the root of the project. */
-  private static final List<String> SOURCES =
-      List.of(
-          "disk/src/main/java",
-          "record/src/main/java",
-          "storage/src/main/java",
-          "embedded/src/main/java",
-          "junit/src/main/java",
-          "broker/src/main/java/io/tidelog/broker");
-
-  private static final Pattern PUBLIC_TYPE = Pattern.compile("^public ", Pattern.MULTILINE);
+  private static final Pattern OUR_TYPE = Pattern.compile("io[.]tidelog[.][a-z.]+[A-Z]\\w*");
 
   private PublicApi() {}
 
-  /** The facts of all released modules, without what is {@link Internal}. */
+  /** The top-level types that the manual offers. */
+  static List<String> offeredTypes() throws IOException {
+    return Files.readAllLines(Release.ROOT.resolve("offered-types.txt"));
+  }
+
+  /** The facts of those types. A member that names another type of Tidelog is not offered. */
   static SortedSet<String> offered() throws IOException, ClassNotFoundException {
+    List<String> types = offeredTypes();
     SortedSet<String> lines = new TreeSet<>();
-    for (String sources : SOURCES) {
-      try (Stream<Path> files = Files.walk(Path.of("..", sources))) {
-        for (Path file : files.filter(Files::isRegularFile).toList()) {
-          // The others may need libraries that are optional, such as Spring.
-          if (PUBLIC_TYPE.matcher(Files.readString(file)).find()) {
-            String name =
-                file.toString().replaceAll(".*/main/java/|\\.java$", "").replace('/', '.');
-            addOffered(Class.forName(name, false, PublicApi.class.getClassLoader()), lines);
-          }
-        }
-      }
+    for (String name : types) {
+      add(Class.forName(name, false, PublicApi.class.getClassLoader()), lines);
     }
+    lines.removeIf(
+        line -> !OUR_TYPE.matcher(line).results().allMatch(type -> types.contains(type.group())));
     return lines;
   }
 
-  private static void addOffered(Class<?> type, SortedSet<String> lines) {
-    if (!isInternal(type)) {
-      lines.addAll(of(type, element -> !isInternal(element)));
-      Stream.of(type.getDeclaredClasses()).forEach(nested -> addOffered(nested, lines));
-    }
-  }
-
-  private static boolean isInternal(AnnotatedElement element) {
-    return element.isAnnotationPresent(Internal.class)
-        || (element instanceof Constructor<?> constructor && takesInternalComponent(constructor))
-        || (element instanceof Class<?> type
-            && isInternal(
-                type.getEnclosingClass() == null ? type.getPackage() : type.getEnclosingClass()));
-  }
-
-  private static boolean takesInternalComponent(Constructor<?> constructor) {
-    RecordComponent[] components = constructor.getDeclaringClass().getRecordComponents();
-    return components != null
-        && components.length == constructor.getParameterCount()
-        && Stream.of(components).anyMatch(component -> isInternal(component.getAccessor()));
+  private static void add(Class<?> type, SortedSet<String> lines) {
+    lines.addAll(of(type));
+    Stream.of(type.getDeclaredClasses()).forEach(nested -> add(nested, lines));
   }
 
   /** Whether code in another package can name the type. */
-  static boolean isVisible(Class<?> type) {
+  private static boolean isVisible(Class<?> type) {
     return isVisible(type.getModifiers())
         && (type.getEnclosingClass() == null || isVisible(type.getEnclosingClass()));
   }
@@ -92,16 +59,7 @@ final class PublicApi {
     return Modifier.isPublic(modifiers) || Modifier.isProtected(modifiers);
   }
 
-  /** The facts of a type; none if it does not exist or is not visible. */
-  static SortedSet<String> of(String className) {
-    try {
-      return of(Class.forName(className, false, PublicApi.class.getClassLoader()), any -> true);
-    } catch (ClassNotFoundException e) {
-      return new TreeSet<>();
-    }
-  }
-
-  private static SortedSet<String> of(Class<?> type, Predicate<AnnotatedElement> isWanted) {
+  private static SortedSet<String> of(Class<?> type) {
     SortedSet<String> lines = new TreeSet<>();
     if (!isVisible(type)) {
       return lines;
@@ -128,17 +86,17 @@ final class PublicApi {
       // One line for all of them, so that a new abstract method is a change too.
       facts.add("can be extended by implementing " + abstractMethods(type));
     }
-    addSupertypes(type, isWanted, facts);
+    addSupertypes(type, facts);
     for (Constructor<?> constructor : type.getDeclaredConstructors()) {
-      if (isVisible(constructor.getModifiers()) && isWanted.test(constructor)) {
+      if (isVisible(constructor.getModifiers())) {
         facts.add("new" + parameters(constructor));
       }
     }
     Stream.concat(Stream.of(type.getMethods()), Stream.of(type.getDeclaredMethods()))
-        .filter(method -> isOurs(method) && isWanted.test(method))
+        .filter(PublicApi::isOurs)
         .forEach(method -> facts.add(signature(method)));
     for (Field field : type.getFields()) {
-      if (isOurs(field) && isWanted.test(field)) {
+      if (isOurs(field)) {
         facts.add(prefix(field, field.getGenericType()));
       }
     }
@@ -153,17 +111,16 @@ final class PublicApi {
         && !List.of("equals", "hashCode", "toString").contains(member.getName());
   }
 
-  private static void addSupertypes(
-      Class<?> type, Predicate<AnnotatedElement> isWanted, List<String> facts) {
+  private static void addSupertypes(Class<?> type, List<String> facts) {
     List<Class<?>> direct = new ArrayList<>(List.of(type.getInterfaces()));
     if (type.getSuperclass() != null && type.getSuperclass() != Object.class) {
       direct.add(type.getSuperclass());
     }
     for (Class<?> supertype : direct) {
-      if (isVisible(supertype) && isWanted.test(supertype)) {
+      if (isVisible(supertype)) {
         facts.add("is a " + supertype.getName());
       }
-      addSupertypes(supertype, isWanted, facts);
+      addSupertypes(supertype, facts);
     }
   }
 

@@ -39,7 +39,7 @@ import org.apache.kafka.common.TopicPartition;
  * Records a release. Run it in the directory {@code it} of the release's sources, with the
  * release's {@code cli/target/tidelog.jar} ahead of the test classes and their libraries on the
  * class path. A new release needs all parts of {@link #main} but {@code given-up}, whose state only
- * 0.2 produces, and {@code api}, which only {@link Release#withApiList} have.
+ * 0.2 produces.
  *
  * <p>The recorded clusters use the ports 10201 to 10203 and 10211 to 10213 of 127.0.0.1, because
  * their metadata holds those addresses.

@@ -69,16 +69,6 @@ record Release(String commit) {
     return all().get(all().size() - 1);
   }
 
-  /** All but the first, which had no security, console or cluster. */
-  static List<Release> withConsole() {
-    return E6884C6C.andLater();
-  }
-
-  /** Those with an {@code api.txt}. What later releases added is in {@code new-api.txt}. */
-  static List<Release> withApiList() {
-    return all().subList(0, all().indexOf(V0_7) + 1);
-  }
-
   /** Polls patiently, and treats an exception as "not yet". */
   static ConditionFactory eventually() {
     return await()
@@ -101,16 +91,12 @@ record Release(String commit) {
   /** Fails unless every recorded line is among the current ones. */
   void assertKept(String name, Collection<String> current) throws IOException {
     assertThat(lines(name).stream().filter(line -> !isKept(line, current)))
-        .as("released in %s but gone; deprecate it, do not remove it", file(name))
+        .as("released in %s but gone", file(name))
         .isEmpty();
   }
 
   /** A JSON field that was null may have any value now. */
   private static boolean isKept(String line, Collection<String> current) {
-    if (line.equals("kafka_broker_info has [id]")) {
-      // The name is kafka_exporter's, and so are the right labels.
-      return current.contains("kafka_broker_info has [address, id]");
-    }
     if (!line.endsWith(" NULL")) {
       return current.contains(line);
     }

@@ -45,7 +45,7 @@ class ReleasedClusterIT {
       eventually()
           .untilAsserted(() -> assertThat(ClientView.data(nodes.client())).isEqualTo(expected));
       assertThat(nodes.describe("healing").leader().id()).isEqualTo(3);
-      nodes.exercise(Facts.keptSince(release));
+      nodes.exercise(Facts.kept());
     }
     // A consumer could have been sent to another replica, so look at the files too.
     Path data = directory.resolve("data");

@@ -45,7 +45,7 @@ class ReleasedCopyIT {
     CopiedNode files = new CopiedNode(release.extract(CopiedNode.ZIP, directory));
     List<String> orders;
     try (Node source = files.start("source")) {
-      files.exercise(source, Facts.keptSince(release));
+      files.exercise(source, Facts.kept());
       orders = ClientView.records(source.client(), new TopicPartition("orders", 0), 0, 15);
     }
 

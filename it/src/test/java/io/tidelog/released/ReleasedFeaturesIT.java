@@ -35,7 +35,7 @@ class ReleasedFeaturesIT {
 
       assertThat(FeatureNode.deliveries(worker, RecordFeatures.LAST_JOB))
           .isEqualTo(release.lines("features-deliveries.txt"));
-      FeatureNode.exercise(node, Facts.keptSince(release));
+      FeatureNode.exercise(node, Facts.kept());
 
       FeatureNode.replace(
           files.profile(),

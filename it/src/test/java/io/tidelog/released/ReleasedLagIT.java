@@ -8,6 +8,6 @@ import org.junit.jupiter.api.io.TempDir;
 class ReleasedLagIT {
   @Test
   void exit_codes_and_fields_stay(@TempDir Path data) throws Exception {
-    LaggingGroup.exercise(data, Facts.keptSince(Release.V0_6));
+    LaggingGroup.exercise(data, Facts.kept());
   }
 }

@@ -34,7 +34,7 @@ class ReleasedRegistryIT {
   @MethodSource("releases")
   void no_id_is_given_twice_and_routes_output_and_metrics_stay(Release release) throws Exception {
     try (RegistryNode registry = new RegistryNode(release.extract("registry.zip", directory))) {
-      registry.exercise(Facts.keptSince(release));
+      registry.exercise(Facts.kept());
     }
   }
 

@@ -50,7 +50,7 @@ class ReleasedSecuredNodeIT {
   void output_fields_console_routes_and_metrics_stay() throws Exception {
     Path data = Release.BF7BE024.extract("secured.zip", directory);
     try (Node node = SecuredNode.start(data)) {
-      SecuredNode.exercise(node, data, Facts.keptSince(Release.E6884C6C));
+      SecuredNode.exercise(node, data, Facts.kept());
     }
   }
 

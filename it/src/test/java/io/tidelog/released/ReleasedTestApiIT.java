@@ -24,7 +24,7 @@ class ReleasedTestApiIT {
       throws Exception {
     try (TestApiNode node = new TestApiNode(release.extract("test-api.zip", directory))) {
       assertThat(node.served()).isEqualTo(release.lines("test-api-served.txt"));
-      node.exercise(Facts.keptSince(release));
+      node.exercise(Facts.kept());
       assertThat(node.served()).isEqualTo(release.lines("test-api-reset.txt"));
     }
   }
