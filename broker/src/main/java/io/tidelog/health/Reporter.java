@@ -324,7 +324,8 @@ public final class Reporter {
   private Optional<Problem> blockedLeaders() {
     long led =
         replicas()
-            .filter(one -> one.isLeader() && !one.isDeposed() && one.log().hasBlockedWrite())
+            .filter(
+                one -> one.isLeader() && !one.isDeposed() && one.log().appender().hasBlockedWrite())
             .count();
     return led == 0
         ? Optional.empty()
@@ -349,6 +350,7 @@ public final class Reporter {
     TopicPartition name = replica.topicPartition();
     return replica
         .log()
+        .syncs()
         .blockingFlushFailure()
         .map(failure ->
             new Problem(
@@ -361,7 +363,7 @@ public final class Reporter {
 
   private void addLosses(Partition replica, List<Problem> all) {
     TopicPartition name = replica.topicPartition();
-    LogLosses losses = replica.log().losses();
+    LogLosses losses = LogLosses.of(replica.log());
     long localStart = replica.log().view().localStart();
     OffsetRanges remote = losses.skipped().from(replica.log().view().start()).below(localStart);
     // The cleaner's offsets are locked while their file is written.
@@ -380,11 +382,11 @@ public final class Reporter {
           "%s has lost %s, and consumers skip them".formatted(name, Healer.describe(skipped));
       all.add(new Problem(Kind.OFFSETS_LOST, name.topic(), detail, Healer.advice(name, List.of())));
     }
-    OptionalLong restartedAt = replica.log().losses().restartedAt();
-    if (restartedAt.isPresent() && !replica.log().healing().awaitsEnd()) {
+    OptionalLong restartedAt = LogLosses.of(replica.log()).restartedAt();
+    if (restartedAt.isPresent() && !LogHealing.of(replica.log()).awaitsEnd()) {
       all.add(restartOf(replica, restartedAt.getAsLong()));
     }
-    List<OffsetRange> reused = replica.log().losses().reused();
+    List<OffsetRange> reused = LogLosses.of(replica.log()).reused();
     if (!reused.isEmpty()) {
       all.add(
           new Problem(
@@ -409,7 +411,7 @@ public final class Reporter {
 
   private static Problem restartOf(Partition replica, long at) {
     TopicPartition name = replica.topicPartition();
-    if (!replica.log().healing().isSole()) {
+    if (!LogHealing.of(replica.log()).isSole()) {
       return new Problem(
           Kind.OFFSETS_LOST,
           name.topic(),
@@ -473,12 +475,14 @@ public final class Reporter {
   }
 
   private Optional<Damage> damageOf(Partition replica) {
-    LogHealing healing = replica.log().healing();
-    if (node.cluster().isEmpty() && !replica.log().awaitsRestore() && !healing.awaitsEnd()) {
+    LogHealing healing = LogHealing.of(replica.log());
+    if (node.cluster().isEmpty()
+        && !LogHealing.of(replica.log()).awaitsRestore()
+        && !healing.awaitsEnd()) {
       int ranges =
           replica.log().segmentInfos().stream().mapToInt(SegmentInfo::knownCorruptRanges).sum();
       String what = ranges == 1 ? "a corrupt range" : ranges + " corrupt ranges";
-      List<OffsetRange> offsets = replica.log().lostRanges();
+      List<OffsetRange> offsets = LogHealing.of(replica.log()).ranges();
       what += offsets.isEmpty() ? "" : " with " + Healer.describe(offsets);
       return ranges == 0
           ? Optional.empty()

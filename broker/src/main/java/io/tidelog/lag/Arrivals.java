@@ -1,7 +1,7 @@
 package io.tidelog.lag;
 
+import io.tidelog.log.ChangeMarker.Scope;
 import io.tidelog.log.LogChanges;
-import io.tidelog.log.LogChanges.Scope;
 import io.tidelog.log.LogSelection;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.metadata.Ids;

@@ -3,11 +3,13 @@ package io.tidelog.replica;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.controller.ClusterControl;
+import io.tidelog.log.ChangeMarker.Scope;
 import io.tidelog.log.LogChangedException;
 import io.tidelog.log.LogChanges;
-import io.tidelog.log.LogChanges.Scope;
 import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogLosses;
 import io.tidelog.log.LogSelection;
+import io.tidelog.log.LogTier;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.SourceId;
 import io.tidelog.pace.Backoff;
@@ -213,7 +215,7 @@ public final class Healer {
       return Optional.empty();
     }
     Optional<Unavailable> unavailable = unavailableIn(partition);
-    OffsetRanges skipped = partition.log().losses().all();
+    OffsetRanges skipped = LogLosses.of(partition.log()).all();
     if (skipped.isEmpty() || lacksEnd(partition)) {
       return unavailable;
     }
@@ -223,7 +225,7 @@ public final class Healer {
             partition.isLeader(),
             skipped.plus(unavailable.map(Unavailable::ranges).orElse(List.of())),
             unavailable.map(Unavailable::silent).orElse(List.of()),
-            !needsHealing(partition) && partition.log().losses().damage().isEmpty()));
+            !needsHealing(partition) && LogLosses.of(partition.log()).damage().isEmpty()));
   }
 
   private static List<Unavailable> collect(
@@ -243,7 +245,7 @@ public final class Healer {
     if (!needsHealing(partition)) {
       return Optional.empty();
     }
-    LogHealing healing = partition.log().healing();
+    LogHealing healing = LogHealing.of(partition.log());
     LogHealing.Search search = healing.search();
     boolean isElected = partition instanceof ElectedReplica;
     List<OffsetRange> ranges =
@@ -263,7 +265,7 @@ public final class Healer {
   }
 
   private static List<OffsetRange> lostOf(Partition partition) {
-    LogHealing healing = partition.log().healing();
+    LogHealing healing = LogHealing.of(partition.log());
     if (!lacksEnd(partition)) {
       return healing.ranges();
     }
@@ -297,17 +299,17 @@ public final class Healer {
   private static boolean needsHealing(Partition partition) {
     return partition.isLocal()
         && !partition.isClosed()
-        && (lacksEnd(partition) || !partition.log().lostRanges().isEmpty());
+        && (lacksEnd(partition) || !LogHealing.of(partition.log()).ranges().isEmpty());
   }
 
   private static boolean lacksEnd(Partition partition) {
-    return partition instanceof ElectedReplica || partition.log().healing().awaitsEnd();
+    return partition instanceof ElectedReplica || LogHealing.of(partition.log()).awaitsEnd();
   }
 
   private static boolean holdsProducers(Partition partition) {
     return partition.isLeader()
         && !partition.isClosed()
-        && partition.log().healing().holdsProducers();
+        && LogHealing.of(partition.log()).holdsProducers();
   }
 
   private boolean needsTask(PartitionLog log) {
@@ -343,7 +345,7 @@ public final class Healer {
 
   private void startIfDue(Topic topic, Partition partition, Task task) {
     boolean isElected = partition instanceof ElectedReplica;
-    LogHealing healing = partition.log().healing();
+    LogHealing healing = LogHealing.of(partition.log());
     if (holdsProducers(partition) && !isElected && healing.awaited().isEmpty()) {
       healing.admitProducers();
     }
@@ -360,7 +362,7 @@ public final class Healer {
     boolean isEarly =
         !isElected
             && healing.hasCopy()
-            && (copies == null || (healing.isSole() && partition.log().tier().isHeld()));
+            && (copies == null || (healing.isSole() && LogTier.of(partition.log()).isHeld()));
     boolean isWanted = !task.orders.isEmpty() || (isDue && isPossible && hasSource && !isEarly);
     int maxRounds = holdsProducers(partition) ? MAX_URGENT_ROUNDS : MAX_ROUNDS;
     boolean hasSlot = isElected || rounds < maxRounds;
@@ -404,7 +406,7 @@ public final class Healer {
 
   private CompletableFuture<List<OffsetRange>> settleEnd(
       Topic topic, Partition partition, ReplicaReader reader, List<OffsetRange> ordered) {
-    LogHealing healing = partition.log().healing();
+    LogHealing healing = LogHealing.of(partition.log());
     EndSearch search = new EndSearch(partition.log(), reader, partition.leaderEpoch());
     return search
         .ask(sourcesOf(partition.state()))
@@ -438,11 +440,11 @@ public final class Healer {
           elected.topicPartition(),
           gained.describe());
     }
-    elected.log().healing().searched(LogHealing.Search.NONE);
+    LogHealing.of(elected.log()).searched(LogHealing.Search.NONE);
     return settleRemote(elected)
         .thenApply(
             step(settled -> {
-              elected.log().healing().endIsKnown();
+              LogHealing.of(elected.log()).endIsKnown();
               elected.isSettled().set(true);
               giveRoles.accept(topic.id());
               return List.of();
@@ -459,7 +461,7 @@ public final class Healer {
   private CompletableFuture<List<OffsetRange>> heal(
       Topic topic, Partition partition, Task task, ReplicaReader reader, List<OffsetRange> ordered)
       throws IOException {
-    LogHealing healing = partition.log().healing();
+    LogHealing healing = LogHealing.of(partition.log());
     // A range that a read finds during the round may not be asked of every replica.
     OffsetRanges asked = healing.ranges();
     List<RestoreSource> sources = sourcesOf(partition.state()).stream().map(reader::of).toList();
@@ -486,7 +488,7 @@ public final class Healer {
         .thenApply(
             step(doomed -> {
               List<OffsetRange> givenUp = new ArrayList<>(round.giveUp(doomed));
-              givenUp.addAll(partition.log().losses().accept(ordered));
+              givenUp.addAll(LogLosses.of(partition.log()).accept(ordered));
               givenUp.forEach(range -> givenUpOffsets.add(range.end() - range.start()));
               int leader = partition.state().leader;
               boolean hasAskedLeader =
@@ -504,7 +506,7 @@ public final class Healer {
 
   private static Role roleOf(Partition partition) {
     Role amongSeveral = partition.isLeader() ? Role.LEADER : Role.FOLLOWER;
-    return partition.log().healing().isSole() ? Role.SOLE : amongSeveral;
+    return LogHealing.of(partition.log()).isSole() ? Role.SOLE : amongSeveral;
   }
 
   private Set<Silence> silenceIn(HealingRound round) {
@@ -549,11 +551,11 @@ public final class Healer {
     task.isRunning = false;
     rounds -= partition instanceof ElectedReplica ? 0 : 1;
     if (partition.isStillLeader() && !(failure instanceof LogChangedException)) {
-      partition.log().healing().admitProducers();
+      LogHealing.of(partition.log()).admitProducers();
     }
     long now = nowMs.getAsLong();
     boolean isSettled =
-        failure == null && task.haveAllResponded && partition.log().healing().isSole();
+        failure == null && task.haveAllResponded && LogHealing.of(partition.log()).isSole();
     long maxPauseMs = isSettled ? MAX_SOLE_PAUSE_MS : MAX_PAUSE_MS;
     if (!before.equals(task.tried)) {
       task.backoff.reset();
@@ -564,11 +566,11 @@ public final class Healer {
     if (partition.isClosed() || failure instanceof LogChangedException) {
       return;
     }
-    LogHealing.Search search = partition.log().healing().search();
+    LogHealing.Search search = LogHealing.of(partition.log()).search();
     List<OffsetRange> lost =
         lacksEnd(partition)
             ? lostOf(partition)
-            : OffsetRanges.of(search.ranges()).intersect(partition.log().lostRanges());
+            : OffsetRanges.of(search.ranges()).intersect(LogHealing.of(partition.log()).ranges());
     Object report = failure == null ? List.of(lost, search.silent()) : failure.getClass();
     if (report.equals(task.logged)) {
       return;
@@ -621,7 +623,7 @@ public final class Healer {
 
   private Situation situationOf(Partition partition) {
     return new Situation(
-        partition.log().lostRanges(),
+        LogHealing.of(partition.log()).ranges(),
         partition.leaderEpoch(),
         partition instanceof ElectedReplica,
         sourcesOf(partition.state()).stream().sorted().filter(this::isUp).toList());

@@ -2,6 +2,7 @@ package io.tidelog.replica;
 
 import io.tidelog.log.EpochEnd;
 import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.SourceId;
 import io.tidelog.producer.OffsetRange;
@@ -31,12 +32,12 @@ public record LeaderReplica(
 
   @Override
   public boolean isStillLeader() {
-    return log.replica().ledEpoch() == state.leaderEpoch && !log.isHeld() && !isDeposed();
+    return LogReplica.of(log).ledEpoch() == state.leaderEpoch && !log.isHeld() && !isDeposed();
   }
 
   @Override
   public boolean hasStayedLeader() {
-    return log.replica().leadsSince(state.leaderEpoch) && !log.isHeld() && !isDeposed();
+    return LogReplica.of(log).leadsSince(state.leaderEpoch) && !log.isHeld() && !isDeposed();
   }
 
   @Override
@@ -63,7 +64,7 @@ public record LeaderReplica(
 
   @Override
   public boolean isFenced() {
-    return log.replica().ledEpoch() != state.leaderEpoch || log.isClosed() || isDeposed();
+    return LogReplica.of(log).ledEpoch() != state.leaderEpoch || log.isClosed() || isDeposed();
   }
 
   @Override
@@ -132,7 +133,7 @@ public record LeaderReplica(
   @Override
   public EpochEnd divergence(int lastFetchedEpoch, long fetchOffset) {
     EpochEnd end = Partition.super.divergence(lastFetchedEpoch, fetchOffset);
-    OffsetRange lost = end == null ? null : log.healing().rangeAfter(end.endOffset() - 1);
+    OffsetRange lost = end == null ? null : LogHealing.of(log).rangeAfter(end.endOffset() - 1);
     if (lost != null && lost.start() < fetchOffset && !isLostEverywhere(lost.start())) {
       boolean isAtStart = lost.start() == end.endOffset() && lost.start() == offsets().localStart();
       if (isAtStart || (end.epoch() < lastFetchedEpoch && lost.start() < end.endOffset())) {
@@ -144,7 +145,7 @@ public record LeaderReplica(
 
   @Override
   public boolean isLostEverywhere(long offset) {
-    LogHealing healing = log.healing();
+    LogHealing healing = LogHealing.of(log);
     return healing.isSole()
         ? healing.isFinalAt(offset)
         : isUnavailable(offset) && healing.search().silent().isEmpty();
@@ -152,8 +153,8 @@ public record LeaderReplica(
 
   /** Whether the other replicas were asked for the next lost range, and none has supplied it. */
   private boolean isUnavailable(long offset) {
-    OffsetRange range = log.healing().rangeAfter(offset);
-    return range != null && log.healing().search().covers(range);
+    OffsetRange range = LogHealing.of(log).rangeAfter(offset);
+    return range != null && LogHealing.of(log).search().covers(range);
   }
 
   /**
@@ -173,9 +174,9 @@ public record LeaderReplica(
 
   @Override
   public LostRangeTag lostRangeWantedFrom(int replicaId, long end) {
-    List<OffsetRange> ranges = log.lostRanges();
+    List<OffsetRange> ranges = LogHealing.of(log).ranges();
     for (int i = 0; i < ranges.size() && ranges.get(i).start() < end; i++) {
-      LogHealing.Search search = log.healing().search();
+      LogHealing.Search search = LogHealing.of(log).search();
       if (!search.covers(ranges.get(i))
           || search.silent().contains(new SourceId.Replica(replicaId))) {
         return LostRangeTag.at(log, ranges.get(i).start());

@@ -1,5 +1,7 @@
 package io.tidelog.replica;
 
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogLosses;
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.Offer;
 import io.tidelog.log.PartitionLog;
@@ -30,8 +32,9 @@ record LocalLeader(Partition partition, Scheduler scheduler) implements Partitio
   @Override
   public boolean hasLostRecords() {
     PartitionLog log = partition.log();
-    return !log.losses().damage().isEmpty()
-        || log.lostRanges().stream().anyMatch(range -> log.healing().isFinalAt(range.start()));
+    return !LogLosses.of(log).damage().isEmpty()
+        || LogHealing.of(log).ranges().stream()
+            .anyMatch(range -> LogHealing.of(log).isFinalAt(range.start()));
   }
 
   @Override
@@ -52,7 +55,7 @@ record LocalLeader(Partition partition, Scheduler scheduler) implements Partitio
         slice.release();
       }
     } catch (LostOffsetsException lost) {
-      return !partition.log().healing().isFinalAt(lost.stretch().part().firstOffset())
+      return !LogHealing.of(partition.log()).isFinalAt(lost.stretch().part().firstOffset())
           ? CompletableFuture.failedFuture(lost)
           : CompletableFuture.completedFuture(
               new Read(lost.stretch().part().endOffset(), MemoryRecords.EMPTY));

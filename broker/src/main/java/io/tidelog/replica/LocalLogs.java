@@ -6,6 +6,7 @@ import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.Limits;
 import io.tidelog.disk.Disk;
+import io.tidelog.log.LogLosses;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.metadata.Ids;
@@ -143,7 +144,7 @@ final class LocalLogs {
     for (int index = 0; index < topic.partitions().size(); index++) {
       PartitionLog log = store.find(new TopicPartition(topic.name(), index)).orElseThrow();
       log.apply(settings);
-      log.limitProducers(limits.producerStates());
+      log.transactions().limitProducers(limits.producerStates());
       log.limitSegments(limits.segments());
       // Leader epochs in a log never decrease, even if the metadata has an older one.
       int leaderEpoch = Math.max(topic.partitions().get(index).leaderEpoch, log.latestEpoch());
@@ -158,7 +159,7 @@ final class LocalLogs {
     LOG.warn(
         "The directory of {} is missing, and no other replica has its records. It restarts empty, or from its backup or remote store if it has one.",
         created.partition());
-    store.find(created.partition()).orElseThrow().losses().restarts();
+    LogLosses.of(store.find(created.partition()).orElseThrow()).restarts();
   }
 
   /** Prepares the log of a partition for serving. Returns null if there is none. */
@@ -167,7 +168,7 @@ final class LocalLogs {
     if (log == null || !log.topicId().equals(Ids.topicId(topic.id()))) {
       return null;
     }
-    log.limitProducers(limits.producerStates());
+    log.transactions().limitProducers(limits.producerStates());
     log.limitSegments(limits.segments());
     return log;
   }

@@ -3,6 +3,7 @@ package io.tidelog.replica;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.controller.ChangePublisher;
 import io.tidelog.disk.Disk;
+import io.tidelog.log.LogHealing;
 import io.tidelog.log.LogSettings;
 import io.tidelog.store.LogStore;
 import io.tidelog.store.NewPartition;
@@ -53,7 +54,7 @@ final class MetadataPublisher implements ChangePublisher {
       for (Partition partition : topic.partitions()) {
         cache.remote().holdIfLost(partition.log());
         if (!partition.isClosed()) {
-          partition.log().healing().beginLeading(partition.leaderEpoch());
+          LogHealing.of(partition.log()).beginLeading(partition.leaderEpoch());
         }
       }
     }

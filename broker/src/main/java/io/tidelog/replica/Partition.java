@@ -7,6 +7,9 @@ import io.tidelog.log.Appended;
 import io.tidelog.log.Appender;
 import io.tidelog.log.CommitStatus;
 import io.tidelog.log.EpochEnd;
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogLosses;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.LogSyncs;
@@ -185,11 +188,11 @@ public sealed interface Partition
   }
 
   default boolean canAppendAtOnce(int maxBytes) {
-    return log().canAppendAtOnce(maxBytes);
+    return log().appender().canAppendAtOnce(maxBytes);
   }
 
   default Runnable markBlocked() {
-    return log().markBlocked();
+    return log().appender().markBlocked();
   }
 
   /**
@@ -199,34 +202,34 @@ public sealed interface Partition
    */
   default Optional<TransactionGuard> guardTransaction(
       FirstBatch batch, String client, boolean mayWait) {
-    return log().guardTransactionOf(client, batch, mayWait);
+    return log().transactions().guardTransactionOf(client, batch, mayWait);
   }
 
   /** Reserves space for the state of a transaction's producer, within a client's share. */
   default void claimProducer(long producerId, String client) {
-    log().claimProducer(producerId, client);
+    log().transactions().claimProducer(producerId, client);
   }
 
   default List<ActiveProducer> activeProducers() {
-    return log().activeProducers();
+    return log().transactions().activeProducers();
   }
 
   default Optional<ActiveProducer> activeProducer(long producerId) {
-    return log().activeProducer(producerId);
+    return log().transactions().activeProducer(producerId);
   }
 
   default Optional<EndTransactionMarker.Outcome> transactionOutcome(long producerId, long offset)
       throws IOException {
-    return log().transactionOutcome(producerId, offset);
+    return log().transactions().transactionOutcome(producerId, offset);
   }
 
   /** See {@link PartitionLog#planStart}. Call {@link #advanceStart} afterwards. */
   default void planStart(long offset) {
-    log().planStart(offset);
+    log().logStart().plan(offset);
   }
 
   default void advanceStart(long offset) throws IOException {
-    log().advancePlannedStart(offset);
+    log().logStart().advanceAfterPlan(offset);
   }
 
   /**
@@ -235,9 +238,9 @@ public sealed interface Partition
    */
   default CompletableFuture<Void> advanceStartSoon(long offset) {
     try {
-      log().savePlannedStart();
+      log().logStart().savePlan();
     } catch (IOException | RuntimeException e) {
-      log().applyPlannedStartSoon();
+      log().logStart().applyPlanSoon();
       return CompletableFuture.failedFuture(e);
     }
     return submit(() -> {
@@ -350,7 +353,7 @@ public sealed interface Partition
 
   /** Records for health that a group will skip the new records at these offsets. */
   default void reuses(OffsetRange range) {
-    log().losses().reuses(range);
+    LogLosses.of(log()).reuses(range);
   }
 
   /** Makes this replica's records durable. */
@@ -365,7 +368,7 @@ public sealed interface Partition
 
   /** See {@link io.tidelog.log.LogLosses#hasDamageFrom}. */
   default boolean hasDamageFrom(long offset) {
-    return log().losses().hasDamageFrom(offset);
+    return LogLosses.of(log()).hasDamageFrom(offset);
   }
 
   /** The end offset of an epoch. The current epoch ends at the log end, even if it is empty. */
@@ -401,7 +404,7 @@ public sealed interface Partition
 
   /** Throws while the log waits for its backup to show where it ends. */
   default void requireEnd() throws LostOffsetsException {
-    log().healing().requireEnd();
+    LogHealing.of(log()).requireEnd();
   }
 
   /** Whether a read has failed at this offset for good, as opposed to until it is restored. */
@@ -433,7 +436,7 @@ public sealed interface Partition
 
   /** Every tombstone and marker that a follower can have missed is below this offset. */
   default long expiredBelow() {
-    return log().isReplica() ? log().replica().compactedCopy().expiredBelow() : 0;
+    return log().isReplica() ? LogReplica.of(log()).compactedCopy().expiredBelow() : 0;
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.tidelog.replica;
 
+import io.tidelog.log.LogTier;
 import io.tidelog.log.PartitionLog;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
@@ -30,8 +31,8 @@ public final class RemoteLogs {
    * The only replica of a partition must not reuse offsets that only the remote store still has.
    */
   void holdIfLost(PartitionLog log) {
-    if (covers(log) && !log.isClosed() && log.tier().mayHaveLostAll()) {
-      log.tier().hold();
+    if (covers(log) && !log.isClosed() && LogTier.of(log).mayHaveLostAll()) {
+      LogTier.of(log).hold();
     }
   }
 

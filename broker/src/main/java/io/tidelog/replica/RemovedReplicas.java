@@ -119,7 +119,7 @@ final class RemovedReplicas {
   }
 
   private static void reportLosses(PartitionLog log) {
-    LogLosses losses = log.losses();
+    LogLosses losses = LogLosses.of(log);
     if (!losses.all().isEmpty()) {
       LOG.warn(
           "{} has a loss that nobody gave up. Health stops reporting it, because only this replica had it on record. Lost: {}, reused: {}{}",

@@ -3,7 +3,8 @@ package io.tidelog.replica;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.controller.ClusterControl;
-import io.tidelog.log.LogChanges.Scope;
+import io.tidelog.log.ChangeMarker.Scope;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.LogSelection;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
@@ -301,7 +302,7 @@ public final class ReplicaManager implements Closeable {
   private static boolean awaitsTruncation(Partition before, PartitionRegistration state) {
     return before instanceof FollowerReplica
         && before.leaderEpoch() != state.leaderEpoch
-        && before.log().replica().isTruncating();
+        && LogReplica.of(before.log()).isTruncating();
   }
 
   private void giveRolesAfter(Partition truncating, Uuid topicId) {

@@ -3,6 +3,9 @@ package io.tidelog.replica;
 import io.tidelog.controller.ClusterControl;
 import io.tidelog.log.FencedLogException;
 import io.tidelog.log.LogClosedException;
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogReplica;
+import io.tidelog.log.LogTier;
 import io.tidelog.log.LossState.End;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.replication.Follower;
@@ -104,7 +107,7 @@ final class Roles implements LeaderHost {
     try {
       if (state.leader == nodeId) {
         if (!isSettled && mayLackLastRecords(old, state, log)) {
-          log.replica().limitEpochs(epoch);
+          LogReplica.of(log).limitEpochs(epoch);
           return new ElectedReplica(
               index, state, log, new AtomicBoolean(), isForced(old, state), cache.remote());
         }
@@ -117,8 +120,8 @@ final class Roles implements LeaderHost {
       // One fetch would bring a closed log back into the ISR, where it would hold up every produce.
       if (state.leader >= 0 && !log.isClosed()) {
         Follower follower = Follower.begin(log, epoch);
-        if (log.tier().isHeld()) {
-          log.tier().release();
+        if (LogTier.of(log).isHeld()) {
+          LogTier.of(log).release();
         }
         follower.setInIsr(Replicas.contains(state.isr, nodeId));
         return new FollowerReplica(index, state, log, follower, cache.remote());
@@ -131,7 +134,7 @@ final class Roles implements LeaderHost {
 
   private static void setSole(PartitionLog log, boolean isSole) {
     try {
-      log.healing().setSole(isSole);
+      LogHealing.of(log).setSole(isSole);
     } catch (IOException e) {
       LOG.warn("{}: could not record its lost offsets: {}", log.topicPartition(), e.getMessage());
     }
@@ -140,7 +143,7 @@ final class Roles implements LeaderHost {
   static void doubtEnd(PartitionLog log) {
     try {
       if (!log.isClosed()) {
-        log.healing().doubtEnd();
+        LogHealing.of(log).doubtEnd();
       }
     } catch (IOException e) {
       LOG.warn("{}: could not record its lost offsets: {}", log.topicPartition(), e.getMessage());
@@ -150,8 +153,10 @@ final class Roles implements LeaderHost {
   /** The leader admits only a replica that has every committed record. */
   private static void trustEnd(PartitionLog log) {
     try {
-      if (!log.isClosed() && log.healing().end() != End.KNOWN && !log.healing().hasOpenEnd()) {
-        log.healing().endIsKnown();
+      if (!log.isClosed()
+          && LogHealing.of(log).end() != End.KNOWN
+          && !LogHealing.of(log).hasOpenEnd()) {
+        LogHealing.of(log).endIsKnown();
       }
     } catch (IOException e) {
       LOG.warn("{}: could not record its lost offsets: {}", log.topicPartition(), e.getMessage());
@@ -166,7 +171,7 @@ final class Roles implements LeaderHost {
             && !(old instanceof LeaderReplica);
     return state.replicas.length > 1
         && !log.isClosed()
-        && (isUnclean || log.healing().mayLackLastRecords());
+        && (isUnclean || LogHealing.of(log).mayLackLastRecords());
   }
 
   private boolean isForced(Partition old, PartitionRegistration state) {

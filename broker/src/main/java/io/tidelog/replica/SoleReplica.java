@@ -1,6 +1,7 @@
 package io.tidelog.replica;
 
 import io.tidelog.log.EpochEnd;
+import io.tidelog.log.LogHealing;
 import io.tidelog.log.PartitionLog;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.DirectoryId;
@@ -48,7 +49,7 @@ public record SoleReplica(
 
   @Override
   public boolean isLostEverywhere(long offset) {
-    return log.healing().isFinalAt(offset);
+    return LogHealing.of(log).isFinalAt(offset);
   }
 
   @Override

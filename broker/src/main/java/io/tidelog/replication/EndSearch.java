@@ -2,6 +2,9 @@ package io.tidelog.replication;
 
 import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.log.EpochEnd;
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogLosses;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.LogView;
 import io.tidelog.log.NoRoomException;
 import io.tidelog.log.PartitionLog;
@@ -157,7 +160,7 @@ public final class EndSearch {
     this.reader = reader;
     this.leaderEpoch = leaderEpoch;
     this.view = log.view();
-    OffsetRange tail = log.healing().rangeAfter(view.end() - 1);
+    OffsetRange tail = LogHealing.of(log).rangeAfter(view.end() - 1);
     this.base = tail == null ? view.end() : tail.start();
     this.baseEpoch = base > view.start() ? log.epochAt(base - 1) : -1;
     this.committed = new EpochEnd(-1, base);
@@ -295,7 +298,7 @@ public final class EndSearch {
   }
 
   private boolean isUndamaged() {
-    return base == view.end() && !log.healing().isEndUnknown();
+    return base == view.end() && !LogHealing.of(log).isEndUnknown();
   }
 
   /**
@@ -313,7 +316,7 @@ public final class EndSearch {
     if (validTo == view.end() || !isUndamaged()) {
       return false;
     }
-    log.replica().truncateAsElected(leaderEpoch, view.end(), validTo);
+    LogReplica.of(log).truncateAsElected(leaderEpoch, view.end(), validTo);
     return true;
   }
 
@@ -342,7 +345,7 @@ public final class EndSearch {
             Math.max(view.end(), lostEnd), best.map(Continuation::end).orElse(ownEnd).endOffset());
     OptionalLong overruled = overruledFrom(best);
     if (overruled.isPresent() && isUndamaged()) {
-      log.losses().mayLoseFrom(overruled.getAsLong());
+      LogLosses.of(log).mayLoseFrom(overruled.getAsLong());
     }
 
     CompletableFuture<LogView> copied = new CompletableFuture<>();
@@ -353,7 +356,7 @@ public final class EndSearch {
     }
     return copied.thenApply(seen -> {
       try {
-        log.replica().settleEnd(seen, best.map(Continuation::history).orElse(List.of()), end);
+        LogReplica.of(log).settleEnd(seen, best.map(Continuation::history).orElse(List.of()), end);
         return new OffsetRange(view.end(), end);
       } catch (IOException e) {
         throw new CompletionException(e);
@@ -375,7 +378,7 @@ public final class EndSearch {
                 response.records() instanceof MemoryRecords memory
                     ? memory.buffer()
                     : ByteBuffer.allocate(0);
-            log.replica().appendAsElected(leaderEpoch, seen.end(), records, source::has);
+            LogReplica.of(log).appendAsElected(leaderEpoch, seen.end(), records, source::has);
             LogView now = log.view();
             if (seen.end() < now.end() && now.end() < source.end.endOffset()) {
               copy(source, now, copied);

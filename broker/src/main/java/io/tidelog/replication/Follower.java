@@ -10,11 +10,13 @@ import io.tidelog.log.FencedLogException;
 import io.tidelog.log.LogChangedException;
 import io.tidelog.log.LogClosedException;
 import io.tidelog.log.LogHealing;
-import io.tidelog.log.LogTier.RemoteEnd;
+import io.tidelog.log.LogLosses;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.LogView;
 import io.tidelog.log.LossState.End;
 import io.tidelog.log.NoRoomException;
 import io.tidelog.log.PartitionLog;
+import io.tidelog.log.RemoteEnd;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.segment.CorruptLogException;
@@ -109,7 +111,7 @@ public final class Follower {
    * @throws FencedLogException the replica has led in this epoch or has seen a later one
    */
   public static Follower begin(PartitionLog log, int leaderEpoch) {
-    log.replica().becomeFollower(leaderEpoch);
+    LogReplica.of(log).becomeFollower(leaderEpoch);
     return new Follower(log, leaderEpoch);
   }
 
@@ -138,8 +140,8 @@ public final class Follower {
     return isInIsr
         && view.highWatermark() == view.end()
         && position() == view.end()
-        && log.lostRanges().isEmpty()
-        && !log.hasPlannedStart();
+        && LogHealing.of(log).ranges().isEmpty()
+        && !log.logStart().hasPlan();
   }
 
   public boolean isClosed() {
@@ -169,7 +171,7 @@ public final class Follower {
   /** The offset from which it needs the leader's records. */
   public long position() {
     OffsetRange awaited = awaitedRange();
-    long end = Math.min(unchecked(), log.durableEnd());
+    long end = Math.min(unchecked(), log.syncs().durableEnd());
     return awaited == null ? end : Math.min(awaited.start(), end);
   }
 
@@ -187,10 +189,10 @@ public final class Follower {
    * producers if it stopped for them.
    */
   private OffsetRange awaitedRange() {
-    List<OffsetRange> ranges = log.lostRanges();
+    List<OffsetRange> ranges = LogHealing.of(log).ranges();
     for (int i = 0; i < ranges.size(); i++) {
       OffsetRange range = ranges.get(i);
-      LogHealing.Search search = log.healing().search();
+      LogHealing.Search search = LogHealing.of(log).search();
       boolean isCounted = isInIsr && range.end() <= log.view().highWatermark();
       if (!isCounted && !(search.leaderEpoch() == leaderEpoch && search.covers(range))) {
         return range;
@@ -215,12 +217,12 @@ public final class Follower {
 
   /** Whether {@link #sync} must come before the next fetch. */
   public boolean mustSync() {
-    return log.awaitsSync() || log.isFlushDue() || hasFoundEnd || mustSaveStart();
+    return log.syncs().awaitsSync() || log.syncs().isFlushDue() || hasFoundEnd || mustSaveStart();
   }
 
   /** It may have missed a DeleteRecords, and is about to be electable. */
   private boolean mustSaveStart() {
-    return !isInIsr && log.hasPlannedStart();
+    return !isInIsr && log.logStart().hasPlan();
   }
 
   /**
@@ -231,15 +233,15 @@ public final class Follower {
     return run(() -> {
       boolean isAtEnd = hasFoundEnd;
       hasFoundEnd = false;
-      if (log.awaitsSync()) {
+      if (log.syncs().awaitsSync()) {
         log.syncs().syncRecordsHere();
       }
       log.flushIfDue();
       if (isAtEnd) {
-        log.healing().endIsKnown();
+        LogHealing.of(log).endIsKnown();
       }
       if (mustSaveStart()) {
-        log.applyPlannedStart();
+        log.logStart().applyPlan();
       }
       return Next.FETCH;
     });
@@ -275,11 +277,11 @@ public final class Follower {
                   || isOutOfSpace
                   || fetchOffset != log.view().end()
                   || response.divergingEpoch().epoch() >= 0
-                  || log.replica().isBusy();
+                  || LogReplica.of(log).isBusy();
           case CORRUPT_MESSAGE -> true;
           default -> false;
         };
-    if (maySync || log.healing().hasOpenEnd()) {
+    if (maySync || LogHealing.of(log).hasOpenEnd()) {
       throw new WouldBlockException();
     }
     return onFetch(fetchOffset, response, false);
@@ -290,7 +292,7 @@ public final class Follower {
     try {
       return run(() -> apply(fetchOffset, response, mayBlock));
     } catch (CorruptLogException e) {
-      if (log.isClosed() || log.lostRanges().isEmpty()) {
+      if (log.isClosed() || LogHealing.of(log).ranges().isEmpty()) {
         throw e;
       }
       return backOff(e.getMessage()); // The corrupt range is known now.
@@ -299,7 +301,7 @@ public final class Follower {
 
   private Next apply(long fetchOffset, FetchResponseData.PartitionData response, boolean mayBlock)
       throws IOException {
-    if (log.awaitsSync() || fetchOffset != wantedOffset()) {
+    if (log.syncs().awaitsSync() || fetchOffset != wantedOffset()) {
       return Next.FETCH;
     }
     Errors error = Errors.forCode(response.errorCode());
@@ -308,7 +310,7 @@ public final class Follower {
             || error == Errors.CORRUPT_MESSAGE
             || error == Errors.OFFSET_OUT_OF_RANGE
             || error == Errors.OFFSET_MOVED_TO_TIERED_STORAGE;
-    if (isFromLeader && log.healing().hasOpenEnd()) {
+    if (isFromLeader && LogHealing.of(log).hasOpenEnd()) {
       dropOpenEnd();
       if (fetchOffset != wantedOffset()) {
         return Next.FETCH;
@@ -349,7 +351,7 @@ public final class Follower {
       checkedTo = -1;
       boolean isInSync = isInIsr && fetchOffset >= response.highWatermark();
       CompactedCopy.Source leader = ExpiryTag.sourceOf(response, leaderEpoch);
-      if (log.replica().compactedCopy().isStale(records, isInSync, leader)) {
+      if (LogReplica.of(log).compactedCopy().isStale(records, isInSync, leader)) {
         if (LostRangeTag.of(response) != null) {
           return backOff("its log is stale, but may have offsets that the leader has lost");
         }
@@ -366,11 +368,11 @@ public final class Follower {
         return restartAt(response.logStartOffset(), "the leader's first batch overlaps it");
       }
       if (isOutOfSpace) {
-        log.replica().compactedCopy().forgetRestarts();
+        LogReplica.of(log).compactedCopy().forgetRestarts();
         followStart(response.logStartOffset()); // That may free the space.
       }
-      log.replica().compactedCopy().willCopy(leader, mayBlock);
-      log.replica().appendAsFollower(leaderEpoch, records, mayBlock);
+      LogReplica.of(log).compactedCopy().willCopy(leader, mayBlock);
+      LogReplica.of(log).appendAsFollower(leaderEpoch, records, mayBlock);
       if (log.view().end() == fetchOffset) {
         return noBatchAt(fetchOffset);
       }
@@ -378,14 +380,14 @@ public final class Follower {
     isOutOfSpace = false;
     if (log.view().end() >= response.highWatermark()) {
       if (isInIsr) {
-        log.replica().compactedCopy().forgetRestarts();
+        LogReplica.of(log).compactedCopy().forgetRestarts();
       }
       // A new leader's high watermark may be below records that are committed.
       hasFoundEnd =
-          log.healing().end() != End.KNOWN && (isInIsr || log.latestEpoch() == leaderEpoch);
+          LogHealing.of(log).end() != End.KNOWN && (isInIsr || log.latestEpoch() == leaderEpoch);
     }
-    log.replica().raiseHighWatermark(leaderEpoch, response.highWatermark());
-    log.planStart(Math.min(response.logStartOffset(), log.view().highWatermark()));
+    LogReplica.of(log).raiseHighWatermark(leaderEpoch, response.highWatermark());
+    log.logStart().plan(Math.min(response.logStartOffset(), log.view().highWatermark()));
     return Next.FETCH;
   }
 
@@ -394,7 +396,7 @@ public final class Follower {
    * were elected, it would wait for them until an operator gives them up.
    */
   private boolean hasLostUncommittedTail(long fetchOffset) {
-    OffsetRange tail = log.healing().rangeAfter(log.view().end() - 1);
+    OffsetRange tail = LogHealing.of(log).rangeAfter(log.view().end() - 1);
     return tail != null
         && tail.start() == fetchOffset
         && !isChecking()
@@ -409,7 +411,7 @@ public final class Follower {
   }
 
   private Next dropTail() throws IOException {
-    log.healing().doubtEnd();
+    LogHealing.of(log).doubtEnd();
     dropOpenEnd();
     return Next.FETCH;
   }
@@ -426,15 +428,15 @@ public final class Follower {
    * that its end is unknown.
    */
   private void dropOpenEnd() throws IOException {
-    if (!log.healing().isEndUnknown()) {
+    if (!LogHealing.of(log).isEndUnknown()) {
       throw new IllegalStateException(log.topicPartition() + " would forget that it lost its end");
     }
-    OffsetRange tail = log.healing().rangeAfter(log.view().end() - 1);
+    OffsetRange tail = LogHealing.of(log).rangeAfter(log.view().end() - 1);
     if (tail != null) {
       LOG.info("{}: {} are missing, and are fetched again", log.topicPartition(), tail.describe());
-      log.replica().truncateAsFollower(leaderEpoch, tail.start());
+      LogReplica.of(log).truncateAsFollower(leaderEpoch, tail.start());
     }
-    log.healing().closeEnd();
+    LogHealing.of(log).closeEnd();
   }
 
   /**
@@ -458,7 +460,7 @@ public final class Follower {
         leaderStart,
         log.view().end(),
         reason);
-    log.replica().restartAt(leaderEpoch, leaderStart);
+    LogReplica.of(log).restartAt(leaderEpoch, leaderStart);
     divergedAt = OptionalLong.empty();
     return Next.FETCH;
   }
@@ -468,8 +470,8 @@ public final class Follower {
         "{} ends at offset {}, and the leader may have removed later tombstones and markers (delete.retention.ms). The log is deleted and copied again.",
         log.topicPartition(),
         log.view().end());
-    log.replica().restartAt(leaderEpoch, Math.max(0, leaderStart));
-    log.replica().compactedCopy().restarted();
+    LogReplica.of(log).restartAt(leaderEpoch, Math.max(0, leaderStart));
+    LogReplica.of(log).compactedCopy().restarted();
     return Next.FETCH;
   }
 
@@ -499,7 +501,7 @@ public final class Follower {
           "{}: the leader has lost {}. This replica continues after them, and records them as missing.",
           log.topicPartition(),
           new OffsetRange(end, lacking.end()).describe());
-      log.replica().skipLostAsFollower(leaderEpoch, lacking.leaderEpoch(), lacking.end());
+      LogReplica.of(log).skipLostAsFollower(leaderEpoch, lacking.leaderEpoch(), lacking.end());
       return Next.FETCH;
     }
     return backOff("the leader responded with " + error.name());
@@ -517,10 +519,11 @@ public final class Follower {
     }
     if (offset < leaders.endOffset()) {
       disputed =
-          log.losses().hasRestarted() || log.view().highWatermark() > leaders.endOffset()
+          LogLosses.of(log).hasRestarted() || log.view().highWatermark() > leaders.endOffset()
               ? Optional.empty()
               : Optional.of(new OffsetRange(offset, leaders.endOffset()));
-      log.losses().willReplaceFrom(offset); // Records of an earlier epoch return in their place.
+      LogLosses.of(log)
+          .willReplaceFrom(offset); // Records of an earlier epoch return in their place.
     }
     return truncate(
         offset, "the leader ends epoch " + leaders.epoch() + " at " + leaders.endOffset());
@@ -533,7 +536,7 @@ public final class Follower {
       return;
     }
     if (fetchOffset <= range.start() && next.getAsLong() >= range.end()) {
-      log.losses().wasNotReplaced(range);
+      LogLosses.of(log).wasNotReplaced(range);
     }
     disputed = Optional.empty();
   }
@@ -566,7 +569,7 @@ public final class Follower {
     } else if (leaderStart >= log.view().end() && leaderStart > position) {
       return restartAt(leaderStart, "the leader has deleted the next records");
     } else if (leaderStart > position) { // The leader has deleted the lost range.
-      log.replica().raiseHighWatermark(leaderEpoch, leaderStart);
+      LogReplica.of(log).raiseHighWatermark(leaderEpoch, leaderStart);
       followStart(leaderStart);
     } else {
       return backOff(
@@ -590,7 +593,7 @@ public final class Follower {
           log.topicPartition(),
           remote.offset(),
           log.view().end());
-      log.replica().restartAfter(leaderEpoch, leaderStart, remote);
+      LogReplica.of(log).restartAfter(leaderEpoch, leaderStart, remote);
       return Next.FETCH;
     });
   }
@@ -613,21 +616,21 @@ public final class Follower {
         "{}: the partition has lost its committed records from offset {} on, and compaction has removed earlier ones in their favor. The log is deleted and copied again.",
         log.topicPartition(),
         divergedAt.getAsLong());
-    log.replica().restartAt(leaderEpoch, Math.min(log.view().start(), divergedAt.getAsLong()));
+    LogReplica.of(log).restartAt(leaderEpoch, Math.min(log.view().start(), divergedAt.getAsLong()));
     divergedAt = OptionalLong.empty();
     checkedTo = -1;
     return Next.FETCH;
   }
 
   private Next truncate(long offset, String reason) throws IOException {
-    if (log.replica().compactedCopy().dependsOn(offset)) {
+    if (LogReplica.of(log).compactedCopy().dependsOn(offset)) {
       divergedAt = OptionalLong.of(offset);
       checkedTo = 0;
       return Next.FETCH;
     }
     divergedAt = OptionalLong.empty();
     LogView before = log.view();
-    log.replica().truncateAsFollower(leaderEpoch, offset);
+    LogReplica.of(log).truncateAsFollower(leaderEpoch, offset);
     String line =
         "%s: truncated from offset %d to %d (high watermark %d), because %s"
             .formatted(
@@ -702,6 +705,6 @@ public final class Follower {
   /** Ends the role. Responses that are still under way change nothing. */
   public void close() {
     isClosed = true;
-    log.replica().resign(leaderEpoch);
+    LogReplica.of(log).resign(leaderEpoch);
   }
 }

@@ -69,7 +69,7 @@ public final class HealingRound {
    */
   public HealingRound(PartitionLog log, List<RestoreSource> sources) {
     this.log = log;
-    this.healing = log.healing();
+    this.healing = LogHealing.of(log);
     this.sources = sources;
   }
 
@@ -271,7 +271,7 @@ public final class HealingRound {
     }
     if (passes.element().source.id() instanceof SourceId.Copy
         && SourceId.brokersAmong(silent).isEmpty()) {
-      log.healing().onlyCopyHas(restore.range());
+      LogHealing.of(log).onlyCopyHas(restore.range());
     }
     List<OffsetRange> restored = restore.end();
     for (OffsetRange range : restored) {

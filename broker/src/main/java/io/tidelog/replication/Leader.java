@@ -3,6 +3,7 @@ package io.tidelog.replication;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.log.EpochEnd;
 import io.tidelog.log.LogListener;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.LogView;
 import io.tidelog.log.OffsetOutOfRangeException;
 import io.tidelog.log.PartitionLog;
@@ -82,7 +83,7 @@ public final class Leader {
       int minIsr,
       LeaderHost host,
       EarlyAcks acks) {
-    long startOffset = log.replica().becomeLeader(state.leaderEpoch);
+    long startOffset = LogReplica.of(log).becomeLeader(state.leaderEpoch);
     LeaderRules.Start start =
         new LeaderRules.Start(nodeId, state, minIsr, startOffset, log.view().highWatermark(), host);
     Leader leader = new Leader(log, start, new LeaderRules(start), acks);
@@ -201,7 +202,7 @@ public final class Leader {
   }
 
   private void onLogChange() {
-    if (log.durableEnd() != seenDurableEnd) {
+    if (log.syncs().durableEnd() != seenDurableEnd) {
       advance();
     }
   }
@@ -216,7 +217,7 @@ public final class Leader {
       if (isClosed) {
         return;
       }
-      long durableEnd = log.durableEnd();
+      long durableEnd = log.syncs().durableEnd();
       seenDurableEnd = durableEnd;
       isUnderMinIsr = rules.isUnderMinIsr();
       lacksSpareReplica = rules.lacksSpareReplica();
@@ -228,7 +229,7 @@ public final class Leader {
       after = rules.isr();
       reportedIsr = after;
     }
-    log.replica().raiseHighWatermarkSoon(leaderEpoch, highWatermark);
+    LogReplica.of(log).raiseHighWatermarkSoon(leaderEpoch, highWatermark);
     if (!Arrays.equals(before, after)) {
       host.isrChanged(log, before.clone(), after.clone());
       log.markChanged();
@@ -354,6 +355,6 @@ public final class Leader {
   public void close() {
     isClosed = true;
     log.removeListener(listener);
-    log.replica().resign(leaderEpoch);
+    LogReplica.of(log).resign(leaderEpoch);
   }
 }

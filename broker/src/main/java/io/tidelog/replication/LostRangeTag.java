@@ -1,5 +1,6 @@
 package io.tidelog.replication;
 
+import io.tidelog.log.LogHealing;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.RangeMarkers;
 import io.tidelog.producer.OffsetRange;
@@ -34,17 +35,18 @@ public record LostRangeTag(long end, int leaderEpoch) {
     if (offset < log.view().start()) {
       return new LostRangeTag(log.view().start(), -1);
     }
-    OffsetRange lost = log.healing().rangeAfter(offset);
+    OffsetRange lost = LogHealing.of(log).rangeAfter(offset);
     if (lost == null) {
       return null;
     }
     // Any offsets before the range are a gap that compaction has left.
-    return new LostRangeTag(log.healing().endOfEpochAt(offset, lost.end()), log.epochAt(offset));
+    return new LostRangeTag(
+        LogHealing.of(log).endOfEpochAt(offset, lost.end()), log.epochAt(offset));
   }
 
   /** Says that the last leader epochs of a replica may be a guess; null if they are not. */
   public static LostRangeTag ofOpenEnd(PartitionLog log) {
-    return log.healing().hasOpenEnd() ? new LostRangeTag(Long.MAX_VALUE, -1) : null;
+    return LogHealing.of(log).hasOpenEnd() ? new LostRangeTag(Long.MAX_VALUE, -1) : null;
   }
 
   /** The tag of a response, or null. */

@@ -1,6 +1,7 @@
 package io.tidelog.replication;
 
 import io.tidelog.log.Filler;
+import io.tidelog.log.LogHealing;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.SourceId;
 import io.tidelog.producer.OffsetRange;
@@ -46,7 +47,7 @@ public interface RestoreSource {
    */
   static PartitionData of(
       ByteBuffer stored, long offset, long end, PartitionLog log, List<OffsetRange> lossy) {
-    boolean mayHaveGaps = log.healing().mayHaveGaps();
+    boolean mayHaveGaps = LogHealing.of(log).mayHaveGaps();
     long next = offset;
     int from = stored.position();
     int to = from;

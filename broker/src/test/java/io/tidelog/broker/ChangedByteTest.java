@@ -3,6 +3,7 @@ package io.tidelog.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.disk.DiskFile;
+import io.tidelog.log.LogHealing;
 import io.tidelog.replica.Topic;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -37,7 +38,7 @@ class ChangedByteTest extends WithHeldWork {
   @Test
   void a_loop_leaves_the_record_of_a_corrupt_batch_to_a_worker() throws IOException {
     change(0);
-    broker.log(topic, 0).healing().distrust();
+    LogHealing.of(broker.log(topic, 0)).distrust();
 
     assertThat(client.fetch(topic, 0, 0).errorCode()).isEqualTo(Errors.CORRUPT_MESSAGE.code());
     assertThat(workerCalls).anyMatch(call -> call.contains("corrupt-offsets-checkpoint"));

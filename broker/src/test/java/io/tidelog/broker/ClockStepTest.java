@@ -59,7 +59,7 @@ class ClockStepTest {
         Topic topic = broker.topics().find("fresh").orElseThrow();
         boolean waits = minutes < 60;
         assertThat(broker.log(topic, 0).view().start()).isEqualTo(waits ? 0 : 1);
-        assertThat(broker.log(topic, 0).activeProducers()).hasSize(waits ? 1 : 0);
+        assertThat(broker.log(topic, 0).transactions().activeProducers()).hasSize(waits ? 1 : 0);
         assertThat(problems(broker).contains(Finding.Kind.RETENTION_WAITS)).isEqualTo(waits);
       }
     }

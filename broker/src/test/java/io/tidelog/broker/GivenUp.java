@@ -1,5 +1,7 @@
 package io.tidelog.broker;
 
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogLosses;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.producer.OffsetRanges;
@@ -15,8 +17,8 @@ final class GivenUp {
   static boolean allIn(TestBroker broker, String topic) throws IOException {
     boolean hasLost = false;
     for (PartitionLog log : logsOf(broker, topic)) {
-      log.healing().findDamage();
-      OffsetRanges lost = log.healing().ranges();
+      LogHealing.of(log).findDamage();
+      OffsetRanges lost = LogHealing.of(log).ranges();
       if (!lost.isEmpty()) {
         HealingRound round = new HealingRound(log, List.of());
         round.restore().join();
@@ -31,9 +33,9 @@ final class GivenUp {
   /** Lets reads pass the missing offsets of a topic, and changes no segment. */
   static void missingIn(TestBroker broker, String topic) throws IOException {
     for (PartitionLog log : logsOf(broker, topic)) {
-      for (OffsetRange range : log.lostRanges()) {
-        if (log.healing().hasMissingIn(range)) {
-          log.losses().skip(range);
+      for (OffsetRange range : LogHealing.of(log).ranges()) {
+        if (LogHealing.of(log).hasMissingIn(range)) {
+          LogLosses.of(log).skip(range);
         }
       }
     }

@@ -588,7 +588,7 @@ class PartitionLeaderTest {
     assertThat(error(client.fetch(topic, 0, 1).errorCode()))
         .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
     assertThat(error(fetch(cluster.follower(2), 1).errorCode())).isEqualTo(Errors.CORRUPT_MESSAGE);
-    LogHealing healing = cluster.current(topic).log().healing();
+    LogHealing healing = LogHealing.of(cluster.current(topic).log());
     healing.searched(new LogHealing.Search(healing.ranges(), List.of(new SourceId.Replica(3)), 0));
     assertThat(error(client.fetch(topic, 0, 1).errorCode()))
         .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);

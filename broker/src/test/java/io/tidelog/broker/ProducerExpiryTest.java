@@ -30,11 +30,11 @@ class ProducerExpiryTest {
           MemoryRecords.withIdempotentRecords(Compression.NONE, 7, (short) 0, 0, record).buffer(),
           0,
           AppendSource.CLIENT);
-      assertThat(log.activeProducers()).hasSize(1);
+      assertThat(log.transactions().activeProducers()).hasSize(1);
 
       clock.advanceMs(2000);
 
-      await(() -> log.activeProducers().isEmpty());
+      await(() -> log.transactions().activeProducers().isEmpty());
     }
   }
 }

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
+import io.tidelog.log.LogReplica;
 import io.tidelog.replica.FollowerReplica;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.ReplicaListener;
@@ -198,7 +199,7 @@ class ReplicaManagerTest {
     Partition following = cluster.current(slow);
     CompletableFuture<Void> truncation =
         following.submit(() -> {
-          following.log().replica().truncateAsFollower(1, 0);
+          LogReplica.of(following.log()).truncateAsFollower(1, 0);
           return null;
         });
     try {

@@ -3,6 +3,7 @@ package io.tidelog.broker;
 import static org.apache.kafka.clients.consumer.AcknowledgeType.ACCEPT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.log.LogLosses;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.replica.Topic;
 import io.tidelog.testkit.kafka.RawClient;
@@ -213,7 +214,7 @@ class ReusedOffsetsTest {
     try (var consumer = consumer("readers")) {
       assertThat(readTo(consumer, 14)).startsWith(5L);
     }
-    assertThat(broker.log(topic, 0).losses().all()).isEmpty();
+    assertThat(LogLosses.of(broker.log(topic, 0)).all()).isEmpty();
   }
 
   @ParameterizedTest
@@ -277,7 +278,7 @@ class ReusedOffsetsTest {
       consumer.committed(Set.of(JOBS)); // Loads the coordinator.
     }
     restart();
-    return broker.log(topic, 0).losses().reused();
+    return LogLosses.of(broker.log(topic, 0)).reused();
   }
 
   @Test
@@ -294,7 +295,7 @@ class ReusedOffsetsTest {
       consumer.commitSync();
     }
     restart();
-    List<OffsetRange> reused = broker.log(topic, 0).losses().reused();
+    List<OffsetRange> reused = LogLosses.of(broker.log(topic, 0)).reused();
     assertThat(reused).containsExactly(new OffsetRange(5, 10));
 
     var name = broker.log(topic, 0).topicPartition();
@@ -303,6 +304,6 @@ class ReusedOffsetsTest {
                 broker.broker().internals().node().healer().giveUp(name, reused.get(0))))
         .isEqualTo(reused);
     restart();
-    assertThat(broker.log(topic, 0).losses().all()).isEmpty();
+    assertThat(LogLosses.of(broker.log(topic, 0)).all()).isEmpty();
   }
 }

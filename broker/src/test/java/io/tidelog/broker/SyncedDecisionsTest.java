@@ -188,9 +188,9 @@ class SyncedDecisionsTest {
   @Test
   void a_partition_syncs_for_an_abort_and_not_for_a_commit() throws IOException {
     try (Run run = new Run(BUMPS_EPOCH).withNewProducer()) {
-      assertThat(run.write("a").commit().log(ORDERS).syncedEnd()).isZero();
-      assertThat(run.write("b").abort().log(ORDERS).syncedEnd()).isEqualTo(4);
-      assertThat(run.write("c").commit().log(ORDERS).syncedEnd()).isEqualTo(4);
+      assertThat(run.write("a").commit().log(ORDERS).syncs().syncedEnd()).isZero();
+      assertThat(run.write("b").abort().log(ORDERS).syncs().syncedEnd()).isEqualTo(4);
+      assertThat(run.write("c").commit().log(ORDERS).syncs().syncedEnd()).isEqualTo(4);
       assertThat(run.committed()).containsExactly("a", "c");
     }
   }
@@ -206,7 +206,7 @@ class SyncedDecisionsTest {
       run.write("b").commit().writeBack(ORDERS);
 
       assertThat(count).hasValue(2);
-      assertThat(run.log(STATES).syncedEnd()).isEqualTo(run.log(STATES).view().end() - 1);
+      assertThat(run.log(STATES).syncs().syncedEnd()).isEqualTo(run.log(STATES).view().end() - 1);
       run.cutPower();
     }
     try (Run run = new Run(version)) {
@@ -230,10 +230,10 @@ class SyncedDecisionsTest {
           AppendSource.CLIENT);
       await(() -> schemas.view().highWatermark() == 1);
 
-      assertThat(schemas.syncedEnd()).isOne();
+      assertThat(schemas.syncs().syncedEnd()).isOne();
       assertThat(SyncedTopics.decisionsIn("__share_group_state", false)).isPresent();
-      assertThat(run.log(ORDERS).syncedEnd()).isZero();
-      assertThat(run.log(STATES).syncedEnd()).isZero();
+      assertThat(run.log(ORDERS).syncs().syncedEnd()).isZero();
+      assertThat(run.log(STATES).syncs().syncedEnd()).isZero();
     }
   }
 

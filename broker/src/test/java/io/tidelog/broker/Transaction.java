@@ -36,7 +36,8 @@ final class Transaction {
             sequence,
             new SimpleRecord(timestampMs, null, Batches.bytes(value)));
     TransactionGuard guard =
-        log.guardTransaction(new FirstBatch(producerId, EPOCH, sequence, TransactionProtocol.V1))
+        log.transactions()
+            .guardTransaction(new FirstBatch(producerId, EPOCH, sequence, TransactionProtocol.V1))
             .orElse(TransactionGuard.NONE);
     ByteBuffer direct = ByteBuffer.allocateDirect(batch.sizeInBytes());
     direct.put(batch.buffer()).flip();

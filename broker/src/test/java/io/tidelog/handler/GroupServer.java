@@ -177,7 +177,7 @@ final class GroupServer implements AutoCloseable {
     await(() -> {
       time.advanceMs(0);
       return store.partitions().stream()
-          .flatMap(log -> log.activeProducers().stream())
+          .flatMap(log -> log.transactions().activeProducers().stream())
           .noneMatch(ActiveProducer::mayHaveEnded);
     });
   }

@@ -74,6 +74,7 @@ final class TransactionalProducer {
     Optional<TransactionGuard> guard =
         target
             .log()
+            .transactions()
             .guardTransaction(
                 new FirstBatch(
                     grant.producerId(),

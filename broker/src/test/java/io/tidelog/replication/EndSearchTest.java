@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogLosses;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.OffsetOutOfRangeException;
 import io.tidelog.log.PartitionLog;
@@ -59,7 +62,7 @@ class EndSearchTest {
                 ThreadScheduler.start(1, (sentence, cause) -> {}),
                 StoreEvents.SILENT));
     elected = create("elected");
-    elected.healing().doubtEnd();
+    LogHealing.of(elected).doubtEnd();
   }
 
   @AfterEach
@@ -75,15 +78,15 @@ class EndSearchTest {
   /** Adds a replica with one record of each of these leader epochs. */
   private PartitionLog other(long highWatermark, int... epochs) throws IOException {
     PartitionLog log = create("other" + others.size());
-    log.replica().becomeFollower(EPOCH);
+    LogReplica.of(log).becomeFollower(EPOCH);
     for (int offset = 0; offset < epochs.length; offset++) {
       SimpleRecord record = new SimpleRecord(1, new byte[1]);
-      log.replica()
+      LogReplica.of(log)
           .appendAsFollower(
               EPOCH,
               MemoryRecords.withRecords(offset, Compression.NONE, epochs[offset], record).buffer());
     }
-    log.replica().raiseHighWatermark(EPOCH, highWatermark);
+    LogReplica.of(log).raiseHighWatermark(EPOCH, highWatermark);
     others.add(log);
     return log;
   }
@@ -139,7 +142,7 @@ class EndSearchTest {
                   throw new AssertionError("A damaged replica restores its records later");
                 })
             .join();
-    assertThat(elected.lostRanges()).containsExactly(new OffsetRange(0, gained.end()));
+    assertThat(LogHealing.of(elected).ranges()).containsExactly(new OffsetRange(0, gained.end()));
     return IntStream.range(0, (int) gained.end()).mapToObj(elected::epochAt).toList();
   }
 
@@ -162,39 +165,39 @@ class EndSearchTest {
   void retention_keeps_a_tail_until_its_replica_has_followed_a_leader() throws IOException {
     PartitionLog log = create("expired");
     log.apply(LogSettings.of(Map.of("retention.bytes", "0")));
-    log.replica().becomeFollower(EPOCH);
-    log.replica().appendAsFollower(EPOCH, ((MemoryRecords) batchAt(0, 1).records()).buffer());
-    log.replica().raiseHighWatermarkSoon(EPOCH, 1); // As a checkpoint does at startup.
+    LogReplica.of(log).becomeFollower(EPOCH);
+    LogReplica.of(log).appendAsFollower(EPOCH, ((MemoryRecords) batchAt(0, 1).records()).buffer());
+    LogReplica.of(log).raiseHighWatermarkSoon(EPOCH, 1); // As a checkpoint does at startup.
     store.enforceRetention(log);
     assertThat(log.view().start()).isZero();
 
-    log.replica().raiseHighWatermark(EPOCH, 1);
+    LogReplica.of(log).raiseHighWatermark(EPOCH, 1);
     store.enforceRetention(log);
     assertThat(log.view().start()).isEqualTo(1);
   }
 
   @Test
   void an_undamaged_replica_has_no_lost_range_when_its_source_stops_halfway() throws IOException {
-    elected.healing().endIsKnown();
+    LogHealing.of(elected).endIsKnown();
     other(3, 1, 1, 1);
 
     assertThat(search(offset -> offset < 2 ? batchAt(offset, 1) : null)).isCompletedExceptionally();
     assertThat(elected.view().end()).isEqualTo(2);
-    assertThat(elected.lostRanges()).isEmpty();
+    assertThat(LogHealing.of(elected).ranges()).isEmpty();
 
     assertThat(search(offset -> batchAt(offset, 1)).join()).isEqualTo(new OffsetRange(2, 3));
-    assertThat(elected.lostRanges()).isEmpty();
+    assertThat(LogHealing.of(elected).ranges()).isEmpty();
   }
 
   @ParameterizedTest
   @CsvSource({"2, 1", "1, 2"})
   void a_batch_after_a_gap_or_of_another_epoch_is_left_to_healing(long base, int epoch)
       throws IOException {
-    elected.healing().endIsKnown();
+    LogHealing.of(elected).endIsKnown();
     other(3, 1, 1, 1);
 
     search(offset -> offset == 0 ? batchAt(0, 1) : batchAt(base, epoch)).join();
-    assertThat(elected.lostRanges()).containsExactly(new OffsetRange(1, 3));
+    assertThat(LogHealing.of(elected).ranges()).containsExactly(new OffsetRange(1, 3));
   }
 
   @ParameterizedTest
@@ -209,33 +212,31 @@ class EndSearchTest {
   void an_uncommitted_end_yields_to_a_committed_later_epoch_and_any_end_after_a_forced_election(
       long ownHighWatermark, long otherHighWatermark, boolean isForced, long end)
       throws IOException {
-    elected.healing().endIsKnown();
-    elected.replica().becomeFollower(1);
+    LogHealing.of(elected).endIsKnown();
+    LogReplica.of(elected).becomeFollower(1);
     for (int offset = 0; offset < 2; offset++) {
-      elected
-          .replica()
+      LogReplica.of(elected)
           .appendAsFollower(1, ((MemoryRecords) batchAt(offset, 1).records()).buffer());
     }
-    elected.replica().raiseHighWatermark(1, ownHighWatermark);
-    elected.replica().resign();
+    LogReplica.of(elected).raiseHighWatermark(1, ownHighWatermark);
+    LogReplica.of(elected).resign();
     other(otherHighWatermark, 1, 3, 3);
 
     assertThat(ask(offset -> null).truncateDiverged(isForced)).isEqualTo(end == 1);
     assertThat(elected.view().end()).isEqualTo(end);
-    assertThat(elected.losses().hasRestarted()).isEqualTo(end < ownHighWatermark);
+    assertThat(LogLosses.of(elected).hasRestarted()).isEqualTo(end < ownHighWatermark);
     assertThat(search(offset -> batchAt(offset, 3)).join().end()).isEqualTo(end == 1 ? 3 : 2);
   }
 
   private void electWith(int... epochs) throws IOException {
     elected = create("undamaged");
-    elected.replica().becomeFollower(3);
+    LogReplica.of(elected).becomeFollower(3);
     for (int offset = 0; offset < epochs.length; offset++) {
-      elected
-          .replica()
+      LogReplica.of(elected)
           .appendAsFollower(
               3, ((MemoryRecords) batchAt(offset, epochs[offset]).records()).buffer());
     }
-    elected.replica().resign();
+    LogReplica.of(elected).resign();
   }
 
   @Test
@@ -280,7 +281,7 @@ class EndSearchTest {
 
     // The source stops, so the record cannot depend on the copy.
     CompletableFuture<OffsetRange> unused = search(offset -> null);
-    assertThat(elected.losses().restartedAt().orElse(-1)).isEqualTo(lostFrom);
+    assertThat(LogLosses.of(elected).restartedAt().orElse(-1)).isEqualTo(lostFrom);
   }
 
   private static int[] epochsOf(String digits) {
@@ -305,11 +306,11 @@ class EndSearchTest {
 
   @Test
   void the_elected_replicas_own_high_watermark_wins_over_a_later_epoch() throws IOException {
-    elected.healing().endIsKnown();
-    elected.replica().becomeFollower(4);
-    elected.replica().skipLostAsFollower(4, 1, 3);
-    elected.replica().raiseHighWatermark(4, 3);
-    elected.replica().resign();
+    LogHealing.of(elected).endIsKnown();
+    LogReplica.of(elected).becomeFollower(4);
+    LogReplica.of(elected).skipLostAsFollower(4, 1, 3);
+    LogReplica.of(elected).raiseHighWatermark(4, 3);
+    LogReplica.of(elected).resign();
     other(1, 1, 2);
     other(1, 1, 1, 1);
 
@@ -319,10 +320,10 @@ class EndSearchTest {
   @Test
   void the_elected_replicas_own_later_epoch_wins_over_a_longer_uncommitted_log()
       throws IOException {
-    elected.healing().endIsKnown();
-    elected.replica().becomeFollower(4);
-    elected.replica().skipLostAsFollower(4, 2, 2);
-    elected.replica().resign();
+    LogHealing.of(elected).endIsKnown();
+    LogReplica.of(elected).becomeFollower(4);
+    LogReplica.of(elected).skipLostAsFollower(4, 2, 2);
+    LogReplica.of(elected).resign();
     other(0, 1, 1, 1);
 
     assertThat(settle()).containsExactly(2, 2);
@@ -343,7 +344,7 @@ class EndSearchTest {
   void a_replica_that_guesses_its_epochs_only_shows_how_many_offsets_may_be_committed()
       throws IOException {
     other(1, 0, 1);
-    other(0, 0, 0, 0, 0).healing().doubtEnd();
+    LogHealing.of(other(0, 0, 0, 0, 0)).doubtEnd();
 
     assertThat(settle()).containsExactly(0, 1, 1, 1);
   }

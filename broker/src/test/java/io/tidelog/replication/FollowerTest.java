@@ -7,6 +7,8 @@ import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogLosses;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.PartitionLog;
@@ -72,7 +74,7 @@ class FollowerTest {
     open();
     log = store.find(PARTITION).orElseThrow();
     assertThat(catchThrowable(() -> read(1))).isNotNull();
-    assertThat(log.lostRanges()).containsExactly(new OffsetRange(1, 4));
+    assertThat(LogHealing.of(log).ranges()).containsExactly(new OffsetRange(1, 4));
     follower = Follower.begin(log, 2);
   }
 
@@ -84,13 +86,13 @@ class FollowerTest {
 
   @Test
   void it_does_not_claim_a_lost_range_that_the_leader_may_have() throws IOException {
-    log.replica().raiseHighWatermark(2, END);
+    LogReplica.of(log).raiseHighWatermark(2, END);
     assertThat(follower.fetchOffset()).isEqualTo(1);
     assertThat(follower.onFetch(1, response(batch(1, 1)))).isEqualTo(Follower.Next.BACK_OFF);
 
-    log.healing().searched(new LogHealing.Search(log.lostRanges(), List.of(), 1));
+    LogHealing.of(log).searched(new LogHealing.Search(LogHealing.of(log).ranges(), List.of(), 1));
     assertThat(follower.fetchOffset()).as("only an earlier leader lacked it").isEqualTo(1);
-    log.healing().searched(new LogHealing.Search(log.lostRanges(), List.of(), 2));
+    LogHealing.of(log).searched(new LogHealing.Search(LogHealing.of(log).ranges(), List.of(), 2));
     assertThat(follower.fetchOffset()).isEqualTo(END);
   }
 
@@ -98,21 +100,21 @@ class FollowerTest {
   void a_member_of_the_isr_stops_only_for_lost_offsets_that_are_not_committed() {
     follower.setInIsr(true);
     assertThat(follower.fetchOffset()).isEqualTo(1);
-    log.replica().raiseHighWatermark(2, 4);
+    LogReplica.of(log).raiseHighWatermark(2, 4);
     assertThat(follower.fetchOffset()).isEqualTo(END);
   }
 
   @Test
   void an_empty_response_does_not_show_that_it_has_all_committed_records() throws IOException {
     restore();
-    log.healing().doubtEnd();
+    LogHealing.of(log).doubtEnd();
 
     follower.onFetch(END, response(MemoryRecords.EMPTY));
     follower.sync();
-    assertThat(log.healing().isEndUnknown()).isTrue();
+    assertThat(LogHealing.of(log).isEndUnknown()).isTrue();
 
     respond(END, 2);
-    assertThat(log.healing().isEndUnknown()).isFalse();
+    assertThat(LogHealing.of(log).isEndUnknown()).isFalse();
   }
 
   @Test
@@ -128,9 +130,9 @@ class FollowerTest {
     open();
     log = store.find(PARTITION).orElseThrow();
 
-    assertThat(log.lostRanges()).containsExactly(new OffsetRange(END, END + 10));
+    assertThat(LogHealing.of(log).ranges()).containsExactly(new OffsetRange(END, END + 10));
     assertThat(log.epochAt(END)).isEqualTo(2);
-    assertThat(log.healing().isEndUnknown()).isFalse();
+    assertThat(LogHealing.of(log).isEndUnknown()).isFalse();
   }
 
   @ParameterizedTest
@@ -139,7 +141,7 @@ class FollowerTest {
       throws IOException {
     restore();
     assertThat(follower.fetchOffset()).isEqualTo(END);
-    log.replica().skipLostAsFollower(2, 1, END + 3);
+    LogReplica.of(log).skipLostAsFollower(2, 1, END + 3);
 
     assertThat(follower.fetchOffset()).as("it withdraws no claim by asking").isEqualTo(END);
     follower.onFetch(
@@ -147,8 +149,8 @@ class FollowerTest {
         response(MemoryRecords.EMPTY).setHighWatermark(isCommitted ? END + 1 : END));
 
     assertThat(log.view().end()).isEqualTo(isCommitted ? END + 3 : END);
-    assertThat(log.lostRanges()).hasSize(isCommitted ? 1 : 0);
-    assertThat(log.healing().isEndUnknown()).isEqualTo(!isCommitted);
+    assertThat(LogHealing.of(log).ranges()).hasSize(isCommitted ? 1 : 0);
+    assertThat(LogHealing.of(log).isEndUnknown()).isEqualTo(!isCommitted);
   }
 
   @ParameterizedTest
@@ -157,7 +159,7 @@ class FollowerTest {
       long leadersEndOfEpoch, long highWatermark, boolean drops) throws IOException {
     assertThat(follower.fetchOffset()).as("an earlier fetch").isEqualTo(1);
     restore();
-    log.replica().skipLostAsFollower(2, 1, END + 3);
+    LogReplica.of(log).skipLostAsFollower(2, 1, END + 3);
 
     assertThat(follower.fetchOffset()).as("no leader counts it").isEqualTo(Long.MAX_VALUE);
     assertThat(follower.lastFetchedEpoch()).isEqualTo(1);
@@ -169,20 +171,20 @@ class FollowerTest {
             .setHighWatermark(highWatermark));
 
     assertThat(log.view().end()).isEqualTo(drops ? END : END + 3);
-    assertThat(log.healing().isEndUnknown()).isEqualTo(drops);
+    assertThat(LogHealing.of(log).isEndUnknown()).isEqualTo(drops);
     assertThat(follower.fetchOffset()).isEqualTo(END);
   }
 
   @Test
   void it_keeps_a_lost_tail_and_fetches_if_the_leader_does_not_know_its_epoch() throws IOException {
     restore();
-    log.replica().skipLostAsFollower(2, 1, END + 3);
+    LogReplica.of(log).skipLostAsFollower(2, 1, END + 3);
 
     follower.onFetch(
         follower.fetchOffset(),
         response(MemoryRecords.EMPTY).setErrorCode(Errors.OFFSET_OUT_OF_RANGE.code()));
 
-    assertThat(log.lostRanges()).containsExactly(new OffsetRange(END, END + 3));
+    assertThat(LogHealing.of(log).ranges()).containsExactly(new OffsetRange(END, END + 3));
     assertThat(follower.fetchOffset()).isEqualTo(END);
   }
 
@@ -270,7 +272,7 @@ class FollowerTest {
     var commit = new EndTransactionMarker(ControlRecordType.COMMIT, 0);
     MemoryRecords marker = MemoryRecords.withEndTransactionMarker(4, 1, 1, 7, (short) 0, commit);
     follower.onFetch(follower.fetchOffset(), response(marker));
-    log.replica().raiseHighWatermark(1, 5);
+    LogReplica.of(log).raiseHighWatermark(1, 5);
     FetchResponseData.PartitionData diverging = new FetchResponseData.PartitionData();
     diverging.divergingEpoch().setEpoch(1).setEndOffset(4);
 
@@ -290,10 +292,10 @@ class FollowerTest {
     divergeFromALeaderThatEndsEpochOneAt(8);
 
     follower.onFetch(follower.fetchOffset(), response(MemoryRecords.EMPTY));
-    assertThat(log.losses().restartedAt()).hasValue(2);
+    assertThat(LogLosses.of(log).restartedAt()).hasValue(2);
     follower.onFetch(follower.fetchOffset(), response(batch(leadersNext, itsEpoch)));
 
-    assertThat(log.losses().hasRestarted()).isEqualTo(isLoss);
+    assertThat(LogLosses.of(log).hasRestarted()).isEqualTo(isLoss);
   }
 
   @Test
@@ -301,12 +303,12 @@ class FollowerTest {
     divergeFromALeaderThatEndsEpochOneAt(8);
     respond(2, 1);
     respond(3, 2);
-    log.replica().raiseHighWatermark(3, 4);
+    LogReplica.of(log).raiseHighWatermark(3, 4);
     leaderEndsEpochOneAt(8);
 
     follower.onFetch(follower.fetchOffset(), response(batch(8, 3)));
 
-    assertThat(log.losses().restartedAt()).hasValue(2);
+    assertThat(LogLosses.of(log).restartedAt()).hasValue(2);
   }
 
   @Test
@@ -316,7 +318,7 @@ class FollowerTest {
 
     follower.onFetch(follower.fetchOffset(), response(batch(3, 3)));
 
-    assertThat(log.losses().restartedAt()).hasValue(2);
+    assertThat(LogLosses.of(log).restartedAt()).hasValue(2);
   }
 
   /** Offsets 2 and 3 are committed in epoch 2, which the leader does not know. */
@@ -327,7 +329,7 @@ class FollowerTest {
     for (int offset = 0; offset < 4; offset++) {
       respond(offset, 1 + offset / 2);
     }
-    log.replica().raiseHighWatermark(3, 4);
+    LogReplica.of(log).raiseHighWatermark(3, 4);
     leaderEndsEpochOneAt(end);
     assertThat(log.view().end()).isEqualTo(2);
   }
@@ -352,7 +354,7 @@ class FollowerTest {
     open();
 
     PartitionLog reopened = store.find(log.topicPartition()).orElseThrow();
-    assertThat(reopened.replica().compactedCopy().expiredBelow()).isEqualTo(5);
+    assertThat(LogReplica.of(reopened).compactedCopy().expiredBelow()).isEqualTo(5);
   }
 
   @Test
@@ -376,7 +378,7 @@ class FollowerTest {
 
     respond(1, 2);
 
-    assertThat(log.replica().compactedCopy().expiredBelow()).isEqualTo(1);
+    assertThat(LogReplica.of(log).compactedCopy().expiredBelow()).isEqualTo(1);
   }
 
   private void followCompacted() throws IOException {
@@ -408,12 +410,12 @@ class FollowerTest {
       file.write(ByteBuffer.wrap(new byte[] {1}), 100);
     }
     read(END);
-    assertThat(log.lostRanges()).isEmpty();
+    assertThat(LogHealing.of(log).ranges()).isEmpty();
 
-    log.healing().distrust();
+    LogHealing.of(log).distrust();
 
     assertThat(catchThrowable(() -> read(END))).isInstanceOf(LostOffsetsException.class);
-    assertThat(log.lostRanges()).containsExactly(new OffsetRange(END, END + 1));
+    assertThat(LogHealing.of(log).ranges()).containsExactly(new OffsetRange(END, END + 1));
   }
 
   @Test
@@ -461,7 +463,7 @@ class FollowerTest {
       log = store.find(indexed).orElseThrow();
     }
     follower = Follower.begin(log, 2);
-    assertThat(log.lostRanges()).isEmpty();
+    assertThat(LogHealing.of(log).ranges()).isEmpty();
 
     FetchResponseData.PartitionData diverged =
         response(MemoryRecords.EMPTY)
@@ -477,7 +479,7 @@ class FollowerTest {
 
   private void assertHasAllBelow(int end) throws IOException {
     assertThat(log.view().end()).isEqualTo(end);
-    assertThat(log.lostRanges()).isEmpty();
+    assertThat(LogHealing.of(log).ranges()).isEmpty();
     assertThat(follower.fetchOffset()).isEqualTo(end);
     for (int offset = 0; offset < end; offset++) {
       assertThat(read(offset)).isEqualTo(batch(offset, 1).buffer());
@@ -485,7 +487,7 @@ class FollowerTest {
   }
 
   private void restore() throws IOException {
-    OffsetRange lost = log.lostRanges().get(0);
+    OffsetRange lost = LogHealing.of(log).ranges().get(0);
     try (RangeRestore restore = RangeRestore.begin(log, lost, RangeRestore.Method.COMPLETE)) {
       for (long offset = lost.start(); offset < lost.end(); offset++) {
         restore.accept(batch(offset, 1).buffer(), END);

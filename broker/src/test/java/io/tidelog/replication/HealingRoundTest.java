@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.SourceId;
@@ -65,14 +67,14 @@ class HealingRoundTest {
                 ThreadScheduler.start(1, (sentence, cause) -> {}),
                 StoreEvents.SILENT));
     log = store.create(new TopicPartition("orders", 0), new TopicId(7, 7), LogSettings.DEFAULTS);
-    log.healing().setSole(false);
-    log.replica().becomeFollower(EPOCH);
+    LogHealing.of(log).setSole(false);
+    LogReplica.of(log).becomeFollower(EPOCH);
     for (OffsetRange lost : List.of(FIRST, SECOND)) {
-      log.replica().skipLostAsFollower(EPOCH, EPOCH, lost.end());
-      log.replica().appendAsFollower(EPOCH, batch(lost.end()));
-      log.replica().appendAsFollower(EPOCH, batch(lost.end() + 1));
+      LogReplica.of(log).skipLostAsFollower(EPOCH, EPOCH, lost.end());
+      LogReplica.of(log).appendAsFollower(EPOCH, batch(lost.end()));
+      LogReplica.of(log).appendAsFollower(EPOCH, batch(lost.end() + 1));
     }
-    log.replica().raiseHighWatermark(EPOCH, END);
+    LogReplica.of(log).raiseHighWatermark(EPOCH, END);
   }
 
   @AfterEach
@@ -117,7 +119,7 @@ class HealingRoundTest {
             replica(2, offset -> offset < 2 ? RestoreSource.lacking(2) : complete(offset)),
             replica(3, offset -> offset < 2 ? complete(offset) : RestoreSource.lacking(END)));
 
-    assertThat(log.healing().ranges()).isEmpty();
+    assertThat(LogHealing.of(log).ranges()).isEmpty();
     assertThat(log.view().start()).isZero();
     assertThat(round.undecided()).isEmpty();
   }
@@ -140,7 +142,7 @@ class HealingRoundTest {
 
     assertThat(round.undecided()).isEqualTo(silent.stream().map(Source::id).toList());
     assertThat(silent).allSatisfy(source -> assertThat(source.asked).hasSize(1));
-    assertThat(log.healing().ranges()).containsExactly(FIRST, SECOND);
+    assertThat(LogHealing.of(log).ranges()).containsExactly(FIRST, SECOND);
     assertThat(log.view().start()).isZero();
   }
 
@@ -166,7 +168,7 @@ class HealingRoundTest {
     restoreFrom(corrupt, replica(3, HealingRoundTest::complete));
 
     assertThat(corrupt.asked).containsExactly(FIRST.start(), SECOND.start());
-    assertThat(log.healing().ranges()).isEmpty();
+    assertThat(LogHealing.of(log).ranges()).isEmpty();
   }
 
   @Test
@@ -177,7 +179,7 @@ class HealingRoundTest {
     restoreFrom(replica(2, offset -> offset < 3 ? deleted : complete(offset)));
 
     assertThat(log.view().start()).isEqualTo(3);
-    assertThat(log.healing().ranges()).isEmpty();
+    assertThat(LogHealing.of(log).ranges()).isEmpty();
   }
 
   @Test
@@ -186,7 +188,7 @@ class HealingRoundTest {
 
     assertThat(restoreFrom().giveUp(named)).containsExactly(new OffsetRange(1, 3));
 
-    assertThat(log.healing().ranges())
+    assertThat(LogHealing.of(log).ranges())
         .containsExactly(new OffsetRange(0, 1), new OffsetRange(3, 4), SECOND);
   }
 }

@@ -192,7 +192,8 @@ class HungDiskHealthTest {
     hanging = hungDirectory.resolve("t-0");
     producer.send(produce(), 7);
     held.get();
-    eventually(() -> assertThat(topic.partitions().get(0).log().hasBlockedWrite()).isTrue());
+    eventually(
+        () -> assertThat(topic.partitions().get(0).log().appender().hasBlockedWrite()).isTrue());
     eventually(() -> assertThat(loopOf(broker).roundNanos()).isZero());
   }
 

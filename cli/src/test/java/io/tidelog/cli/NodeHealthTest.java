@@ -192,6 +192,7 @@ class NodeHealthTest {
             .buffer(),
         partition
             .log()
+            .transactions()
             .guardTransaction(new FirstBatch(777, (short) 0, 0, TransactionProtocol.V1))
             .orElseThrow());
   }

@@ -10,6 +10,7 @@ import io.tidelog.backup.write.BackupAgent;
 import io.tidelog.broker.Broker;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.NioDisk;
+import io.tidelog.log.LogLosses;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.testkit.kafka.TestClients;
 import java.nio.file.Files;
@@ -140,7 +141,8 @@ class BackupInClusterTest {
           .atMost(Duration.ofMinutes(1))
           .until(() -> Stream.of(1, 2).allMatch(id -> ordersOf(cluster, id).sizeBytes() > 0));
       assertThat(List.of(1, 2))
-          .anyMatch(id -> ordersOf(cluster, id).losses().restartedAt().equals(OptionalLong.of(1)));
+          .anyMatch(
+              id -> LogLosses.of(ordersOf(cluster, id)).restartedAt().equals(OptionalLong.of(1)));
     }
   }
 

@@ -6,6 +6,7 @@ import static org.apache.kafka.common.internals.Topic.GROUP_METADATA_TOPIC_NAME;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.disk.NioDisk;
+import io.tidelog.log.LogHealing;
 import io.tidelog.replica.Partition;
 import io.tidelog.verify.Verifier;
 import io.tidelog.verify.VerifyOptions;
@@ -81,7 +82,7 @@ class CompactedReplicationTest {
       assertThat(cluster.broker(3).internals().store().previousBrokerEpoch()).isNotNegative();
       for (int id : cluster.ids()) {
         for (TopicPartition partition : BOTH) {
-          assertThat(replica(id, partition).log().lostRanges()).isEmpty();
+          assertThat(LogHealing.of(replica(id, partition).log()).ranges()).isEmpty();
         }
       }
     }
@@ -119,7 +120,7 @@ class CompactedReplicationTest {
       cluster.start(2);
 
       moveTo(2, 1);
-      assertThat(replica(1, DATA).log().lostRanges()).isEmpty();
+      assertThat(LogHealing.of(replica(1, DATA).log()).ranges()).isEmpty();
       assertThat(Clients.read(cluster.bootstrap(), DATA))
           .map(ConsumerRecord::key)
           .contains("distant", "kept")

@@ -337,7 +337,7 @@ class CoordinatorFailoverTest {
   private static boolean noTransactionIsOpen() {
     return allPartitionsMatch(partition ->
         !partition.isLocal()
-            || partition.log().activeProducers().stream()
+            || partition.log().transactions().activeProducers().stream()
                 .allMatch(producer -> producer.transactionStart().isEmpty()));
   }
 

@@ -4,6 +4,7 @@ import static org.apache.kafka.common.internals.Topic.GROUP_METADATA_TOPIC_NAME;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tidelog.log.LogHealing;
 import io.tidelog.replica.Partition;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,7 +48,9 @@ class CoordinatorReloadTest {
 
       cluster.start(1);
       // Nothing but the load reads this log.
-      await().atMost(PATIENCE).until(() -> !offsets(cluster).log().lostRanges().isEmpty());
+      await()
+          .atMost(PATIENCE)
+          .until(() -> !LogHealing.of(offsets(cluster).log()).ranges().isEmpty());
       Partition failed = offsets(cluster);
       cluster.start(2);
 

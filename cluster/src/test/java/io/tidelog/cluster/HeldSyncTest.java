@@ -10,6 +10,7 @@ import io.tidelog.controller.ClusterControl;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.health.Finding;
 import io.tidelog.health.Reporter;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.testkit.WatchedSyncs;
 import io.tidelog.testkit.kafka.RawClient;
@@ -144,7 +145,7 @@ class HeldSyncTest {
       try {
         produce(cluster, "v".repeat(600_000), 2);
         reached.get();
-        log(cluster, 2).replica().resign();
+        LogReplica.of(log(cluster, 2)).resign();
       } finally {
         released.complete(null);
       }
@@ -181,7 +182,7 @@ class HeldSyncTest {
         produce(cluster, "while it leads", 1);
 
         // As after an election that the leader has not heard of.
-        log(cluster, replicas.get(1)).replica().resign();
+        LogReplica.of(log(cluster, replicas.get(1))).resign();
         assertNotAcknowledged(cluster, active);
       } finally {
         released.complete(null);
@@ -211,7 +212,7 @@ class HeldSyncTest {
         var only = new ReassignablePartition().setPartitionIndex(0).setReplicas(List.of(2));
         var topic = new ReassignableTopic().setName("held").setPartitions(List.of(only));
         other.call(new AlterPartitionReassignmentsRequestData().setTopics(List.of(topic)));
-        eventually().until(() -> successor.replica().ledEpoch() > 0);
+        eventually().until(() -> LogReplica.of(successor).ledEpoch() > 0);
         assertNotAcknowledged(cluster, 1);
       } finally {
         released.complete(null);

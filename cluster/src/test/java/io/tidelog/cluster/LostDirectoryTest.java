@@ -2,6 +2,7 @@ package io.tidelog.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.log.LogHealing;
 import io.tidelog.replica.Partition;
 import io.tidelog.testkit.kafka.TestClients;
 import java.nio.file.Files;
@@ -103,7 +104,7 @@ class LostDirectoryTest {
       cluster.start(2);
 
       assertBothHaveAllRecords(cluster);
-      await(cluster, 2, partition -> partition.log().lostRanges().isEmpty());
+      await(cluster, 2, partition -> LogHealing.of(partition.log()).ranges().isEmpty());
     }
   }
 

@@ -4,6 +4,7 @@ import static io.tidelog.cluster.Clients.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tidelog.log.LogLosses;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.replica.Partition;
 import io.tidelog.testkit.TestDurability;
@@ -108,10 +109,10 @@ class PowerLossTest {
       cluster.start(late);
       for (int id : NODES) {
         awaitReused(cluster, id);
-        assertThat(partition(cluster, id, "kept", id - 1).log().losses().all()).isEmpty();
+        assertThat(LogLosses.of(partition(cluster, id, "kept", id - 1).log()).all()).isEmpty();
         var log = partition(cluster, id, "lost", id - 1).log();
         cluster.broker(id).internals().node().healer().giveUp(log.topicPartition(), FIRST).get();
-        assertThat(log.losses().all()).isEmpty();
+        assertThat(LogLosses.of(log).all()).isEmpty();
       }
     }
   }
@@ -131,7 +132,7 @@ class PowerLossTest {
   private static void awaitReused(TestCluster cluster, int id) {
     eventually()
         .untilAsserted(() ->
-            assertThat(partition(cluster, id, "lost", id - 1).log().losses().reused())
+            assertThat(LogLosses.of(partition(cluster, id, "lost", id - 1).log()).reused())
                 .containsExactly(FIRST));
   }
 

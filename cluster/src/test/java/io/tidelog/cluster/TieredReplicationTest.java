@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tidelog.disk.NioDisk;
+import io.tidelog.log.LogHealing;
 import io.tidelog.metrics.RemoteProbe;
 import io.tidelog.objectstore.DirectoryStore;
 import io.tidelog.objectstore.ObjectStore;
@@ -121,7 +122,7 @@ class TieredReplicationTest {
       produce(17, 18);
       assertThat(partitionOn(3).offsets().end()).isEqualTo(18);
       OffsetRange lost = new OffsetRange(15, 17);
-      until(() -> partitionOn(3).log().lostRanges().equals(List.of(lost)));
+      until(() -> LogHealing.of(partitionOn(3).log()).ranges().equals(List.of(lost)));
       cluster
           .broker(3)
           .internals()

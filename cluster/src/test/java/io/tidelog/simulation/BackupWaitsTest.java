@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.feature.BackupSpec;
 import io.tidelog.health.Finding;
+import io.tidelog.log.LogLosses;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Set;
@@ -187,7 +188,7 @@ class BackupWaitsTest {
   /** No record is missing, but the backup cannot know that. */
   private static void recordLoss(Machine holder, History table) {
     try {
-      holder.log(table).losses().willReplaceFrom(table.end() - 1);
+      LogLosses.of(holder.log(table)).willReplaceFrom(table.end() - 1);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

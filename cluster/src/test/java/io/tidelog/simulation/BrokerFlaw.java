@@ -1,5 +1,7 @@
 package io.tidelog.simulation;
 
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.RangeRestore;
 import io.tidelog.producer.ActiveProducer;
@@ -89,9 +91,10 @@ enum BrokerFlaw implements Flaw {
       for (Partition partition : machine.replicas()) {
         if (partition instanceof FollowerReplica
             && machine.isServing()
-            && !partition.log().lostRanges().isEmpty()) {
+            && !LogHealing.of(partition.log()).ranges().isEmpty()) {
           try {
-            RangeRestore.giveUp(partition.log(), partition.log().lostRanges().get(0), List.of());
+            RangeRestore.giveUp(
+                partition.log(), LogHealing.of(partition.log()).ranges().get(0), List.of());
           } catch (IOException triedAgainAfterTheNextEvent) {
             return;
           }
@@ -113,9 +116,9 @@ enum BrokerFlaw implements Flaw {
       PartitionLog log = machine.log(history);
       PartitionLog whole = source.log(history);
       if (log != null
-          && !log.lostRanges().isEmpty()
+          && !LogHealing.of(log).ranges().isEmpty()
           && whole != null
-          && whole.lostRanges().isEmpty()) {
+          && LogHealing.of(whole).ranges().isEmpty()) {
         ReplicaFiles files = ReplicaFiles.of(source.disks, history);
         if (!files.hasCorruption) {
           splice(log, files, history.end());
@@ -125,7 +128,7 @@ enum BrokerFlaw implements Flaw {
 
     private void splice(PartitionLog log, ReplicaFiles source, long highWatermark) {
       try (RangeRestore restore =
-          RangeRestore.begin(log, log.lostRanges().get(0), RangeRestore.Method.SPLICE)) {
+          RangeRestore.begin(log, LogHealing.of(log).ranges().get(0), RangeRestore.Method.SPLICE)) {
         if (restore != null) {
           ByteBuffer bytes = ByteBuffer.allocate(1 << 16);
           source.batches.stream()
@@ -186,7 +189,7 @@ enum BrokerFlaw implements Flaw {
         if (log == null || history.destroyed.isEmpty()) {
           continue;
         }
-        for (ActiveProducer open : log.activeProducers()) {
+        for (ActiveProducer open : log.transactions().activeProducers()) {
           if (open.mayHaveEnded()
               && history.lostRecords.stream()
                   .anyMatch(
@@ -225,7 +228,8 @@ enum BrokerFlaw implements Flaw {
       machine
           .replicas()
           .forEach(partition ->
-              Fields.set(Fields.get(partition.log().replica(), "batchEpochs"), "currentEpoch", -1));
+              Fields.set(
+                  Fields.get(LogReplica.of(partition.log()), "batchEpochs"), "currentEpoch", -1));
     }
   },
 

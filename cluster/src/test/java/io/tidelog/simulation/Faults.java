@@ -1,5 +1,6 @@
 package io.tidelog.simulation;
 
+import io.tidelog.log.LogHealing;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.testkit.DiskCall;
 import io.tidelog.testkit.SimDisk;
@@ -108,7 +109,7 @@ final class Faults {
     for (History partition : replicatedOn(machine)) {
       PartitionLog log = machine.log(partition);
       if (log == null
-          || !log.lostRanges().isEmpty()
+          || !LogHealing.of(log).ranges().isEmpty()
           || !Replicas.contains(sim.controller.state(partition).isr, machine.id)) {
         return false;
       }

@@ -3,6 +3,7 @@ package io.tidelog.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.health.Finding;
+import io.tidelog.log.LogLosses;
 import io.tidelog.testkit.SimDisk;
 import java.util.HashMap;
 import java.util.List;
@@ -257,7 +258,7 @@ class ForcedElectionTest {
             machine.order =
                 machine
                     .healer()
-                    .giveUp(partition.name, machine.log(partition).losses().all().get(0)));
+                    .giveUp(partition.name, LogLosses.of(machine.log(partition)).all().get(0)));
     sim.await("the end of the finding", () -> sim.day.report.problems().isEmpty());
     sim.checkAllReplicas();
   }

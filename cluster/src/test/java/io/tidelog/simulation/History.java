@@ -1,5 +1,7 @@
 package io.tidelog.simulation;
 
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.producer.OffsetRanges;
@@ -151,7 +153,7 @@ final class History {
 
   /** Whether a later leader has committed a record that this one does not know to be committed. */
   boolean isReplaced(PartitionLog log, int currentEpoch) {
-    int ledEpoch = log.replica().ledEpoch();
+    int ledEpoch = LogReplica.of(log).ledEpoch();
     Entry last = at(end() - 1);
     return ledEpoch >= 0
         && last != null
@@ -307,7 +309,8 @@ final class History {
       }
       Entry entry = copied.remove(place);
       // A leader cannot know that offsets which all replicas have lost were never committed.
-      if ((log.isMissing(end()) || (isGivenUp && entry == null)) && !isOnAnyDisk(place)) {
+      if ((LogHealing.of(log).isMissing(end()) || (isGivenUp && entry == null))
+          && !isOnAnyDisk(place)) {
         destroyed.add(place);
         entry = null;
       }
@@ -367,7 +370,7 @@ final class History {
     long start =
         machines.stream()
             .map(machine -> machine.anyLog(this))
-            .filter(log -> log != null && log.replica().ledEpoch() >= 0)
+            .filter(log -> log != null && LogReplica.of(log).ledEpoch() >= 0)
             .mapToLong(log -> log.view().start())
             .min()
             .orElse(0);

@@ -2,6 +2,7 @@ package io.tidelog.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.PartitionLog;
 import java.util.Arrays;
 import java.util.List;
@@ -58,7 +59,8 @@ class LongIdlePartitionTest {
 
       pass(idleMs);
       sim.controller.elect(partition, replicas[1]);
-      within(AT_ONCE_MS, () -> sim.machine(replicas[1]).log(partition).replica().ledEpoch() > 0);
+      within(
+          AT_ONCE_MS, () -> LogReplica.of(sim.machine(replicas[1]).log(partition)).ledEpoch() > 0);
       writeWithin(NEW_FETCHES_MS, partition);
 
       pass(idleMs);

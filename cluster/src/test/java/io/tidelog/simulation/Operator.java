@@ -2,6 +2,8 @@ package io.tidelog.simulation;
 
 import io.tidelog.health.Finding;
 import io.tidelog.health.NodeReport;
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogLosses;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.ActiveProducer;
 import io.tidelog.producer.OffsetRange;
@@ -110,7 +112,7 @@ final class Operator {
     if (log == null) {
       return;
     }
-    for (ActiveProducer producer : log.activeProducers()) {
+    for (ActiveProducer producer : log.transactions().activeProducers()) {
       if (producer.transactionStart().equals(OptionalLong.of(hanging.startOffset()))) {
         boolean isCommit = sim.outcomes.isCommitted(partition.transactionAt(hanging.startOffset()));
         events.note("The operator " + (isCommit ? "commits " : "aborts ") + hanging);
@@ -159,13 +161,17 @@ final class Operator {
     PartitionLog log = sim.machine(sim.controller.state(partition).replicas[0]).log(partition);
     return log != null
         && partition.destroyedEmptyBatches.stream()
-            .anyMatch(base -> OffsetRanges.of(log.lostRanges()).overlaps(base, base + 1));
+            .anyMatch(
+                base -> OffsetRanges.of(LogHealing.of(log).ranges()).overlaps(base, base + 1));
   }
 
   /** Such a log cannot know that its backup had all its records. */
   private boolean hasRestarted(History partition) {
     PartitionLog log = sim.machine(sim.controller.state(partition).replicas[0]).log(partition);
-    return partition.isSole() && log != null && log.losses().hasRestarted() && !log.awaitsRestore();
+    return partition.isSole()
+        && log != null
+        && LogLosses.of(log).hasRestarted()
+        && !LogHealing.of(log).awaitsRestore();
   }
 
   /**
@@ -179,7 +185,7 @@ final class Operator {
         || !hasLostRange(holder.id, partition)) {
       return false;
     }
-    List<OffsetRange> lost = holder.log(partition).lostRanges();
+    List<OffsetRange> lost = LogHealing.of(holder.log(partition)).ranges();
     ReplicaFiles files = ReplicaFiles.of(holder.disks, partition);
     Set<Long> kept =
         ReplicaFiles.placesOf(files.batches).stream()
@@ -205,8 +211,8 @@ final class Operator {
         && partition.topic.isCompacted()
         && log != null
         && report != null
-        && (isInGap(partition, log.lostRanges(), Finding.Kind.OFFSETS_UNAVAILABLE)
-            || isInGap(partition, log.losses().skipped(), Finding.Kind.OFFSETS_LOST));
+        && (isInGap(partition, LogHealing.of(log).ranges(), Finding.Kind.OFFSETS_UNAVAILABLE)
+            || isInGap(partition, LogLosses.of(log).skipped(), Finding.Kind.OFFSETS_LOST));
   }
 
   private boolean isInGap(History partition, List<OffsetRange> lost, Finding.Kind reportedAs) {
@@ -215,7 +221,7 @@ final class Operator {
 
   private boolean hasLostRange(int brokerId, History partition) {
     PartitionLog log = sim.machine(brokerId).log(partition);
-    return log != null && !log.lostRanges().isEmpty();
+    return log != null && !LogHealing.of(log).ranges().isEmpty();
   }
 
   /** Kafka's controller keeps a removed replica in the ELR, and then waits for it for ever. */

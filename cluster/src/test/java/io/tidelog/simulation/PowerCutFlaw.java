@@ -1,5 +1,6 @@
 package io.tidelog.simulation;
 
+import io.tidelog.log.LogHealing;
 import io.tidelog.log.LossState;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.replica.Partition;
@@ -59,7 +60,7 @@ enum PowerCutFlaw implements Flaw {
     public void afterEvent(Simulation sim, Machine machine) {
       machine.replicas().stream()
           .map(Partition::log)
-          .filter(log -> !log.isClosed() && log.healing().end() == LossState.End.TAIL_LOST)
+          .filter(log -> !log.isClosed() && LogHealing.of(log).end() == LossState.End.TAIL_LOST)
           .forEach(PowerCutFlaw::doubtEnd);
     }
 
@@ -99,7 +100,7 @@ enum PowerCutFlaw implements Flaw {
 
   static void doubtEnd(PartitionLog log) {
     try {
-      log.healing().doubtEnd();
+      LogHealing.of(log).doubtEnd();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

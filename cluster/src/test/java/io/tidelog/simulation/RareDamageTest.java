@@ -2,6 +2,7 @@ package io.tidelog.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.log.LogHealing;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -52,7 +53,8 @@ class RareDamageTest {
             // The log has a new last segment, so the next recovery does not read the batch.
             fetchDelayMs = Simulation.FAULTS_MS;
             restart(holder, lose);
-            assertThat(holder.log(partition).isMissing(moved.batch().nextOffset())).isTrue();
+            assertThat(LogHealing.of(holder.log(partition)).isMissing(moved.batch().nextOffset()))
+                .isTrue();
             restart(holder, flip);
             fetchDelayMs = 0;
           } else {

@@ -1,5 +1,6 @@
 package io.tidelog.simulation;
 
+import io.tidelog.log.LogHealing;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.OffsetRange;
 import java.util.Comparator;
@@ -129,7 +130,7 @@ final class Reader extends Client {
 
   private List<OffsetRange> lostRanges(int brokerId) {
     PartitionLog log = sim.machine(brokerId).anyLog(partition);
-    return log == null ? List.of() : log.healing().awaited();
+    return log == null ? List.of() : LogHealing.of(log).awaited();
   }
 
   private void retry() {

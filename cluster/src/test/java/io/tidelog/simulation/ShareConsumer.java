@@ -1,5 +1,6 @@
 package io.tidelog.simulation;
 
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.PartitionLog;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -81,7 +82,8 @@ final class ShareConsumer extends Client {
   /** As in Kafka, a replaced leader delivers until it hears of its successor. */
   private boolean isCurrentLeader(int broker) {
     PartitionLog log = broker < 0 ? null : sim.machine(broker).log(partition);
-    return log != null && log.replica().ledEpoch() == sim.controller.state(partition).leaderEpoch;
+    return log != null
+        && LogReplica.of(log).ledEpoch() == sim.controller.state(partition).leaderEpoch;
   }
 
   private void reconnect() {

@@ -1,5 +1,7 @@
 package io.tidelog.simulation;
 
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.LogView;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.OffsetRange;
@@ -462,12 +464,12 @@ final class Simulation {
       if (log != null && partition.mayHaveLostTail) {
         partition.reopened(machine, log);
       }
-      if (log != null && !partition.isSole() && log.replica().ledEpoch() < 0) {
+      if (log != null && !partition.isSole() && LogReplica.of(log).ledEpoch() < 0) {
         day.tailOf(partition).watchElection(machine, log);
       }
       if (log != null && scenario.isOrdinaryDay() && !partition.isSole()) {
         day.tailOf(partition).heldBy(machine, log);
-        if (log.replica().ledEpoch() < 0) {
+        if (LogReplica.of(log).ledEpoch() < 0) {
           continue; // Its high watermark may be that of a lost tail.
         }
         day.tailOf(partition).ledBy(machine, log);
@@ -494,7 +496,9 @@ final class Simulation {
     if (log.isClosed()) {
       return List.of();
     }
-    return machine.hasDiskTrouble() ? log.lostRanges() : log.healing().search().ranges();
+    return machine.hasDiskTrouble()
+        ? LogHealing.of(log).ranges()
+        : LogHealing.of(log).search().ranges();
   }
 
   void metadataChanged() {
@@ -525,7 +529,7 @@ final class Simulation {
           && !partition.isSole()
           && last != null
           && !partition.mayBeDeleted(last)
-          && !log.healing().isEndUnknown()
+          && !LogHealing.of(log).isEndUnknown()
           && !partition.staleInElr.contains(machine.id)
           && !(scenario.isOrdinaryDay() && day.tailOf(partition).isUndecided())
           && (Replicas.contains(state.isr, machine.id)
@@ -621,7 +625,9 @@ final class Simulation {
                         + (log.settings().isTiered()
                             ? ", local from " + log.view().localStart()
                             : "")
-                        + (log.lostRanges().isEmpty() ? "" : ", lost " + log.lostRanges())));
+                        + (LogHealing.of(log).ranges().isEmpty()
+                            ? ""
+                            : ", lost " + LogHealing.of(log).ranges())));
       }
     }
     return lines;

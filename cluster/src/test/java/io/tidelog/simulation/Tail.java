@@ -2,6 +2,9 @@ package io.tidelog.simulation;
 
 import io.tidelog.health.Finding;
 import io.tidelog.health.NodeReport;
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogLosses;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.ActiveProducer;
 import java.util.HashMap;
@@ -141,7 +144,7 @@ final class Tail {
     PartitionRegistration state = sim.controller.state(partition);
     if (state.leader == machine.id
         && (state.leaderRecoveryState == LeaderRecoveryState.RECOVERING
-            || log.healing().mayLackLastRecords())) {
+            || LogHealing.of(log).mayLackLastRecords())) {
       List<PartitionLog> logs = runningLogs();
       if (logs.stream().anyMatch(one -> logs.stream().anyMatch(other -> overrules(one, other)))) {
         electedInDispute.add(machine.id);
@@ -153,13 +156,13 @@ final class Tail {
   boolean hasOpenDispute() {
     return electedInDispute.stream()
             .map(id -> sim.machine(id).log(partition))
-            .anyMatch(log -> log != null && log.losses().hasRestarted())
+            .anyMatch(log -> log != null && LogLosses.of(log).hasRestarted())
         || runningLogs().stream().anyMatch(this::hasRestartedAtEmptiedEpoch);
   }
 
   /** Its leader had copied the log when compaction had left no record of that epoch. */
   private boolean hasRestartedAtEmptiedEpoch(PartitionLog log) {
-    long offset = log.losses().restartedAt().orElse(-1);
+    long offset = LogLosses.of(log).restartedAt().orElse(-1);
     Entry first = partition.at(offset);
     return first != null
         && offset < log.view().end()
@@ -205,7 +208,7 @@ final class Tail {
 
   /** Runs after each event of a leader with several replicas. */
   void ledBy(Machine leader, PartitionLog log) {
-    if (log.replica().ledEpoch() <= ledEpoch) {
+    if (LogReplica.of(log).ledEpoch() <= ledEpoch) {
       return;
     }
     int end = partition.commonEnd(log);
@@ -236,14 +239,14 @@ final class Tail {
       events.count("lost tail of a replicated partition");
     }
     if (leader.isUnawareOfPowerCut && !isUndecided()) {
-      for (ActiveProducer producer : log.activeProducers()) {
+      for (ActiveProducer producer : log.transactions().activeProducers()) {
         producer.transactionStart().stream()
             .filter(start -> hasLostCommit(producer.producerId(), start))
             .filter(start -> sim.outcomes.isVersion1(partition.transactionAt(start)))
             .forEach(unwitnessed::add);
       }
     }
-    ledEpoch = log.replica().ledEpoch();
+    ledEpoch = LogReplica.of(log).ledEpoch();
     partition.truncate(end);
     if (regainsTail || electedWithLostTail.contains(leader.id)) {
       partition.mayRegainTail(); // No running replica knows a record in its place as committed.

@@ -1,5 +1,6 @@
 package io.tidelog.simulation;
 
+import io.tidelog.log.LogTier;
 import io.tidelog.log.LogView;
 import io.tidelog.metrics.RemoteProbe;
 import io.tidelog.replica.Partition;
@@ -24,7 +25,7 @@ enum TierFlaw implements Flaw {
         LogView view = partition.offsets();
         try {
           if (partition.settings().isTiered() && machine.isServing() && !partition.isClosed()) {
-            partition.log().tier().deleteLocalBelow(view.stable(), view);
+            LogTier.of(partition.log()).deleteLocalBelow(view.stable(), view);
           }
         } catch (IOException triedAgainAfterTheNextEvent) {
           return;

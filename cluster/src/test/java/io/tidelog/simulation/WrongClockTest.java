@@ -2,6 +2,7 @@ package io.tidelog.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.log.LogReplica;
 import io.tidelog.simulation.Scenario.Extra;
 import java.time.Duration;
 import java.util.List;
@@ -192,8 +193,8 @@ class WrongClockTest {
     pass(3000);
     return new Kept(
         first.log(plain()).view().start() == 0,
-        first.log(compacted()).replica().compactedCopy().expiredBelow() == 0,
-        !first.log(plain()).activeProducers().isEmpty(),
+        LogReplica.of(first.log(compacted())).compactedCopy().expiredBelow() == 0,
+        !first.log(plain()).transactions().activeProducers().isEmpty(),
         hasOffsets(),
         isSuccess(call(new DescribeTransactionsRequestData().setTransactionalIds(List.of(ID)), 0)));
   }

@@ -1,6 +1,7 @@
 package io.tidelog.conformance;
 
 import io.tidelog.config.TierPolicy;
+import io.tidelog.log.LogTier;
 import io.tidelog.log.PartitionLog;
 import java.io.File;
 import java.io.IOException;
@@ -83,7 +84,7 @@ record LogStub(Node node, PartitionLog log) {
   }
 
   public Optional<EpochEntry> earliestEntry() {
-    long offset = log.tier().epochsBegin();
+    long offset = LogTier.of(log).epochsBegin();
     return log.latestEpoch() < 0
         ? Optional.empty()
         : Optional.of(new EpochEntry(log.epochAt(offset), offset));

@@ -9,6 +9,7 @@ import io.tidelog.console.ConsoleSettings;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.http.Route;
+import io.tidelog.log.LogReplica;
 import io.tidelog.testkit.CostBounds;
 import io.tidelog.testkit.CountingDisk.Cost;
 import io.tidelog.testkit.Ports;
@@ -108,7 +109,7 @@ class BrokerCostTableTest {
       node.send(
           YamlRequests.parse(
               "OffsetForLeaderEpoch: {topics: [{topic: orders, partitions: [{}]}]}"));
-      assertThat(node.log().replica().ledEpoch()).isPositive();
+      assertThat(LogReplica.of(node.log()).ledEpoch()).isPositive();
       stored.check(CLUSTER_STARTUP, node.cost());
     }
     assertThat(excesses).isEmpty();

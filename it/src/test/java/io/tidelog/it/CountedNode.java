@@ -98,7 +98,9 @@ final class CountedNode implements AutoCloseable {
             new FirstBatch(producer, (short) 0, batch.baseSequence(), TransactionProtocol.V1);
         TransactionGuard none = TransactionGuard.NONE;
         TransactionGuard guard =
-            batch.isTransactional() ? log.guardTransaction(first).orElse(none) : none;
+            batch.isTransactional()
+                ? log.transactions().guardTransaction(first).orElse(none)
+                : none;
         log.append(bytes.putLong(0, 0), 0, AppendSource.CLIENT, guard);
       }
       if (log.sizeBytes() >= rollAtBytes) {

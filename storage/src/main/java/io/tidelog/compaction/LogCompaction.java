@@ -1,6 +1,7 @@
 package io.tidelog.compaction;
 
 import io.tidelog.log.LogChangedException;
+import io.tidelog.log.LogHealing;
 import io.tidelog.log.LogRewrite;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.LogSurroundings;
@@ -160,7 +161,7 @@ public final class LogCompaction implements Closeable {
                   settings,
                   around.clock().millis(),
                   around.host().clockCheck(),
-                  log.isReplica() || log.healing().hasCopy()));
+                  log.isReplica() || LogHealing.of(log).hasCopy()));
     }
 
     long step(long maxBytes) throws IOException {

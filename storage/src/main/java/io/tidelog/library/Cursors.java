@@ -156,7 +156,10 @@ final class Cursors {
   private void store(String name, long offset) throws IOException {
     boolean hasSynced = syncLogTo(offset); // Then the offset is above every earlier one.
     BrokenInvariant.check(
-        offset <= log.syncedEnd(), "cursor <= synced end offset", offset, log.syncedEnd());
+        offset <= log.syncs().syncedEnd(),
+        "cursor <= synced end offset",
+        offset,
+        log.syncs().syncedEnd());
     file.move(name, offset);
     if (hasSynced && log.settings().durability() == Durability.PAGE_CACHE) {
       isDirty = true;
@@ -173,7 +176,7 @@ final class Cursors {
 
   /** Returns whether that took a sync. */
   private boolean syncLogTo(long offset) throws IOException {
-    boolean isAhead = offset > log.syncedEnd();
+    boolean isAhead = offset > log.syncs().syncedEnd();
     if (isAhead) {
       log.flush();
     }

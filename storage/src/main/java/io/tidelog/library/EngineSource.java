@@ -2,6 +2,8 @@ package io.tidelog.library;
 
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.log.LogClosedException;
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogLosses;
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.OffsetAtTime;
 import io.tidelog.log.OffsetOutOfRangeException;
@@ -68,7 +70,7 @@ record EngineSource(PartitionLog log, OffsetWaiter waiter, Encoders encoders) im
       throw e;
     } catch (LostOffsetsException lost) {
       LogPart part = lost.stretch().part();
-      throw log.isMissing(part.firstOffset())
+      throw LogHealing.of(log).isMissing(part.firstOffset())
           ? RecordReader.Unreadable.missing(directory(), part.firstOffset(), part.endOffset())
           : lost;
     } catch (LogClosedException e) {
@@ -87,7 +89,8 @@ record EngineSource(PartitionLog log, OffsetWaiter waiter, Encoders encoders) im
     for (int position = 0; position < batches.limit(); ) {
       RecordBatch batch = RecordBatch.at(batches, position);
       if (!batch.isComplete() || batch.crc() != batch.computeCrc()) {
-        log.healing().distrust(); // It has changed since its last check. The next read reports it.
+        LogHealing.of(log)
+            .distrust(); // It has changed since its last check. The next read reports it.
         if (position == 0) {
           read(offset, maxBytes, sink);
         }
@@ -126,7 +129,7 @@ record EngineSource(PartitionLog log, OffsetWaiter waiter, Encoders encoders) im
 
   @Override
   public List<OffsetRange> lostIn(long from, long to) {
-    return log.losses().inGap(from, to);
+    return LogLosses.of(log).inGap(from, to);
   }
 
   @Override

@@ -247,7 +247,7 @@ final class LogWriter {
   void commitAll() throws IOException {
     try {
       if (log.view().highWatermark() < log.view().end()) {
-        log.syncAndCommit();
+        log.syncs().syncAndCommit();
       }
     } finally {
       log.notifyListeners();

@@ -86,8 +86,8 @@ final class WritableLog {
 
   void deleteBefore(long offset) throws IOException {
     try {
-      log.planStart(offset);
-      log.advancePlannedStart(offset);
+      log.logStart().plan(offset);
+      log.logStart().advanceAfterPlan(offset);
     } catch (LogClosedException e) {
       throw Log.failure(e);
     }

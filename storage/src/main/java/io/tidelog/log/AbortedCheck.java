@@ -47,7 +47,7 @@ final class AbortedCheck {
 
   /** The producers whose transactions are open where the first segment begins. */
   List<ProducerState> inTransactionBefore(LogView view) throws IOException {
-    return log.producersBefore(view, 0).states().inTransaction();
+    return log.transactions().producersBefore(view, 0).states().inTransaction();
   }
 
   /** Afterwards the segment's index is checked, unless the segment has left the log. */

@@ -5,7 +5,6 @@ import io.tidelog.producer.WrittenBatch;
 import io.tidelog.record.RecordBatch;
 import java.io.IOException;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -15,19 +14,21 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class Admission {
   private final LogState state;
-  private final LogHealing healing;
-  private final BooleanSupplier isHeld;
+  private final Healing healing;
 
   private volatile int fencedBelowEpoch = Integer.MIN_VALUE;
 
-  Admission(LogState state, LogHealing healing, BooleanSupplier isHeld) {
+  Admission(LogState state, Healing healing) {
     this.state = state;
     this.healing = healing;
-    this.isHeld = isHeld;
   }
 
   void fenceEpochsBelow(int leaderEpoch) {
     fencedBelowEpoch = leaderEpoch;
+  }
+
+  boolean isHeld() {
+    return state.isHeldForTier() || healing.awaitsEnd();
   }
 
   /**
@@ -58,7 +59,7 @@ final class Admission {
     if (offer.leaderEpoch() < fencedBelowEpoch && offer.leaderEpoch() < state.epochs.latest()) {
       throw fenced("has left leader epoch " + offer.leaderEpoch());
     }
-    if (offer.isFromClient() && isHeld.getAsBoolean()) {
+    if (offer.isFromClient() && isHeld()) {
       throw fenced("may lack records that are in the remote store or the backup");
     }
     if (mustWaitForRestore(offer)) {
@@ -70,7 +71,7 @@ final class Admission {
     Optional<WrittenBatch> duplicate = offer.checkAgainst(state.producers);
     if (duplicate.isPresent()) {
       long last = duplicate.get().lastOffset();
-      if (healing.awaitsAfter(last) && healing.isLost(last)) {
+      if (healing.awaitsRestoreOf(last)) {
         throw fenced("has lost the first copy of this batch");
       }
       offer.accept(Appended.again(duplicate.get(), state.view().start()));

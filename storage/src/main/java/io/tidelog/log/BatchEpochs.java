@@ -59,7 +59,7 @@ final class BatchEpochs implements SegmentBatches.EpochCheck {
     currentEpoch = leaderEpoch;
     if (hasMismatch) { // This epoch may decide it.
       hasMismatch = false;
-      log.healing().distrust();
+      LogHealing.of(log).distrust();
     }
     int latest = log.latestEpoch();
     if (latest <= leaderEpoch || log.isClosed()) {
@@ -68,9 +68,9 @@ final class BatchEpochs implements SegmentBatches.EpochCheck {
     long start = log.endOfEpoch(latest - 1).endOffset();
     Neighbours near = neighbours(start);
     if (start < log.view().end() && near.after == Integer.MAX_VALUE && near.before <= leaderEpoch) {
-      log.state().epochs.truncateTo(start);
-      log.state().epochs.noteLikeliest(new EpochEntry(latest, start), leaderEpoch);
-      log.healing().distrust();
+      log.handle().epochs().truncateTo(start);
+      log.handle().epochs().noteLikeliest(new EpochEntry(latest, start), leaderEpoch);
+      LogHealing.of(log).distrust();
     }
   }
 

@@ -1,21 +1,35 @@
 package io.tidelog.log;
 
-import io.tidelog.log.LogChanges.Scope;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
-/** One log's side of {@link LogChanges}. Call it after a change is visible. Thread-safe. */
+/** One log's side of {@code LogChanges}. Call it after a change is visible. Thread-safe. */
 @NullMarked
-final class ChangeMarker {
+public final class ChangeMarker {
+  /** The changes after which a selection tests a log again. */
+  public enum Scope {
+    /**
+     * The rare ones: of its segments, start offset, losses, settings, role and directory, its
+     * closing, and each {@link PartitionLog#markChanged}.
+     */
+    CONDITION,
+    /** Also each append, commit and flush. */
+    CONDITION_AND_OFFSETS
+  }
+
   /**
    * Whether every selection that follows offsets has yet to test the log. So a busy log takes the
-   * lock of {@link LogChanges}, under which this changes, only once after each run of a task.
+   * lock of {@code LogChanges}, under which this changes, only once after each run of a task.
    */
-  volatile boolean areOffsetsMarked;
+  private volatile boolean areOffsetsMarked;
 
   private volatile Consumer<Scope> changes = beforeService -> {};
 
-  void reportTo(Consumer<Scope> store) {
+  public void setOffsetsMarked(boolean areMarked) {
+    areOffsetsMarked = areMarked;
+  }
+
+  public void reportTo(Consumer<Scope> store) {
     changes = store;
     conditionChanged();
   }

@@ -56,7 +56,7 @@ public final class ColdCheck {
       if (!(e instanceof NoSuchFileException)) {
         throw e;
       }
-      log.deletedSegments().replace();
+      LogHealing.of(log).deletedSegments().replace();
       next = view.endOf(index);
       return 1;
     }

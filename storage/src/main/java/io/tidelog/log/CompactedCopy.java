@@ -62,7 +62,7 @@ public final class CompactedCopy {
 
   /** The offset after the last tombstone or marker that is known to be removed from this log. */
   public long expiredBelow() {
-    return log.losses().expiredBelow();
+    return LogLosses.of(log).expiredBelow();
   }
 
   /**
@@ -77,8 +77,8 @@ public final class CompactedCopy {
       if (!mayBlock) {
         throw new WouldBlockException();
       }
-      log.losses().raiseExpiredBelow(leader.expiredBelow);
-      log.losses().lowerExpiredBelow(highest);
+      LogLosses.of(log).raiseExpiredBelow(leader.expiredBelow);
+      LogLosses.of(log).lowerExpiredBelow(highest);
     }
   }
 
@@ -114,7 +114,8 @@ public final class CompactedCopy {
       return true;
     }
     restarts = MAX_RESTARTS + 1;
-    log.surroundings()
+    log.handle()
+        .surroundings()
         .host()
         .noticed(
             "%s: %d copies from the leader took longer than delete.retention.ms. This one continues, and may keep deleted keys and aborted records. Raise that config before you add or replace a replica"
@@ -129,7 +130,7 @@ public final class CompactedCopy {
   public boolean dependsOn(long offset) {
     LogView view = log.view();
     return log.settings().compacts()
-        && log.surroundings().host().allowsGaps(log)
+        && log.handle().surroundings().host().allowsGaps(log)
         && offset > view.start()
         && offset < view.highWatermark()
         && (offset < view.active().baseOffset() || mayReopenCompacted(view));
@@ -138,7 +139,8 @@ public final class CompactedCopy {
   /** A marker in the active segment may commit records that have already replaced earlier ones. */
   private boolean mayReopenCompacted(LogView view) {
     return view.active().baseOffset() > view.start()
-        && log.activeProducers().stream().anyMatch(producer -> producer.coordinatorEpoch() >= 0);
+        && log.transactions().activeProducers().stream()
+            .anyMatch(producer -> producer.coordinatorEpoch() >= 0);
   }
 
   /** The log is deleted because it is stale. */

@@ -21,12 +21,12 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public final class DeletedSegments {
   private final PartitionLog log;
-  private final LogState state;
+  private final LogHandle handle;
   private final AtomicBoolean isQueued = new AtomicBoolean();
 
   DeletedSegments(PartitionLog log) {
     this.log = log;
-    this.state = log.state();
+    this.handle = log.handle();
   }
 
   /** Finds the oldest segment's deletion even if nobody reads it, or if its file is still open. */
@@ -39,7 +39,7 @@ public final class DeletedSegments {
   /** For a reader, which must not wait for the log's locks. Its retry sees the result. */
   void replaceSoon() {
     if (!isQueued.getAndSet(true)) {
-      state.host().later(0, this::replaceQueued);
+      handle.host().later(0, this::replaceQueued);
     }
   }
 
@@ -50,14 +50,14 @@ public final class DeletedSegments {
     } catch (LogClosedException _) {
       // The next startup finds what is missing.
     } catch (IOException e) {
-      state.host().noticed(log.topicPartition() + " lacks a segment file: " + e.getMessage());
+      handle.host().noticed(log.topicPartition() + " lacks a segment file: " + e.getMessage());
     }
   }
 
   void replace() throws IOException {
     try {
-      state.betweenFlushes(() -> {
-        LogView view = state.openView();
+      handle.betweenFlushes(() -> {
+        LogView view = handle.openView();
         for (int i = 0; i < view.segmentCount(); i++) {
           if (isDeleted(view, i)) {
             replace(view, i);
@@ -65,13 +65,13 @@ public final class DeletedSegments {
         }
       });
     } finally {
-      state.notifyListeners();
+      log.notifyListeners();
     }
   }
 
   private void replace(LogView view, int index) throws IOException {
     view.active().requireFile(); // A volume that is unmounted has lost no records.
-    state.requireSpaceToFinish();
+    handle.requireSpaceToFinish();
     int next = index + 1;
     while (isDeleted(view, next)) {
       next++;
@@ -81,29 +81,29 @@ public final class DeletedSegments {
     Segment old = view.segment(index);
     long from = Math.max(old.baseOffset(), view.start());
     if (old.sizeBytes() > 0 && from < view.endOf(index)) {
-      log.losses().wasDeleted(old, new OffsetRange(from, view.endOf(index)));
+      LogLosses.of(log).wasDeleted(old, new OffsetRange(from, view.endOf(index)));
     }
     old.retire();
     try {
       Segment empty = createEmpty(old, modifiedMs);
-      state.betweenAppends(() -> {
-        log.aborts().reopened(state.view().end());
-        log.healing().changed();
-        state.publish(state.view().replacing(index, index + 1, empty));
+      handle.betweenAppends(() -> {
+        log.transactions().aborts().reopened(log.view().end());
+        LogHealing.of(log).changed();
+        handle.publish(log.view().replacing(index, index + 1, empty));
       });
     } catch (IOException e) {
-      state.fail(e); // Readers would wait for the successor of the retired segment.
+      handle.fail(e); // Readers would wait for the successor of the retired segment.
       throw e;
     }
     old.unpin();
   }
 
   private Segment createEmpty(Segment old, long modifiedMs) throws IOException {
-    Disk disk = state.disk();
+    Disk disk = handle.disk();
     disk.create(old.path(SegmentFiles.LOG)).close();
     disk.setModifiedMs(old.path(SegmentFiles.LOG), modifiedMs);
     disk.syncDirectory(old.directory());
-    return Segment.open(state.segmentSetting(old.directory()), old.baseOffset());
+    return Segment.open(handle.segmentSetting(old.directory()), old.baseOffset());
   }
 
   /** The flush of a segment that is not durable yet notices its deletion, and closes the log. */
@@ -112,7 +112,7 @@ public final class DeletedSegments {
       return false;
     }
     try {
-      state.disk().sizeBytes(view.segment(index).path(SegmentFiles.LOG));
+      handle.disk().sizeBytes(view.segment(index).path(SegmentFiles.LOG));
       return false;
     } catch (NoSuchFileException _) {
       return true;

@@ -50,15 +50,15 @@ public final class DoubtedTransaction {
       long afterMs,
       long firstMs) {}
 
-  DoubtedTransaction(PartitionLog log, LostRanges lost, ActiveProducer producer) {
+  public DoubtedTransaction(PartitionLog log, ActiveProducer producer) {
     this.log = log;
-    this.lost = lost;
+    this.lost = log.handle().lost();
     this.producer = producer;
     this.ledEpoch = ledEpoch();
   }
 
   private int ledEpoch() {
-    return log.isReplica() ? log.replica().ledEpoch() : 0;
+    return log.handle().replication().ledEpoch();
   }
 
   public TopicPartition partition() {
@@ -78,16 +78,17 @@ public final class DoubtedTransaction {
   public boolean isInDoubt() {
     return !log.isClosed()
         && ledEpoch() == ledEpoch
-        && log.activeProducer(producer.producerId())
+        && log.transactions()
+            .activeProducer(producer.producerId())
             .filter(now -> now.mayHaveEnded() && now.transactionStart().getAsLong() == start())
             .isPresent();
   }
 
   /** Lets its producer and its coordinator continue, because it is known to be still open. */
   public void confirmOpen() {
-    LogState state = log.state();
-    state.betweenAppends(
-        () -> state.producers.states().confirmOpen(producer.producerId(), start()));
+    LogHandle handle = log.handle();
+    handle.betweenAppends(
+        () -> handle.producers().states().confirmOpen(producer.producerId(), start()));
   }
 
   /** Whether this replica has found, perhaps before a restart, that no coordinator knows it. */
@@ -101,7 +102,7 @@ public final class DoubtedTransaction {
    */
   public void setUndecided(boolean isUndecided) throws IOException {
     List<OffsetRange> open =
-        log.activeProducers().stream()
+        log.transactions().activeProducers().stream()
             .flatMapToLong(one -> one.transactionStart().stream())
             .sorted()
             .mapToObj(start -> new OffsetRange(start, start + 1))
@@ -132,7 +133,7 @@ public final class DoubtedTransaction {
     if (lost.mayHaveLostTailAfter(start())) {
       return LostMarker.ANY;
     }
-    if (!log.followsSyncedCrash()) {
+    if (!log.transactions().followsSyncedCrash()) {
       return LostMarker.NONE;
     }
     return wasUndecided() ? LostMarker.ANY : LostMarker.COMMIT;
@@ -140,7 +141,7 @@ public final class DoubtedTransaction {
 
   /** Whether offsets after its start are lost, and a source may still supply them. */
   public boolean hasLostOffsets() {
-    return log.healing().awaited().stream().anyMatch(range -> range.end() > start());
+    return LogHealing.of(log).awaited().stream().anyMatch(range -> range.end() > start());
   }
 
   /**
@@ -154,7 +155,7 @@ public final class DoubtedTransaction {
 
   static Evidence read(PartitionLog log, long producerId, long start, boolean needsTime)
       throws IOException {
-    LogView view = log.state().openView();
+    LogView view = log.handle().openView();
     long from = Math.max(start, view.localStart());
     long afterMs = UNKNOWN_TIME;
     if (needsTime && start == from) {

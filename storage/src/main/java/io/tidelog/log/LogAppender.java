@@ -4,7 +4,7 @@ import io.tidelog.disk.DiskFullException;
 import io.tidelog.disk.GuardedBy;
 import io.tidelog.disk.NonBlocking;
 import io.tidelog.disk.WouldBlockException;
-import io.tidelog.log.ReplicaRole.Kind;
+import io.tidelog.log.Replication.Kind;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.segment.AbortedTransaction;
 import io.tidelog.segment.Segment;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * a batch before that, and the bytes of a failed write are truncated.
  */
 @NullMarked
-final class LogAppender {
+public final class LogAppender {
   private static final long FILE_CHECK_INTERVAL_MS = 1000;
 
   private final LogState state;
@@ -219,8 +219,8 @@ final class LogAppender {
       state.flusher.decided(end);
     }
     long highWatermark =
-        !state.replication.isReplica() && !state.flusher.hasUnsyncedDecision()
-            ? commitment().highWatermarkAfter(before.highWatermark(), end)
+        !state.replication.isReplica() && !state.flusher.hasUnsyncedDecision() && !commitsBySync()
+            ? end
             : before.highWatermark();
     long stable = state.lastStableOffset(before.start(), highWatermark);
     state.publish(before.withEnd(end, before.active().sizeBytes(), highWatermark, stable));
@@ -240,8 +240,7 @@ final class LogAppender {
   /** Each sync checks that the file still exists, but these acknowledgements wait for none. */
   @GuardedBy("lock")
   private void requireFile(Segment active) throws IOException {
-    if (state.settings().durability() != Durability.FSYNC
-        && Math.abs(writeMs - fileCheckedMs) >= FILE_CHECK_INTERVAL_MS) {
+    if (!commitsBySync() && Math.abs(writeMs - fileCheckedMs) >= FILE_CHECK_INTERVAL_MS) {
       try {
         active.requireFile();
       } catch (IOException e) {
@@ -267,7 +266,9 @@ final class LogAppender {
       return;
     }
     try {
-      state.callbacks.written(commitment(), awaited);
+      if (commitsBySync()) {
+        state.syncs.flushAppendsSoon(awaited);
+      }
       if (mayBlock) { // Otherwise write() has found that these offers need no flush.
         state.flushIfDue();
       }
@@ -294,15 +295,28 @@ final class LogAppender {
     return appended;
   }
 
+  /**
+   * Reports that an append is blocked. Until the result is run, {@link PartitionLog#tryAppendAll}
+   * writes to no log of this data directory.
+   */
+  public Runnable markBlocked() {
+    return state.host().markBlocked(state.directory());
+  }
+
   private boolean isDirectoryBlocked() {
     return state.host().isBlocked(state.directory());
   }
 
-  boolean hasBlockedWrite() {
+  /** Whether it is being written while its data directory is marked as blocked. */
+  public boolean hasBlockedWrite() {
     return isDirectoryBlocked() && lock.isLocked();
   }
 
-  boolean canAppendAtOnce(int maxBytes) {
+  /**
+   * Whether an uncompressed batch of up to this size, with the current time, needs no roll, flush,
+   * recompression or index file, and the lock is free. Only a log's single writer can rely on that.
+   */
+  public boolean canAppendAtOnce(int maxBytes) {
     if (isDirectoryBlocked() || !lock.tryLock()) {
       return false;
     }
@@ -321,13 +335,20 @@ final class LogAppender {
     }
   }
 
-  boolean mayHavePreallocated() {
+  /** Whether a segment has grown since {@link #tryReleasePreallocated}. */
+  public boolean mayHavePreallocated() {
     LogView view = state.view();
     return view.active().mayHavePreallocated()
         || view.segmentList().stream().anyMatch(Segment::mayHavePreallocated);
   }
 
-  boolean tryReleasePreallocated() {
+  /**
+   * Frees the space that the file system has preallocated for the segments. It does not wait for
+   * another thread, so the caller may hold the lock of any log.
+   *
+   * @return false if another thread has the log; try again
+   */
+  public boolean tryReleasePreallocated() {
     if (!mayHavePreallocated()) {
       return true;
     }
@@ -360,8 +381,9 @@ final class LogAppender {
     }
   }
 
-  private Commitment commitment() {
-    return state.host().commitment(state.settings().durability());
+  /** Otherwise an append commits itself, and its acknowledgement means the page cache. */
+  private boolean commitsBySync() {
+    return state.settings().durability() == Durability.FSYNC;
   }
 
   void syncDecisions(Decisions declared) {
@@ -442,8 +464,9 @@ final class LogAppender {
     }
   }
 
-  /** Starts a segment after a gap. Call it {@linkplain LogState#exclusively exclusively}. */
-  void continueAt(long offset) throws IOException {
+  /** Starts a segment after a gap. Call it {@linkplain LogHandle#exclusively exclusively}. */
+  public void continueAt(long offset) throws IOException {
+    state.checkIsExclusive();
     state.view().active().seal();
     state.producers.takeSnapshot(offset);
     LogView next = state.view().withActive(state.createSegment(offset));
@@ -455,7 +478,7 @@ final class LogAppender {
   // ---- Follower
 
   /** Appends the batches from an index on that share one write, and returns the next index. */
-  int appendFetched(Kind role, int leaderEpoch, List<RecordBatch> batches, int first)
+  public int appendFetched(Kind role, int leaderEpoch, List<RecordBatch> batches, int first)
       throws IOException {
     RecordBatch head = batches.get(first);
     if (state.view().segmentCount() == 1 && isRollDueFor(head)) {
@@ -510,7 +533,7 @@ final class LogAppender {
   }
 
   /** Whether fetched batches need no roll and leave no gap, and the lock is free. */
-  boolean canAppendAtOnce(List<RecordBatch> batches) throws IOException {
+  public boolean canAppendAtOnce(List<RecordBatch> batches) throws IOException {
     if (!state.lockAppends(false)) {
       return false;
     }

@@ -30,10 +30,6 @@ record LogCallbacks(PartitionLog log, LogHost host, ListenerSet<LogListener> lis
     return host.allowsGaps(log);
   }
 
-  void written(Commitment commitment, int batches) {
-    commitment.written(log, batches);
-  }
-
   void notifyListeners() {
     List<LogListener> all = listeners.snapshot();
     for (int i = 0; i < all.size(); i++) {

@@ -1,5 +1,6 @@
 package io.tidelog.log;
 
+import io.tidelog.checkpoint.TopicPartition;
 import java.io.IOException;
 
 /** A log was truncated or lost segments during a rewrite, so the prepared output is invalid. */
@@ -8,5 +9,9 @@ public final class LogChangedException extends IOException {
 
   public LogChangedException(String message) {
     super(message);
+  }
+
+  public static LogChangedException byRestore(TopicPartition partition) {
+    return new LogChangedException(partition + " changed while a range was restored");
   }
 }

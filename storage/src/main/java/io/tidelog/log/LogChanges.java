@@ -2,6 +2,7 @@ package io.tidelog.log;
 
 import io.tidelog.disk.GuardedBy;
 import io.tidelog.disk.Internal;
+import io.tidelog.log.ChangeMarker.Scope;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -18,17 +19,6 @@ import org.jspecify.annotations.NullMarked;
 @Internal
 @NullMarked
 public final class LogChanges {
-  /** The changes after which a selection tests a log again. */
-  public enum Scope {
-    /**
-     * The rare ones: of its segments, start offset, losses, settings, role and directory, its
-     * closing, and each {@link PartitionLog#markChanged}.
-     */
-    CONDITION,
-    /** Also each append, commit and flush. */
-    CONDITION_AND_OFFSETS
-  }
-
   /** The logs that one selection has yet to test, in the order of their changes. */
   final class Inbox {
     private final Scope scope;
@@ -51,7 +41,7 @@ public final class LogChanges {
         Set<PartitionLog> taken = marked;
         marked = new LinkedHashSet<>();
         if (scope == Scope.CONDITION_AND_OFFSETS) {
-          taken.forEach(log -> log.state().marker.areOffsetsMarked = false);
+          taken.forEach(log -> log.handle().marker().setOffsetsMarked(false));
         }
         return taken;
       }
@@ -90,7 +80,7 @@ public final class LogChanges {
 
   /** Call it when a log has entered service. */
   public void follow(PartitionLog log) {
-    log.state().marker.reportTo(scope -> mark(log, scope));
+    log.handle().marker().reportTo(scope -> mark(log, scope));
   }
 
   /**
@@ -127,6 +117,6 @@ public final class LogChanges {
         inboxes.get(i).add(log);
       }
     }
-    log.state().marker.areOffsetsMarked = true;
+    log.handle().marker().setOffsetsMarked(true);
   }
 }

@@ -24,16 +24,4 @@ public record LogContents(
     LeaderEpochs epochs,
     LogProducers producers,
     @Internal long highWatermark,
-    @Internal LostRanges lost) {
-
-  /** The contents of a log on a single node that keeps no record of lost offsets. */
-  public LogContents(
-      List<Segment> segments,
-      long start,
-      long end,
-      long recoveryPoint,
-      LeaderEpochs epochs,
-      LogProducers producers) {
-    this(segments, start, end, recoveryPoint, epochs, producers, end, LostRanges.inMemory());
-  }
-}
+    @Internal LostRanges lost) {}

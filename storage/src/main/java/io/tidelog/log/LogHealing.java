@@ -36,7 +36,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * however many replicas the partition has. The exception is {@link LogLosses#skipLostStart}.
  */
 @Internal
-public final class LogHealing {
+public final class LogHealing implements Healing {
   /**
    * The result of asking the other replicas.
    *
@@ -59,8 +59,10 @@ public final class LogHealing {
   private static final long MAX_AWAITED_OFFSETS = 1_000_000;
 
   private final PartitionLog log;
-  private final LogState state;
+  private final LogHandle handle;
   private final LostRanges lost;
+  private final LogLosses losses;
+  private final DeletedSegments deletedSegments;
 
   /** By the start of a lost range, the first offset of the transactions that are open there. */
   private final Map<Long, Long> undecided = new ConcurrentHashMap<>();
@@ -72,10 +74,41 @@ public final class LogHealing {
   private volatile boolean holdsProducers;
   private volatile boolean awaitsEnd;
 
-  LogHealing(PartitionLog log, LostRanges lost) {
+  private LogHealing(PartitionLog log) {
     this.log = log;
-    this.state = log.state();
-    this.lost = lost;
+    this.handle = log.handle();
+    this.lost = handle.lost();
+    this.losses = new LogLosses(log, lost);
+    this.deletedSegments = new DeletedSegments(log);
+  }
+
+  /** For the constructor of a log. */
+  public static Healing begin(PartitionLog log) {
+    LogHealing healing = new LogHealing(log);
+    healing.awaitEnd();
+    return healing;
+  }
+
+  public static LogHealing of(PartitionLog log) {
+    return (LogHealing) log.healing();
+  }
+
+  LogLosses losses() {
+    return losses;
+  }
+
+  public DeletedSegments deletedSegments() {
+    return deletedSegments;
+  }
+
+  @Override
+  public void fileIsMissing() {
+    deletedSegments.replaceSoon();
+  }
+
+  @Override
+  public void deletedBelow(long start) {
+    losses.deletedBelow(start);
   }
 
   /** The missing and the known corrupt ranges, by ascending offset. Does not read the disk. */
@@ -119,10 +152,10 @@ public final class LogHealing {
     return hasCopy()
         && isSole()
         && !log.isClosed()
-        && (log.awaitsRestore()
-            || log.activeProducers().stream()
-                .anyMatch(one ->
-                    one.mayHaveEnded() && !new DoubtedTransaction(log, lost, one).wasUndecided()));
+        && (awaitsRestore()
+            || log.transactions().activeProducers().stream()
+                .anyMatch(
+                    one -> one.mayHaveEnded() && !new DoubtedTransaction(log, one).wasUndecided()));
   }
 
   /** Whether the only replica has failed to read an offset for good. */
@@ -138,10 +171,7 @@ public final class LogHealing {
     return lost.state().hasCopy();
   }
 
-  /**
-   * Whether the log replaces a lost log, and serves no client until a stored copy shows where the
-   * lost log ended.
-   */
+  @Override
   public boolean awaitsEnd() {
     return awaitsEnd;
   }
@@ -172,7 +202,7 @@ public final class LogHealing {
    */
   public void follow(OffsetRange copy, int leaderEpoch) throws IOException {
     if (awaitsEnd()) {
-      state.exclusively(() -> reach(copy, leaderEpoch));
+      handle.exclusively(() -> reach(copy, leaderEpoch));
     }
     followStart(copy.start());
   }
@@ -195,7 +225,7 @@ public final class LogHealing {
       long from = log.view().end();
       EpochEntry lowest = new EpochEntry(Math.max(0, log.epochAt(from - 1)), from);
       extend(List.of(lowest, new EpochEntry(leaderEpoch, copy.end())), copy.end());
-      state.advanceHighWatermark(copy.end());
+      handle.advanceHighWatermark(copy.end());
     }
     long end = log.view().end();
     if (copy.end() == end) {
@@ -224,16 +254,34 @@ public final class LogHealing {
     }
   }
 
-  boolean hasMissingOffsets() {
+  /** Whether some of the lost ranges are missing, as opposed to corrupt. */
+  public boolean hasMissingOffsets() {
     LogView now = log.view();
     return hasMissingIn(new OffsetRange(now.localStart(), now.end()));
   }
 
-  boolean awaitsRestore() {
+  /** Compaction waits for that: a lost marker may make a committed transaction look aborted. */
+  @Override
+  public boolean awaitsRestore() {
     return hasMissingOffsets() || !awaited().isEmpty();
   }
 
-  boolean isLost(long offset) {
+  @Override
+  public boolean awaitsRestoreOf(long offset) {
+    return awaitsAfter(offset) && isInRange(offset);
+  }
+
+  /** Whether an offset is missing or known to be corrupt, also if reads skip it. */
+  public boolean isLost(long offset) {
+    return isMissing(offset) || isInRange(offset) || losses.skipped().overlaps(offset, offset + 1);
+  }
+
+  /** Whether an offset is in a missing range. */
+  public boolean isMissing(long offset) {
+    return offset >= log.view().localStart() && hasMissingIn(new OffsetRange(offset, offset + 1));
+  }
+
+  private boolean isInRange(long offset) {
     OffsetRange range = rangeAfter(offset);
     return range != null && range.start() <= offset;
   }
@@ -261,7 +309,7 @@ public final class LogHealing {
   }
 
   private boolean ranInFsyncMode() {
-    return log.state().host().replicaHost().filter(host -> host.ranInFsyncMode(log)).isPresent();
+    return log.handle().host().replicaHost().filter(host -> host.ranInFsyncMode(log)).isPresent();
   }
 
   /** Records that the log may lack committed records after its end. */
@@ -296,8 +344,7 @@ public final class LogHealing {
   /** Sets whether the partition has no other replica. */
   public void setSole(boolean isSole) throws IOException {
     awaitsEnd = awaitsEnd && isSole;
-    if (lost.setSole(isSole, log.view().end())
-        && !log.losses().skipped().plus(ranges()).isEmpty()) {
+    if (lost.setSole(isSole, log.view().end()) && !losses.skipped().plus(ranges()).isEmpty()) {
       skipUnavailable();
     }
   }
@@ -322,7 +369,7 @@ public final class LogHealing {
    */
   public void beginLeading(int leaderEpoch) throws IOException {
     if (!awaited().isEmpty()) {
-      state.exclusively(() -> state.epochs.note(leaderEpoch, log.view().end()));
+      handle.exclusively(() -> handle.epochs().note(leaderEpoch, log.view().end()));
       beginLeading();
     }
   }
@@ -338,11 +385,13 @@ public final class LogHealing {
     }
     OffsetRange last = ranges.get(ranges.size() - 1);
     return (last.end() >= log.view().end() || log.epochAt(last.end()) > log.epochAt(last.end() - 1))
-        && log.lastBatches().values().stream().allMatch(batch -> batch.lastOffset() < last.start());
+        && log.transactions().lastBatches().values().stream()
+            .allMatch(batch -> batch.lastOffset() < last.start());
   }
 
+  @Override
   public boolean holdsProducers() {
-    return holdsProducers && (!log.isReplica() || log.replica().ledEpoch() >= 0);
+    return holdsProducers && handle.replication().ledEpoch() >= 0;
   }
 
   /** Ends that wait after an attempt, unless a replica may still supply the last batches. */
@@ -366,8 +415,8 @@ public final class LogHealing {
    * operator has put their files back, or if they were the start of the log. Otherwise they stop.
    */
   public void skipUnavailable() {
-    log.losses().recheck();
-    log.losses().skipLostStart(missingEverywhere());
+    losses.recheck();
+    losses.skipLostStart(missingEverywhere());
     log.notifyListeners();
   }
 
@@ -391,7 +440,7 @@ public final class LogHealing {
 
   /** Where the leader epoch of an offset ends, or the limit if that is lower. */
   public long endOfEpochAt(long offset, long limit) {
-    List<EpochEntry> epochs = state.epochs.between(offset, limit);
+    List<EpochEntry> epochs = handle.epochs().between(offset, limit);
     return epochs.stream()
         .mapToLong(EpochEntry::startOffset)
         .filter(start -> start > offset)
@@ -401,8 +450,9 @@ public final class LogHealing {
 
   // ---- Reads
 
-  /** Reads up to the next lost range. Returns null if the view is outdated. */
-  LogSlice read(LogReader reader, LogView view, LogReader.Request request) throws IOException {
+  @Override
+  public LogSlice read(LogReader reader, LogView view, LogReader.Request request)
+      throws IOException {
     long offset = request.offset();
     // A corrupt range ends a read anyway, but it may hold the marker of an earlier record.
     boolean isCommitted = request.upTo() == ReadUpTo.LAST_STABLE_OFFSET;
@@ -465,8 +515,8 @@ public final class LogHealing {
         advice);
   }
 
-  /** The record that a search by time was looking for may be in a lost range before its result. */
-  OffsetAtTime notPastLost(OffsetAtTime found) {
+  @Override
+  public OffsetAtTime notPastLost(OffsetAtTime found) {
     OffsetRange before = rangeAfter(found.offset() - 1);
     return before == null || before.end() != found.offset()
         ? found
@@ -492,7 +542,7 @@ public final class LogHealing {
   Collection<ProducerState> producersAt(long offset) throws IOException {
     LogView view = log.view();
     int index = view.floor(offset);
-    LogProducers producers = log.producersBefore(view, index);
+    LogProducers producers = log.transactions().producersBefore(view, index);
     walk(
         view,
         index,
@@ -533,25 +583,25 @@ public final class LogHealing {
    * Sets the leader epochs from the first entry on, and records the offsets up to one as missing.
    */
   void extend(List<EpochEntry> history, long to) throws IOException {
-    if (to > state.view().end()) {
-      lost.willMiss(state.view().end(), to);
+    if (to > log.view().end()) {
+      lost.willMiss(log.view().end(), to);
     }
     if (!history.isEmpty()) {
-      state.epochs.truncateTo(history.get(0).startOffset());
-      history.forEach(entry -> state.epochs.note(entry.epoch(), entry.startOffset()));
+      handle.epochs().truncateTo(history.get(0).startOffset());
+      history.forEach(entry -> handle.epochs().note(entry.epoch(), entry.startOffset()));
     }
-    if (!history.isEmpty() || log.isMissing(to - 1)) {
-      state.epochs.save(); // No batch shows the epochs of missing offsets.
+    if (!history.isEmpty() || isMissing(to - 1)) {
+      handle.epochs().save(); // No batch shows the epochs of missing offsets.
     }
-    if (to > state.view().end()) {
-      Segment last = state.view().active();
-      boolean splitsRange = last.sizeBytes() == 0 && log.isMissing(last.baseOffset() - 1);
+    if (to > log.view().end()) {
+      Segment last = log.view().active();
+      boolean splitsRange = last.sizeBytes() == 0 && isMissing(last.baseOffset() - 1);
       log.appender().continueAt(to);
       if (splitsRange) { // A batch of another replica may span its base offset.
-        int index = state.view().segmentCount() - 2;
-        state.publish(state.view().replacing(index, index + 1));
-        state.producers.dropSnapshotsAt(List.of(last.baseOffset()));
-        state.disposal.setAside(List.of(last), SegmentDisposal.Order.OLDEST_FIRST, 0);
+        int index = log.view().segmentCount() - 2;
+        handle.publish(log.view().replacing(index, index + 1));
+        handle.producers().dropSnapshotsAt(List.of(last.baseOffset()));
+        handle.disposal().setAside(List.of(last), SegmentDisposal.Order.OLDEST_FIRST, 0);
       }
     }
   }
@@ -559,16 +609,16 @@ public final class LogHealing {
   /** See {@link LogProducers#hasMissed}. */
   boolean hasMissed(ProducerState producer, OffsetRange range) throws IOException {
     boolean[] hasMissed = {false};
-    state.betweenAppends(() -> {
-      long end = state.view().endOf(state.view().floor(range.end() - 1));
-      hasMissed[0] = state.producers.hasMissed(producer, end, hasMissingIn(range));
+    handle.betweenAppends(() -> {
+      long end = log.view().endOf(log.view().floor(range.end() - 1));
+      hasMissed[0] = handle.producers().hasMissed(producer, end, hasMissingIn(range));
     });
     return hasMissed[0];
   }
 
   /** Whether compaction may have run on this log, or on one that it has copied. */
   public boolean mayHaveGaps() {
-    return state.mayHaveGaps();
+    return handle.mayHaveGaps();
   }
 
   /** A view in which the offsets below the given one are in sealed segments. */
@@ -576,7 +626,7 @@ public final class LogHealing {
     if (log.view().active().baseOffset() < offset) {
       log.rollIfNotEmpty();
     }
-    return state.openView();
+    return handle.openView();
   }
 
   /**
@@ -584,7 +634,7 @@ public final class LogHealing {
    * checkpoint does not show that: it can be lost, and a follower copies compacted batches.
    */
   long compactedTo() throws IOException {
-    LogView view = state.openView();
+    LogView view = handle.openView();
     Compacted known = compacted;
     if (known != null && known.view.hasRetiredSegment()) {
       known = null;
@@ -624,7 +674,7 @@ public final class LogHealing {
   private void walk(LogView view, int index, long from, Visitor visitor) throws IOException {
     Segment segment = view.segment(index);
     if (!segment.pin()) {
-      throw SegmentPatch.changed(log);
+      throw LogChangedException.byRestore(log.topicPartition());
     }
     try {
       SoundWalk walk = segment.batches().walkFrom(from, view.extent(index));
@@ -636,8 +686,8 @@ public final class LogHealing {
     }
   }
 
-  /** How often lost offsets were restored or given up. */
-  long restores() {
+  @Override
+  public long restores() {
     return restores.get();
   }
 
@@ -646,8 +696,8 @@ public final class LogHealing {
     changed();
   }
 
-  /** Batches were restored or truncated. */
-  void changed() {
+  @Override
+  public void changed() {
     undecided.clear();
     compacted = null;
   }

@@ -2,17 +2,18 @@ package io.tidelog.log;
 
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Internal;
+import io.tidelog.producer.ActiveProducer;
 import io.tidelog.segment.FileCache;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Optional;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 
 /** What a log needs from its store. */
 public interface LogHost {
 
-  /** Makes {@link PartitionLog#startToSave} durable. */
+  /** Makes {@link LogStart#toSave} durable. */
   void saveStart(PartitionLog log) throws IOException;
 
   /** Called when the recovery point of a log has passed a sealed segment of this size. */
@@ -113,7 +114,7 @@ public interface LogHost {
 
   /** Resolves a transaction that is in doubt. It runs under the log's lock, and must not wait. */
   @Internal
-  default Optional<Consumer<DoubtedTransaction>> resolver() {
+  default Optional<BiConsumer<PartitionLog, ActiveProducer>> resolver() {
     return Optional.empty();
   }
 
@@ -134,7 +135,4 @@ public interface LogHost {
   default SyncService syncService() {
     return new SyncService(work -> later(0, work), () -> 0, () -> 0);
   }
-
-  /** What moves the high watermark of logs with this durability. */
-  Commitment commitment(Durability durability);
 }

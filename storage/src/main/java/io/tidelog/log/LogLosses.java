@@ -30,6 +30,10 @@ public final class LogLosses {
     this.lost = lost;
   }
 
+  public static LogLosses of(PartitionLog log) {
+    return LogHealing.of(log).losses();
+  }
+
   /** The losses at which no local read stops, unless somebody has accepted them. */
   public OffsetRanges skipped() {
     return skippedNow().plus(lost.state().get(SideFile.SKIPPED).from(log.view().start()));
@@ -37,7 +41,7 @@ public final class LogLosses {
 
   private OffsetRanges skippedNow() {
     OffsetRanges missing = lost.missingHereOnly(log.view().start());
-    return missing.isEmpty() ? missing : missing.minus(log.lostRanges());
+    return missing.isEmpty() ? missing : missing.minus(LogHealing.of(log).ranges());
   }
 
   /** Sets the offsets before a remote segment that a leader has found in no segment. */
@@ -71,7 +75,8 @@ public final class LogLosses {
     if (first != null && startsLog(first, view)) {
       record(() -> {
         lost.skip(List.of(first));
-        log.surroundings()
+        log.handle()
+            .surroundings()
             .host()
             .noticed(
                 "%s has lost %s at the start of its log; consumers skip these records"
@@ -89,7 +94,8 @@ public final class LogLosses {
     } else {
       lost.addMissing(range.start(), range.end());
     }
-    log.surroundings()
+    log.handle()
+        .surroundings()
         .host()
         .noticed(
             "another program has deleted %s with %s; consumers %s these records"
@@ -142,7 +148,7 @@ public final class LogLosses {
   /** Records that this new log replaces the partition's only replica. */
   public void restarts() {
     record(() -> lost.recordRestartAt(0));
-    log.healing().awaitEnd();
+    LogHealing.of(log).awaitEnd();
   }
 
   /**
@@ -186,14 +192,18 @@ public final class LogLosses {
 
   /** Whether the log is known to have lost flushed records from an offset on, accepted or not. */
   public boolean hasDamageFrom(long offset) {
-    return !damage().plus(log.lostRanges()).plus(lost.state().accepted()).from(offset).isEmpty();
+    return !damage()
+        .plus(LogHealing.of(log).ranges())
+        .plus(lost.state().accepted())
+        .from(offset)
+        .isEmpty();
   }
 
   /** Durably accepts the losses within these ranges, and returns them. */
   public List<OffsetRange> accept(List<OffsetRange> ranges) throws IOException {
     OffsetRanges accepted = all().intersect(ranges);
     if (!accepted.isEmpty()) {
-      log.state()
+      log.handle()
           .exclusively(() -> {
             lost.accept(skippedNow().plus(blockingGaps()).intersect(accepted));
             lost.change(SideFile.REUSED, known -> known.minus(accepted));
@@ -216,7 +226,7 @@ public final class LogLosses {
     }
   }
 
-  /** See {@link CompactedCopy#expiredBelow}. */
+  /** See {@code CompactedCopy.expiredBelow}. */
   long expiredBelow() {
     OffsetRanges expired = lost.state().get(SideFile.EXPIRED);
     return expired.isEmpty() ? 0 : expired.get(expired.size() - 1).end();
@@ -255,11 +265,11 @@ public final class LogLosses {
     OffsetRanges wasMissing =
         validIn(
             lost.isOnlyReplica()
-                ? skipped().plus(log.healing().missingEverywhere())
+                ? skipped().plus(LogHealing.of(log).missingEverywhere())
                 : OffsetRanges.NONE);
     OffsetRanges returned = wasCorrupt.plus(wasMissing).minus(LostRanges.corruptIn(log.view()));
     if (!returned.isEmpty()) {
-      log.state().exclusively(new ReturnedBatches(log, returned)::rebuildDerivedFiles);
+      log.handle().exclusively(new ReturnedBatches(log, returned)::rebuildDerivedFiles);
     }
     unchecked = OffsetRanges.NONE;
     for (OffsetRange valid : wasMissing) {
@@ -271,7 +281,7 @@ public final class LogLosses {
   /** Whether the indexes of these offsets may lack a batch that is, or was, corrupt. */
   public boolean hasCorruptionIn(long from, long to) {
     return unchecked.overlaps(from, to)
-        || (log.healing().ranges().overlaps(from, to)
+        || (LogHealing.of(log).ranges().overlaps(from, to)
             && LostRanges.corruptIn(log.view()).overlaps(from, to));
   }
 
@@ -308,7 +318,7 @@ public final class LogLosses {
     for (int i = view.floor(from); i < view.segmentCount() && from < range.end(); i++) {
       Segment segment = view.segment(i);
       if (!segment.pin()) {
-        throw SegmentPatch.changed(log);
+        throw LogChangedException.byRestore(log.topicPartition());
       }
       try {
         // A lookup inside a gap would log it again.
@@ -335,13 +345,14 @@ public final class LogLosses {
   }
 
   /** Reads and deletions go on if the record cannot be written. */
-  private void record(LogState.Change<IOException> change) {
+  private void record(LogHandle.Change<IOException> change) {
     try {
       if (!log.isClosed()) {
         change.run();
       }
     } catch (IOException e) {
-      log.surroundings()
+      log.handle()
+          .surroundings()
           .host()
           .noticed(log.topicPartition() + ": could not record its lost offsets: " + e.getMessage());
     }

@@ -3,7 +3,6 @@ package io.tidelog.log;
 import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.disk.Internal;
 import io.tidelog.disk.WouldBlockException;
-import io.tidelog.log.ReplicaRole.Kind;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.record.RecordBatch;
 import java.io.IOException;
@@ -22,7 +21,7 @@ import java.util.function.Predicate;
  * given epoch.
  */
 @Internal
-public final class LogReplica extends Replication {
+public final class LogReplica implements Replication {
   private final PartitionLog log;
   private final ReplicaHost host;
   private final CompactedCopy compactedCopy;
@@ -35,50 +34,59 @@ public final class LogReplica extends Replication {
   private volatile boolean hasServed;
   private volatile boolean isTruncating;
 
-  LogReplica(PartitionLog log, InstantSource clock, ReplicaHost host) {
+  public LogReplica(PartitionLog log, InstantSource clock, ReplicaHost host) {
     this.log = log;
     this.host = host;
     this.compactedCopy = new CompactedCopy(log, clock);
     this.batchEpochs = new BatchEpochs(log);
   }
 
+  /** Requires {@link PartitionLog#isReplica}. */
+  public static LogReplica of(PartitionLog log) {
+    if (log.handle().replication() instanceof LogReplica replica) {
+      return replica;
+    }
+    throw new IllegalStateException(log.topicPartition() + " is not a replica");
+  }
+
   @Override
-  LogSettings effective(LogSettings wanted) {
+  public boolean isReplica() {
+    return true;
+  }
+
+  @Override
+  public LogSettings effective(LogSettings wanted) {
     return host.forcesFsync() ? wanted.withFsync() : wanted;
   }
 
   @Override
-  void allowGaps() throws IOException {
+  public void allowGaps() throws IOException {
     host.allowGaps(log);
   }
 
   @Override
-  void saveHighWatermark(long atLeast) throws IOException {
+  public void saveHighWatermark(long atLeast) throws IOException {
     host.saveHighWatermark(log, atLeast);
   }
 
   @Override
-  void lowerSavedHighWatermark() throws IOException {
+  public void lowerSavedHighWatermark() throws IOException {
     host.lowerSavedHighWatermark(log);
   }
 
   // ---- Roles
 
   @Override
-  Kind kind() {
+  public Kind kind() {
     return role.kind();
   }
 
   @Override
-  boolean leadsIn(int leaderEpoch) {
+  public boolean leadsIn(int leaderEpoch) {
     return role.is(Kind.LEADER, leaderEpoch);
   }
 
-  ReplicaRole role() {
-    return role;
-  }
-
-  /** The leader epoch in which this replica leads now, or -1. */
+  @Override
   public int ledEpoch() {
     ReplicaRole now = role;
     return now.kind() == Kind.LEADER ? now.epoch() : -1;
@@ -104,11 +112,11 @@ public final class LogReplica extends Replication {
       start[0] = log.view().end();
       if (!log.isClosed()) {
         epochs().note(leaderEpoch, start[0]);
-        log.healing().beginLeading();
-        log.doubtTransactions();
+        LogHealing.of(log).beginLeading();
+        log.transactions().doubtTransactions();
       }
     });
-    log.syncSoon();
+    log.syncs().flushSoonIfAwaited();
     log.notifyListeners();
     return start[0];
   }
@@ -148,13 +156,13 @@ public final class LogReplica extends Replication {
       try {
         batchEpochs.limitTo(leaderEpoch);
       } catch (IOException e) {
-        log.state().host().noticed(log.topicPartition() + ": " + e.getMessage());
+        log.handle().host().noticed(log.topicPartition() + ": " + e.getMessage());
       }
     });
   }
 
   @Override
-  void checkEpochsIn(LogView view) {
+  public void checkEpochsIn(LogView view) {
     view.segmentList().forEach(segment -> segment.batches().checkEpochsWith(batchEpochs));
   }
 
@@ -178,7 +186,7 @@ public final class LogReplica extends Replication {
    * because the new epoch may load its own state.
    */
   @Override
-  void admitAsLeader(Offer offer) {
+  public void admitAsLeader(Offer offer) {
     if (offer.isFromClient() && role.leadsSince(offer.leaderEpoch())) {
       offer.setLeaderEpoch(role.epoch());
     }
@@ -186,7 +194,7 @@ public final class LogReplica extends Replication {
   }
 
   @Override
-  void requireRole(Kind kind, int leaderEpoch) {
+  public void requireRole(Kind kind, int leaderEpoch) {
     if (!role.is(kind, leaderEpoch)) {
       throw new FencedLogException(
           "%s: rejected a change in leader epoch %d, because this replica is %s"
@@ -195,6 +203,12 @@ public final class LogReplica extends Replication {
   }
 
   // ---- High watermark
+
+  @Override
+  public CommitStatus commitStatus(int leaderEpoch, long endOffset, long highWatermark) {
+    CommitStatus status = role.commitStatus(leaderEpoch, endOffset, highWatermark);
+    return status == CommitStatus.PENDING && log.isClosed() ? CommitStatus.FENCED : status;
+  }
 
   /**
    * Raises the high watermark to an offset, or to the end offset if that is lower. Has no effect
@@ -220,7 +234,7 @@ public final class LogReplica extends Replication {
       return;
     }
     if (deferredRaise.get() == null
-        && log.state().tryBetweenAppends(() -> raise(leaderEpoch, offset))) {
+        && log.handle().tryBetweenAppends(() -> raise(leaderEpoch, offset))) {
       log.notifyListeners();
     } else if (deferredRaise.getAndAccumulate(new Raise(leaderEpoch, offset), Raise::later)
         == null) {
@@ -230,7 +244,7 @@ public final class LogReplica extends Replication {
 
   private void raise(int leaderEpoch, long offset) {
     if (!log.isClosed() && role.kind() != Kind.NONE && role.epoch() == leaderEpoch) {
-      log.state().advanceHighWatermark(offset);
+      log.handle().advanceHighWatermark(offset);
     }
   }
 
@@ -260,7 +274,7 @@ public final class LogReplica extends Replication {
           Raise raise = deferredRaise.getAndSet(null);
           raise(raise.leaderEpoch, raise.offset);
         };
-    if (log.state().tryBetweenAppends(change, DEFERRED_WAIT_MICROS)) {
+    if (log.handle().tryBetweenAppends(change, DEFERRED_WAIT_MICROS)) {
       log.notifyListeners();
     } else {
       host.execute(this::raiseDeferred);
@@ -322,7 +336,7 @@ public final class LogReplica extends Replication {
 
   /** Whether a long change holds the log's lock, such as a move or a restore. */
   public boolean isBusy() {
-    return !log.state().tryBetweenAppends(() -> {});
+    return !log.handle().tryBetweenAppends(() -> {});
   }
 
   /**
@@ -356,7 +370,7 @@ public final class LogReplica extends Replication {
     asFollower(
         leaderEpoch,
         () -> {
-          OffsetRange lost = log.healing().rangeAfter(offset - 1);
+          OffsetRange lost = LogHealing.of(log).rangeAfter(offset - 1);
           if (offset < log.view().localStart()) {
             // A higher log start offset would hide the remote records, should this replica lead.
             log.truncation().restart(Math.min(offset, log.view().start()));
@@ -365,7 +379,7 @@ public final class LogReplica extends Replication {
           } else { // The lost offsets below it may be committed, so they stay on record.
             List<EpochEntry> history = epochs().between(lost.start(), offset);
             log.truncation().truncate(lost.start());
-            log.healing().extend(history, offset);
+            LogHealing.of(log).extend(history, offset);
           }
         });
   }
@@ -379,8 +393,7 @@ public final class LogReplica extends Replication {
   }
 
   /** Durably deletes all local records, and continues after a remote segment. */
-  public void restartAfter(int leaderEpoch, long start, LogTier.RemoteEnd remote)
-      throws IOException {
+  public void restartAfter(int leaderEpoch, long start, RemoteEnd remote) throws IOException {
     asFollower(
         leaderEpoch, () -> log.truncation().restart(Math.min(start, remote.offset()), remote));
   }
@@ -393,11 +406,13 @@ public final class LogReplica extends Replication {
   public void skipLostAsFollower(int leaderEpoch, int epochOfRange, long to) throws IOException {
     asFollower(
         leaderEpoch,
-        () -> log.healing().extend(List.of(new EpochEntry(epochOfRange, log.view().end())), to));
+        () ->
+            LogHealing.of(log).extend(List.of(new EpochEntry(epochOfRange, log.view().end())), to));
   }
 
-  private void asFollower(int leaderEpoch, LogState.Change<IOException> change) throws IOException {
-    log.state()
+  private void asFollower(int leaderEpoch, LogHandle.Change<IOException> change)
+      throws IOException {
+    log.handle()
         .exclusivelyAndNotify(() -> {
           requireRole(Kind.FOLLOWER, leaderEpoch);
           isTruncating = true;
@@ -441,7 +456,7 @@ public final class LogReplica extends Replication {
   public void truncateAsElected(int leaderEpoch, long from, long to) throws IOException {
     exclusively(() -> {
       requireElected(leaderEpoch, from);
-      log.losses().willReplaceFrom(to);
+      LogLosses.of(log).willReplaceFrom(to);
       log.truncation().truncate(to);
     });
   }
@@ -468,23 +483,23 @@ public final class LogReplica extends Replication {
           || (role.kind() != Kind.NONE && !history.isEmpty())) {
         throw new LogChangedException(log.topicPartition() + " changed while its end was settled");
       }
-      log.healing().extend(history, end);
-      if (!history.isEmpty() && !log.healing().isEndUnknown()) {
-        log.inheritTail();
+      LogHealing.of(log).extend(history, end);
+      if (!history.isEmpty() && !LogHealing.of(log).isEndUnknown()) {
+        log.transactions().inheritTail();
       }
-      log.healing().closeEnd();
+      LogHealing.of(log).closeEnd();
     });
   }
 
-  private void betweenAppends(LogState.Change<RuntimeException> change) {
-    log.state().betweenAppends(change);
+  private void betweenAppends(LogHandle.Change<RuntimeException> change) {
+    log.handle().betweenAppends(change);
   }
 
-  private void exclusively(LogState.Change<IOException> change) throws IOException {
-    log.state().exclusively(change);
+  private void exclusively(LogHandle.Change<IOException> change) throws IOException {
+    log.handle().exclusively(change);
   }
 
   private LeaderEpochs epochs() {
-    return log.state().epochs;
+    return log.handle().epochs();
   }
 }

@@ -19,7 +19,7 @@ import java.util.Map;
  */
 public final class LogRewrite {
   private final PartitionLog log;
-  private final LogState state;
+  private final LogHandle handle;
   private final LogSurroundings around;
   private final List<Segment> left;
   private final long restores;
@@ -27,10 +27,10 @@ public final class LogRewrite {
 
   private LogRewrite(PartitionLog log, LogSurroundings around, List<Segment> range) {
     this.log = log;
-    this.state = log.state();
+    this.handle = log.handle();
     this.around = around;
     this.left = new ArrayList<>(range);
-    this.restores = log.healing().restores();
+    this.restores = LogHealing.of(log).restores();
   }
 
   /**
@@ -43,7 +43,7 @@ public final class LogRewrite {
    */
   public static LogRewrite begin(PartitionLog log, LogSurroundings around, long upTo)
       throws IOException {
-    if (log.recoveryPoint() < (log.hasMarkers() ? log.view().end() : upTo)) {
+    if (log.recoveryPoint() < (log.transactions().hasMarkers() ? log.view().end() : upTo)) {
       log.flush();
     }
     if (log.isReplica()) {
@@ -70,7 +70,7 @@ public final class LogRewrite {
    * @throws LogClosedException the log is closed or has failed
    */
   public void requireOpen() {
-    state.requireOpen();
+    log.requireOpen();
   }
 
   /** The log's settings for a new segment. */
@@ -80,7 +80,7 @@ public final class LogRewrite {
 
   /** The aborted transactions that overlap a range of offsets. */
   public List<AbortedTransaction> aborted(long from, long upTo) throws IOException {
-    return log.abortedBetween(from, upTo, bytes -> scannedBytes += bytes);
+    return log.transactions().abortedBetween(from, upTo, bytes -> scannedBytes += bytes);
   }
 
   /** About the bytes that {@link #aborted} has read from segments so far. */
@@ -91,7 +91,7 @@ public final class LogRewrite {
 
   /** The last batch of each known producer, by producer id. */
   public Map<Long, LastBatch> lastBatches() {
-    return log.lastBatches();
+    return log.transactions().lastBatches();
   }
 
   /** Call it before a new segment lacks expired tombstones or markers below an offset. */
@@ -99,7 +99,7 @@ public final class LogRewrite {
   public void willExpireBelow(long offset) throws IOException {
     if (log.isReplica()) {
       requireOpen();
-      log.losses().raiseExpiredBelow(offset);
+      LogLosses.of(log).raiseExpiredBelow(offset);
     }
   }
 
@@ -113,10 +113,10 @@ public final class LogRewrite {
    */
   public void replaceFirst(int count, SegmentDraft draft) throws IOException {
     try {
-      state.betweenFlushes(() -> swapIn(count, draft));
+      handle.betweenFlushes(() -> swapIn(count, draft));
     } finally {
-      if (state.isClosed()) {
-        state.notifyListeners();
+      if (log.isClosed()) {
+        log.notifyListeners();
       }
     }
     left.subList(0, count).clear();
@@ -127,13 +127,13 @@ public final class LogRewrite {
     List<Segment> old = List.copyOf(left.subList(0, count));
     List<Segment> pinned = new ArrayList<>();
     try {
-      LogView now = state.openView();
+      LogView now = handle.openView();
       int rangeEnd = indexOfRange(now) + left.size();
       // CompactedCopy#dependsOn needs it after a crash.
-      state.replication.saveHighWatermark(now.segment(rangeEnd).baseOffset());
+      handle.replication().saveHighWatermark(now.segment(rangeEnd).baseOffset());
       // A lost marker has counted as an abort, even if it has been restored since.
-      if (log.awaitsRestore() || restores != log.healing().restores()) {
-        throw new LogChangedException(state.topicPartition() + " has lost offsets");
+      if (LogHealing.of(log).awaitsRestore() || restores != LogHealing.of(log).restores()) {
+        throw new LogChangedException(log.topicPartition() + " has lost offsets");
       }
       // Open the old files before the new segment takes their names.
       for (Segment segment : old) {
@@ -142,8 +142,8 @@ public final class LogRewrite {
         }
         pinned.add(segment);
       }
-      long next = state.view().segment(indexOfRange(state.view()) + count).baseOffset();
-      state.lost.change(SideFile.SEGMENTS, known -> known.minus(swap.baseOffset() + 1, next));
+      long next = log.view().segment(indexOfRange(log.view()) + count).baseOffset();
+      handle.lost().change(SideFile.SEGMENTS, known -> known.minus(swap.baseOffset() + 1, next));
       commitSwap(swap);
       completeSwap(old, draft);
     } finally {
@@ -159,7 +159,7 @@ public final class LogRewrite {
       if (first + i >= now.segmentCount() - 1 || now.segment(first + i) != left.get(i)) {
         throw new LogChangedException(
             "%s: segment %s was truncated or deleted during compaction"
-                .formatted(state.topicPartition(), left.get(i)));
+                .formatted(log.topicPartition(), left.get(i)));
       }
     }
     return first;
@@ -173,7 +173,7 @@ public final class LogRewrite {
         swap.undo();
       } catch (IOException alsoFailed) {
         e.addSuppressed(alsoFailed);
-        state.fail(e);
+        handle.fail(e);
       }
       throw e;
     }
@@ -184,24 +184,27 @@ public final class LogRewrite {
     try {
       swap.sync();
       old.forEach(Segment::retire); // Before any rename: LogSnapshot recognizes a swap by it.
-      state.disposal.setAside(
-          old, SegmentDisposal.Order.OLDEST_FIRST, state.settings().fileDeleteDelayMs());
+      handle
+          .disposal()
+          .setAside(old, SegmentDisposal.Order.OLDEST_FIRST, log.settings().fileDeleteDelayMs());
       swap.finish();
-      Segment replacement = draft.open(state.segmentSetting(state.directory()));
+      Segment replacement = draft.open(handle.segmentSetting(log.directory()));
       try {
-        state.exclusively(() -> {
-          int first = indexOfRange(state.view());
-          LogView next = state.view().replacing(first, first + old.size(), replacement);
-          log.aborts().compacted(next);
-          state.publish(next);
-          state.producers.dropSnapshotsAt(old.stream().skip(1).map(Segment::baseOffset).toList());
+        handle.exclusively(() -> {
+          int first = indexOfRange(log.view());
+          LogView next = log.view().replacing(first, first + old.size(), replacement);
+          log.transactions().aborts().compacted(next);
+          handle.publish(next);
+          handle
+              .producers()
+              .dropSnapshotsAt(old.stream().skip(1).map(Segment::baseOffset).toList());
         });
       } catch (IOException | LogClosedException e) {
         replacement.unpin();
         throw e;
       }
     } catch (IOException e) {
-      state.fail(e);
+      handle.fail(e);
       throw e;
     }
   }

@@ -26,7 +26,8 @@ import org.jspecify.annotations.NullMarked;
 @Internal
 @NullMarked
 public final class LogSnapshot {
-  private final LogState state;
+  private final PartitionLog log;
+  private final LogHandle handle;
   private final Disk disk;
   private final Predicate<Segment> wants = this::wants;
 
@@ -36,32 +37,33 @@ public final class LogSnapshot {
   /** Until then, a later mark may need any segment. */
   private volatile boolean isFixed;
 
-  private LogSnapshot(LogState state) {
-    this.state = state;
-    this.disk = state.disk();
-    this.view = state.view();
+  private LogSnapshot(PartitionLog log) {
+    this.log = log;
+    this.handle = log.handle();
+    this.disk = handle.disk();
+    this.view = log.view();
   }
 
   /** Makes the log keep files until {@link #release}. Waits only for a swap in progress. */
   public static LogSnapshot hold(PartitionLog log) throws IOException {
-    LogState state = log.state();
-    LogSnapshot snapshot = new LogSnapshot(state);
-    state.disposal.hold(snapshot.wants);
-    if (state.view().hasRetiredSegment()) {
-      state.betweenFlushes(() -> {}); // The files of this view may be gone already.
+    LogHandle handle = log.handle();
+    LogSnapshot snapshot = new LogSnapshot(log);
+    handle.disposal().hold(snapshot.wants);
+    if (log.view().hasRetiredSegment()) {
+      handle.betweenFlushes(() -> {}); // The files of this view may be gone already.
     }
     return snapshot;
   }
 
   /** Chooses the log's present state. Takes no lock, and counts only if it {@link #isCurrent}. */
   public void mark() {
-    view = state.view();
-    epochs = state.epochs.between(view.start(), Long.MAX_VALUE);
+    view = log.view();
+    epochs = handle.epochs().between(view.start(), Long.MAX_VALUE);
   }
 
   /** Whether no record was appended or deleted since the mark. */
   public boolean isCurrent() {
-    LogView now = state.view();
+    LogView now = log.view();
     return now.end() == view.end() && now.start() == view.start();
   }
 
@@ -86,14 +88,14 @@ public final class LogSnapshot {
   public void copyTo(Path target, ByteBuffer buffer) throws IOException {
     int last = view.segmentCount() - 1;
     for (int i = 0; i <= last; i++) {
-      state.requireOpen();
+      log.requireOpen();
       copy(view.segment(i), view.publishedBytes(i), target, buffer);
     }
     reindexLast(target);
     new LeaderEpochCheckpoint(disk, target).write(epochs);
-    FileCopy.copyOtherFiles(disk, state.directory(), target, buffer);
+    FileCopy.copyOtherFiles(disk, log.directory(), target, buffer);
     disk.syncDirectory(target);
-    state.requireOpen(); // Otherwise nothing has protected the files.
+    log.requireOpen(); // Otherwise nothing has protected the files.
   }
 
   private void copy(Segment segment, int sizeBytes, Path target, ByteBuffer buffer)
@@ -101,7 +103,7 @@ public final class LogSnapshot {
     for (String suffix : SegmentFiles.OWN_SUFFIXES) {
       Path copy = SegmentFiles.path(target, segment.baseOffset(), suffix);
       boolean isLog = suffix.equals(SegmentFiles.LOG);
-      Optional<DiskFile> found = state.disposal.open(segment, suffix);
+      Optional<DiskFile> found = handle.disposal().open(segment, suffix);
       if (found.isPresent()) {
         try (DiskFile file = found.get()) {
           FileCopy.copy(disk, file, isLog ? sizeBytes : file.sizeBytes(), copy, buffer);
@@ -122,7 +124,7 @@ public final class LogSnapshot {
   private void reindexLast(Path target) throws IOException {
     Segment.Setting setting =
         new Segment.Setting(
-            disk, target, state.settings().indexIntervalBytes(), state.nowMs(), corruption -> {});
+            disk, target, log.settings().indexIntervalBytes(), handle.nowMs(), corruption -> {});
     Segment copy = Segment.open(setting, view.active().baseOffset());
     try {
       copy.recover(view.end(), view.end(), batch -> {});
@@ -135,6 +137,6 @@ public final class LogSnapshot {
 
   /** Lets the log delete the files that it has kept. */
   public void release() {
-    state.disposal.release(wants);
+    handle.disposal().release(wants);
   }
 }

@@ -19,13 +19,12 @@ import org.jspecify.annotations.NullMarked;
  * </ul>
  */
 @NullMarked
-final class LogStart {
+public final class LogStart {
   private static final long RETRY_MS = 10_000;
 
   private final LogState state;
   private final LogAppender appender;
-  private final LogHealing healing;
-  private final LogLosses losses;
+  private final Healing healing;
 
   private final AtomicBoolean isPlanQueued = new AtomicBoolean();
 
@@ -35,14 +34,14 @@ final class LogStart {
   /** The records below it are to be deleted. Changed between appends. */
   private volatile long planned;
 
-  LogStart(LogState state, LogAppender appender, LogHealing healing, LogLosses losses) {
+  LogStart(LogState state, LogAppender appender, Healing healing) {
     this.state = state;
     this.appender = appender;
     this.healing = healing;
-    this.losses = losses;
   }
 
-  long toSave() {
+  /** The log start offset that a checkpoint must hold: the current one, or a pending newer one. */
+  public long toSave() {
     OptionalLong saving = pending; // Read first: it is cleared only after the view is published.
     long start = saving.orElse(state.view().start());
     // After a clean shutdown, the checkpoint must agree with the leader epochs.
@@ -148,9 +147,10 @@ final class LogStart {
   private void publishStart(long start) {
     boolean advances = start > state.view().start();
     state.betweenAppends(() -> {
+      LogView before = state.view();
       OffsetRange lostRange =
-          state.lost.restores() ? healing.rangeAfter(state.view().localStart()) : null;
-      state.publish(state.view().withStart(start));
+          state.lost.restores() ? state.lost.all(before).firstAfter(before.localStart()) : null;
+      state.publish(before.withStart(start));
       state.epochs.advanceTo(start);
       if (lostRange != null && lostRange.start() < start) {
         // Their markers may be in the range, and will never be restored now.
@@ -159,7 +159,7 @@ final class LogStart {
       }
     });
     if (advances) {
-      losses.deletedBelow(start);
+      healing.deletedBelow(start);
     }
   }
 
@@ -168,9 +168,14 @@ final class LogStart {
         state.topicPartition().toString(), offset, state.view().start(), bound);
   }
 
-  // ---- Plan first, and advance later; see PartitionLog#planStart
+  // ---- Plan first, and advance later
 
-  void plan(long offset) {
+  /**
+   * Announces that the records below an offset are to be deleted, without touching the disk. The
+   * next write of the checkpoint includes it, so many logs that plan first share one write. Has no
+   * effect above the high watermark.
+   */
+  public void plan(long offset) {
     if (offset > state.view().start()) {
       state.betweenAppends(() -> {
         if (offset <= state.view().highWatermark()) {
@@ -185,11 +190,16 @@ final class LogStart {
     state.marker.offsetsMoved();
   }
 
-  boolean hasPlan() {
+  /** Whether the log has yet to advance to an offset of {@link #plan}. */
+  public boolean hasPlan() {
     return planned > state.view().start() && !state.isClosed();
   }
 
-  void savePlan() throws IOException {
+  /**
+   * Writes the checkpoint with the offset of {@link #plan}. All logs of a data directory share that
+   * file, so the flushes of this one must not wait for it.
+   */
+  public void savePlan() throws IOException {
     try {
       if (hasPlan()) {
         state.callbacks.saveStart();
@@ -202,7 +212,8 @@ final class LogStart {
     }
   }
 
-  void advanceAfterPlan(long offset) throws IOException {
+  /** Like {@link #advance}, after {@link #plan}. A failure is retried in the background. */
+  public void advanceAfterPlan(long offset) throws IOException {
     try {
       applyPlan();
       advance(offset);
@@ -211,7 +222,8 @@ final class LogStart {
     }
   }
 
-  void applyPlan() throws IOException {
+  /** Advances to the offset of {@link #plan}, unless a truncation has withdrawn it. */
+  public void applyPlan() throws IOException {
     savePlan(); // Outside the lock, for which a flush may wait.
     if (hasPlan()) {
       state.betweenFlushes(() -> saveAndPublishStart(planned));
@@ -219,7 +231,8 @@ final class LogStart {
     }
   }
 
-  void applyPlanSoon() {
+  /** Runs {@link #applyPlan} in the background until it succeeds. */
+  public void applyPlanSoon() {
     if (hasPlan() && !isPlanQueued.getAndSet(true)) {
       state.host().later(0, this::saveQueuedStart);
     }

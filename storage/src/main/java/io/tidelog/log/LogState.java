@@ -28,11 +28,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The invariants span appends, rolls, truncation, deletion, compaction and moves, so no other
  * class could check them. Those jobs pass this class a change to run under its locks. Only {@link
- * LogAppender} and {@code PartitionLog.guardTransactionOf} take the append lock themselves, because
- * a change would be one more allocation for each produce request.
+ * LogAppender} and {@code LogTransactions.guardTransactionOf} take the append lock themselves,
+ * because a change would be one more allocation for each produce request.
  */
 @NullMarked
-final class LogState {
+final class LogState implements LogHandle {
   private static final long SPACE_TO_FINISH_BYTES = 64 << 10;
 
   /** Longer than another event loop holds the lock for an ordinary append. */
@@ -64,16 +64,11 @@ final class LogState {
 
   private final AtomicBoolean isReleased = new AtomicBoolean();
 
+  private volatile boolean isHeldForTier;
   private volatile LogView view;
   private volatile LogSettings settings;
   private volatile Optional<LogClosedException> closed = Optional.empty();
   private volatile Optional<IOException> flushFailure = Optional.empty();
-
-  /** Work that runs under a lock. */
-  @FunctionalInterface
-  interface Change<E extends Exception> {
-    void run() throws E;
-  }
 
   LogState(
       TopicPartition topicPartition,
@@ -106,13 +101,14 @@ final class LogState {
     return view;
   }
 
-  LogView openView() {
+  @Override
+  public LogView openView() {
     requireOpen();
     return view;
   }
 
-  /** Publishes a view whose offsets have not decreased. Only truncation may lower them. */
-  void publish(LogView next) {
+  @Override
+  public void publish(LogView next) {
     LogView before = view;
     BrokenInvariant.check(
         before.highWatermark() <= next.highWatermark(),
@@ -162,7 +158,8 @@ final class LogState {
     return Math.max(start, producers.states().stableBelow(highWatermark));
   }
 
-  void advanceHighWatermark(long offset) {
+  @Override
+  public void advanceHighWatermark(long offset) {
     lock.lock();
     try {
       LogView before = view;
@@ -179,8 +176,8 @@ final class LogState {
 
   // ---- The locks
 
-  /** Runs a change while no other thread appends or publishes. */
-  <E extends Exception> void betweenAppends(Change<E> change) throws E {
+  @Override
+  public <E extends Exception> void betweenAppends(Change<E> change) throws E {
     lock.lock();
     try {
       change.run();
@@ -189,12 +186,13 @@ final class LogState {
     }
   }
 
-  /** The same, but returns false instead of waiting long for the lock. */
-  boolean tryBetweenAppends(Runnable change) {
+  @Override
+  public boolean tryBetweenAppends(Runnable change) {
     return tryBetweenAppends(change, MAX_LOCK_WAIT_MICROS);
   }
 
-  boolean tryBetweenAppends(Runnable change, long waitMicros) {
+  @Override
+  public boolean tryBetweenAppends(Runnable change, long waitMicros) {
     if (!tryLockAppends(waitMicros)) {
       return false;
     }
@@ -206,8 +204,8 @@ final class LogState {
     }
   }
 
-  /** Runs a change while no other thread flushes or closes the log, or removes a segment. */
-  void betweenFlushes(Change<IOException> change) throws IOException {
+  @Override
+  public void betweenFlushes(Change<IOException> change) throws IOException {
     flushLock.lock();
     try {
       change.run();
@@ -216,8 +214,8 @@ final class LogState {
     }
   }
 
-  /** Like {@link #betweenFlushes}, and calls the listeners if the job has deleted a segment. */
-  int deleteSegments(LogSyncs.Job<Integer> deletion) throws IOException {
+  @Override
+  public int deleteSegments(LogSyncs.Job<Integer> deletion) throws IOException {
     int count;
     flushLock.lock();
     try {
@@ -231,8 +229,8 @@ final class LogState {
     return count;
   }
 
-  /** Runs a change of an open log under both locks. */
-  void exclusively(Change<IOException> change) throws IOException {
+  @Override
+  public void exclusively(Change<IOException> change) throws IOException {
     flushLock.lock();
     lock.lock();
     try {
@@ -244,8 +242,8 @@ final class LogState {
     }
   }
 
-  /** The same, and then calls the listeners, also after a failure. */
-  void exclusivelyAndNotify(Change<IOException> change) throws IOException {
+  @Override
+  public void exclusivelyAndNotify(Change<IOException> change) throws IOException {
     try {
       exclusively(change);
     } finally {
@@ -289,10 +287,16 @@ final class LogState {
     return lock.isHeldByCurrentThread();
   }
 
+  void checkIsExclusive() {
+    BrokenInvariant.check(
+        flushLock.isHeldByCurrentThread() && lock.isHeldByCurrentThread(),
+        "the end of a log is removed or skipped under both of its locks");
+  }
+
   // ---- Flush
 
-  /** Makes all appends so far durable. A failed fsync closes the log. */
-  void sync() throws IOException {
+  @Override
+  public void sync() throws IOException {
     flushLock.lock();
     try {
       LogView flushed = openView();
@@ -467,15 +471,15 @@ final class LogState {
     }
   }
 
-  /** A change that fails halfway closes the log, so on a full disk it does not begin. */
-  void requireSpaceToFinish() throws IOException {
+  @Override
+  public void requireSpaceToFinish() throws IOException {
     if (disk().usableBytes(directory()) < SPACE_TO_FINISH_BYTES) {
       throw new DiskFullException(directory(), null);
     }
   }
 
-  /** The state on disk is unknown, so nothing may be written until recovery has run. */
-  void fail(IOException cause) {
+  @Override
+  public void fail(IOException cause) {
     LogClosedException reason =
         new LogClosedException(
             topicPartition + " is closed after a disk failure: " + cause.getMessage(), cause);
@@ -525,21 +529,23 @@ final class LogState {
     marker.conditionChanged();
   }
 
-  /** Whether compaction may have run on this log, or on one that it has copied. */
-  boolean mayHaveGaps() {
+  @Override
+  public boolean mayHaveGaps() {
     return settings.compacts() || callbacks.allowsGaps();
   }
 
-  Segment.Setting segmentSetting(Path directory) {
+  @Override
+  public Segment.Setting segmentSetting(Path directory) {
     return environment.segmentSetting(directory, settings, segmentReports);
   }
 
-  /** For a reload of the producers. */
-  long producerCutoffMs() {
+  @Override
+  public long producerCutoffMs() {
     return settings.producerCutoffMs(host().clockCheck().loadMs(nowMs()));
   }
 
-  Segment createSegment(long baseOffset) throws IOException {
+  @Override
+  public Segment createSegment(long baseOffset) throws IOException {
     return Segment.create(segmentSetting(directory()), baseOffset);
   }
 
@@ -547,19 +553,74 @@ final class LogState {
     return view.directory();
   }
 
-  Disk disk() {
+  @Override
+  public Disk disk() {
     return environment.disk();
   }
 
-  LogHost host() {
+  @Override
+  public LogHost host() {
     return environment.host();
   }
 
-  long nowMs() {
+  @Override
+  public long nowMs() {
     return environment.clock().millis();
   }
 
   TopicPartition topicPartition() {
     return topicPartition;
+  }
+
+  // ---- For the packages above
+
+  @Override
+  public Replication replication() {
+    return replication;
+  }
+
+  @Override
+  public LeaderEpochs epochs() {
+    return epochs;
+  }
+
+  @Override
+  public LogProducers producers() {
+    return producers;
+  }
+
+  @Override
+  public LostRanges lost() {
+    return lost;
+  }
+
+  @Override
+  public SegmentDisposal disposal() {
+    return disposal;
+  }
+
+  @Override
+  public ChangeMarker marker() {
+    return marker;
+  }
+
+  @Override
+  public LogSurroundings surroundings() {
+    return environment;
+  }
+
+  @Override
+  public boolean isHeldForTier() {
+    return isHeldForTier;
+  }
+
+  @Override
+  public void setHeldForTier(boolean isHeld) {
+    isHeldForTier = isHeld;
+  }
+
+  @Override
+  public void moved(LogView next) throws IOException {
+    flusher.moved(next);
   }
 }

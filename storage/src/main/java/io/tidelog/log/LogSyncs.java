@@ -36,20 +36,6 @@ import java.util.concurrent.locks.ReentrantLock;
  */
 @Internal
 public final class LogSyncs {
-  /** For fsync durability: only a flush advances the high watermark. */
-  public static final Commitment AFTER_FLUSH =
-      new Commitment() {
-        @Override
-        public long highWatermarkAfter(long highWatermark, long end) {
-          return highWatermark;
-        }
-
-        @Override
-        public void written(PartitionLog log, int batches) {
-          CompletableFuture<Void> _ = log.syncs().requestFlush(batches, 0, batches > 0);
-        }
-      };
-
   private static final long MAX_PATIENCE_NS = 1_000_000;
   private static final long FIRST_RETRY_MS = 1000;
   private static final long MAX_RETRY_MS = 60_000;
@@ -109,6 +95,49 @@ public final class LogSyncs {
     this.service = host.syncService();
   }
 
+  /** The offset below which the records are durable, even if their indexes are not. */
+  public long syncedEnd() {
+    return log.state().flusher.syncedEnd();
+  }
+
+  /** How far this log counts as a copy: its end offset, or what it has synced if it must sync. */
+  public long durableEnd() {
+    return log.state().durableEnd();
+  }
+
+  /** Whether the log has records that count only after a sync. */
+  public boolean awaitsSync() {
+    long end = log.view().end(); // Read first, or a later append would count as unsynced.
+    return durableEnd() < end;
+  }
+
+  /** Whether flush.messages or flush.ms require a flush. */
+  public boolean isFlushDue() {
+    return log.state().flusher.isDue(log.view(), log.settings());
+  }
+
+  /** Why the last flush failed, if acknowledgements wait for its retry. */
+  public Optional<IOException> blockingFlushFailure() {
+    return awaitsSync() ? log.state().flushFailure() : Optional.empty();
+  }
+
+  /** Whether most appends are synced, so that a flush has little to write. */
+  private boolean syncsFrequently() {
+    return log.settings().durability() == Durability.FSYNC || log.transactions().hasOwnDecisions();
+  }
+
+  /** Flushes, and on a single node advances the high watermark. The caller notifies. */
+  public void syncAndCommit() throws IOException {
+    log.state().syncAndCommit();
+  }
+
+  /** Requests a flush if records wait for one. */
+  public void flushSoonIfAwaited() {
+    if (!log.isClosed() && awaitsSync()) {
+      flushSoon();
+    }
+  }
+
   /**
    * Makes all appends so far durable, commits them on a single node, and notifies the listeners.
    * The future fails with the first attempt that fails.
@@ -125,7 +154,7 @@ public final class LogSyncs {
   /** Flushes and commits on the caller's thread. The service repeats a flush that has failed. */
   public void flushHere() {
     try {
-      log.syncAndCommit();
+      syncAndCommit();
     } catch (IOException | LogClosedException e) {
       retryAfter(e);
     }
@@ -145,6 +174,15 @@ public final class LogSyncs {
         log.notifyListeners();
       }
     }
+  }
+
+  /**
+   * Like {@link #flushSoon}, after a write.
+   *
+   * @param awaited how many of its batches wait for their acknowledgement; may be 0
+   */
+  void flushAppendsSoon(int awaited) {
+    CompletableFuture<Void> _ = requestFlush(awaited, 0, awaited > 0);
   }
 
   /** Like {@link #flushSoon}, for one append that waits for it. */
@@ -193,7 +231,7 @@ public final class LogSyncs {
   void appended(int bytes) {
     long before = unflushedBytes.getAndAdd(bytes);
     long mib = (before + bytes) / WriteBack.MIB - before / WriteBack.MIB;
-    if (mib > 0 && !log.syncsFrequently()) {
+    if (mib > 0 && !syncsFrequently()) {
       service.appended(this, mib);
     }
   }
@@ -201,7 +239,7 @@ public final class LogSyncs {
   /** Runs a flush on the caller's thread, so that the service knows of it. */
   void trackFlush(LogState.Change<IOException> flush) throws IOException {
     unflushedBytes.set(0);
-    service.trackFlush(this, log.awaitsSync(), flush);
+    service.trackFlush(this, awaitsSync(), flush);
   }
 
   /** Runs a job after those that were submitted before. */
@@ -296,7 +334,7 @@ public final class LogSyncs {
       boolean hasReaders = !log.state().callbacks.listeners().snapshot().isEmpty();
       return hasReaders ? Urgency.OCCASIONAL : Urgency.UNAWAITED;
     }
-    return log.syncsFrequently() ? Urgency.FREQUENT : Urgency.OCCASIONAL;
+    return syncsFrequently() ? Urgency.FREQUENT : Urgency.OCCASIONAL;
   }
 
   void runLater(Runnable attempt) {
@@ -345,7 +383,7 @@ public final class LogSyncs {
       if (log.state().syncRecordsAhead()) {
         log.notifyListeners();
       }
-      log.syncAndCommit();
+      syncAndCommit();
       flushed(round, begunNs);
       done.complete(null);
     } catch (IOException | RuntimeException | VirtualMachineError | LinkageError e) {
@@ -409,7 +447,7 @@ public final class LogSyncs {
     long delayMs;
     lock.lock();
     try {
-      long maxMs = log.awaitsSync() ? FIRST_RETRY_MS : MAX_RETRY_MS;
+      long maxMs = awaitsSync() ? FIRST_RETRY_MS : MAX_RETRY_MS;
       if (retryMs.isPresent() && retryMs.getAsLong() <= maxMs) {
         return;
       }

@@ -4,7 +4,7 @@ import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.checkpoint.TieredMarker;
 import io.tidelog.disk.DiskFullException;
 import io.tidelog.disk.Internal;
-import io.tidelog.log.ReplicaRole.Kind;
+import io.tidelog.log.Replication.Kind;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.segment.AbortedTransaction;
 import io.tidelog.segment.DamagedStretch;
@@ -13,7 +13,6 @@ import io.tidelog.segment.Segment;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.segment.SoundWalk;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -26,17 +25,7 @@ import java.util.function.BooleanSupplier;
 @Internal
 public final class LogTier {
   private final PartitionLog log;
-  private final LogState state;
-  private volatile boolean isHeld;
-
-  /**
-   * The state of a log after a remote segment.
-   *
-   * @param offset the offset after that segment
-   * @param epochs the leader epochs below it
-   * @param producers a valid producer snapshot; null if no segment precedes the offset
-   */
-  public record RemoteEnd(long offset, List<EpochEntry> epochs, ByteBuffer producers) {}
+  private final LogHandle handle;
 
   /**
    * A sealed segment that is durable and valid, with all its files.
@@ -53,9 +42,14 @@ public final class LogTier {
       List<EpochEntry> epochs,
       BooleanSupplier isCurrent) {}
 
-  LogTier(PartitionLog log) {
+  private LogTier(PartitionLog log) {
     this.log = log;
-    this.state = log.state();
+    this.handle = log.handle();
+  }
+
+  /** The result has no state of its own. */
+  public static LogTier of(PartitionLog log) {
+    return new LogTier(log);
   }
 
   /** The segments of a view, by ascending base offset. */
@@ -72,33 +66,33 @@ public final class LogTier {
 
   /** Rejects clients until {@link #release}, because the remote log may end after this one. */
   public void hold() {
-    isHeld = true;
+    handle.setHeldForTier(true);
     log.markChanged();
   }
 
   public boolean isHeld() {
-    return isHeld;
+    return handle.isHeldForTier();
   }
 
   public void release() {
-    isHeld = false;
+    handle.setHeldForTier(false);
     log.notifyListeners();
   }
 
   /** The offset from which the leader epochs are known. */
   public long epochsBegin() {
-    return state.epochs.begin();
+    return handle.epochs().begin();
   }
 
   /** The leader epochs from the log start offset up to an offset. */
   public List<EpochEntry> epochsBelow(long end) {
-    return state.epochs.between(log.view().start(), end);
+    return handle.epochs().between(log.view().start(), end);
   }
 
   /** The aborted transactions in the local segments that overlap a range of offsets. */
   public List<AbortedTransaction> abortedBetween(LogView seen, long from, long upTo)
       throws IOException {
-    List<AbortedTransaction> found = log.abortedBetween(from, upTo);
+    List<AbortedTransaction> found = log.transactions().abortedBetween(from, upTo);
     if (log.view().localStart() != seen.localStart()) {
       throw new LogChangedException(log.topicPartition() + " has deleted a local segment");
     }
@@ -119,23 +113,24 @@ public final class LogTier {
         end,
         view.stable());
     requireValid(view, index);
-    for (OffsetRange lost : log.healing().awaited()) {
+    for (OffsetRange lost : LogHealing.of(log).awaited()) {
       // An earlier range may hold the first records of a transaction that is aborted here.
       if (lost.start() < end) {
         throw new IOException(
             "%s: %s must be restored first".formatted(log.topicPartition(), lost.describe()));
       }
     }
-    LogView now = state.view();
+    LogView now = log.view();
     if (now.endOf(now.floor(segment.baseOffset())) != end) {
-      throw SegmentPatch.changed(log); // The upload would cover restored offsets that it lacks.
+      throw LogChangedException.byRestore(
+          log.topicPartition()); // The upload would cover restored offsets that it lacks.
     }
-    log.abortedCheck().checkByScanning(segment);
+    log.transactions().abortedCheck().checkByScanning(segment);
     completeSnapshot(end);
     log.flush();
     try {
       // So that a log which loses these files does not assign their offsets again.
-      state.host().saveRecoveryPoint(log, end);
+      handle.host().saveRecoveryPoint(log, end);
     } catch (DiskFullException full) {
       // The upload is what frees space.
     }
@@ -145,23 +140,23 @@ public final class LogTier {
         end,
         SegmentFiles.path(segment.directory(), end, SegmentFiles.SNAPSHOT),
         !segment.aborted().isEmpty(),
-        state.epochs.between(view.start(), end),
+        handle.epochs().between(view.start(), end),
         () -> !segment.isRetired());
   }
 
   private void completeSnapshot(long end) throws IOException {
-    if (!state.producers.hasValidSnapshot(end)) {
-      long restores = log.healing().restores();
-      LogView at = state.view();
+    if (!handle.producers().hasValidSnapshot(end)) {
+      long restores = LogHealing.of(log).restores();
+      LogView at = log.view();
       int next = at.floor(end);
-      LogProducers then = log.producersBefore(at, next);
-      state.exclusively(() -> {
+      LogProducers then = log.transactions().producersBefore(at, next);
+      handle.exclusively(() -> {
         if (at.segment(next).baseOffset() != end
             || at.hasRetiredSegment()
-            || restores != log.healing().restores()) {
-          throw SegmentPatch.changed(log);
+            || restores != LogHealing.of(log).restores()) {
+          throw LogChangedException.byRestore(log.topicPartition());
         }
-        state.producers.dropSnapshotsAt(List.of(end));
+        handle.producers().dropSnapshotsAt(List.of(end));
         then.writeSnapshot(end);
       });
     }
@@ -170,7 +165,7 @@ public final class LogTier {
   private void requireValid(LogView view, int index) throws IOException {
     Segment segment = view.segment(index);
     if (!segment.pin()) {
-      throw SegmentPatch.changed(log);
+      throw LogChangedException.byRestore(log.topicPartition());
     }
     try {
       segment.batches().distrust(view.publishedBytes(index));
@@ -195,12 +190,12 @@ public final class LogTier {
    * @return the number of deleted segments
    */
   public int deleteLocalBelow(long offset, LogView seen) throws IOException {
-    return state.deleteSegments(() -> deleteUnchangedBelow(offset, seen));
+    return handle.deleteSegments(() -> deleteUnchangedBelow(offset, seen));
   }
 
   private int deleteUnchangedBelow(long offset, LogView seen) throws IOException {
     int count = 0;
-    LogView now = state.openView();
+    LogView now = handle.openView();
     while (count < Math.min(now.segmentCount(), seen.segmentCount()) - 1
         && now.segment(count) == seen.segment(count)
         && now.endOf(count) <= Math.min(offset, now.stable())) {
@@ -212,21 +207,22 @@ public final class LogTier {
     long firstKept = now.segment(count).baseOffset();
     if (log.recoveryPoint() < firstKept) {
       // Recovery could not rebuild the epochs and the snapshot without these segments.
-      state.sync();
+      handle.sync();
     }
     completeSnapshot(firstKept);
     tieredMarker().create();
     int dropped = count;
-    state.betweenAppends(() -> state.publish(state.view().withoutOldest(dropped)));
+    handle.betweenAppends(() -> handle.publish(log.view().withoutOldest(dropped)));
     // No checkpoint has the local start offset, so a crash must leave no gap.
-    state.disposal.setAside(
-        now.segmentList().subList(0, count), SegmentDisposal.Order.OLDEST_FIRST, 0);
-    state.betweenAppends(() -> state.producers.dropSnapshotsBelow(firstKept));
+    handle
+        .disposal()
+        .setAside(now.segmentList().subList(0, count), SegmentDisposal.Order.OLDEST_FIRST, 0);
+    handle.betweenAppends(() -> handle.producers().dropSnapshotsBelow(firstKept));
     return count;
   }
 
   private TieredMarker tieredMarker() {
-    return new TieredMarker(state.disk(), state.directory());
+    return new TieredMarker(handle.disk(), log.directory());
   }
 
   /** Gives up the remote records, so that the log starts at its first local segment. */
@@ -238,16 +234,16 @@ public final class LogTier {
 
   /** Takes the leader epochs that this log has lost from a remote segment. */
   public void restoreEpochs(RemoteEnd remote) throws IOException {
-    state.exclusively(() -> {
-      state.epochs.prepend(remote.epochs());
-      state.epochs.advanceTo(log.view().start());
-      state.epochs.save();
+    handle.exclusively(() -> {
+      handle.epochs().prepend(remote.epochs());
+      handle.epochs().advanceTo(log.view().start());
+      handle.epochs().save();
     });
   }
 
   /** Makes a replica restore the offsets between the remote log and its first segment. */
   public void restoreFrom(RemoteEnd remote, LogView seen) throws IOException {
-    state.exclusively(() -> {
+    handle.exclusively(() -> {
       LogView now = log.view();
       if (now.segment(0) == seen.segment(0)
           && now.start() <= remote.offset()
@@ -259,15 +255,15 @@ public final class LogTier {
 
   /** Records the offsets from the remote log's end to the first segment as missing. */
   private void reachBackTo(RemoteEnd remote) throws IOException {
-    LogView before = state.view();
-    state.lost.addMissing(remote.offset(), before.localStart());
+    LogView before = log.view();
+    handle.lost().addMissing(remote.offset(), before.localStart());
     if (remote.producers() != null) {
-      state.producers.putSnapshot(remote.offset(), remote.producers());
+      handle.producers().putSnapshot(remote.offset(), remote.producers());
     }
-    Segment empty = state.createSegment(remote.offset());
+    Segment empty = handle.createSegment(remote.offset());
     empty.seal();
-    state.publish(before.replacing(0, 0, empty));
-    log.healing().changed();
+    handle.publish(before.replacing(0, 0, empty));
+    LogHealing.of(log).changed();
   }
 
   /**
@@ -280,21 +276,22 @@ public final class LogTier {
   public void leadAfter(int leaderEpoch, RemoteEnd remote, long end, boolean keepsEpochs)
       throws IOException {
     if (log.isReplica()) {
-      log.replica().becomeLeader(leaderEpoch);
+      LogReplica.of(log).becomeLeader(leaderEpoch);
     }
 
-    state.exclusively(() -> {
-      state.replication.requireRole(Kind.LEADER, leaderEpoch);
-      List<EpochEntry> later = keepsEpochs ? state.epochs.between(remote.offset(), end) : List.of();
+    handle.exclusively(() -> {
+      handle.replication().requireRole(Kind.LEADER, leaderEpoch);
+      List<EpochEntry> later =
+          keepsEpochs ? handle.epochs().between(remote.offset(), end) : List.of();
       long start = Math.min(log.view().start(), remote.offset());
       log.truncation().restart(start, remote);
       if (end > remote.offset()) {
-        log.healing().extend(later, end);
+        LogHealing.of(log).extend(later, end);
       }
-      state.epochs.note(leaderEpoch, end);
-      if (log.healing().isSole()) {
-        state.advanceHighWatermark(log.view().end());
-        log.healing().beginLeading();
+      handle.epochs().note(leaderEpoch, end);
+      if (LogHealing.of(log).isSole()) {
+        handle.advanceHighWatermark(log.view().end());
+        LogHealing.of(log).beginLeading();
       }
     });
     log.flush();

@@ -10,37 +10,35 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Removes the end of a log, or all of it, together with its leader epochs and producer state. Call
- * it {@linkplain LogState#exclusively exclusively}.
+ * it {@linkplain LogHandle#exclusively exclusively}.
  *
  * <p>Its invariant: <b>the checkpoints are lowered before a file changes, and the removal is
  * durable before the next append.</b> A disk failure halfway closes the log.
  */
 @NullMarked
-final class LogTruncation {
+public final class LogTruncation {
   private final LogState state;
   private final LogAppender appender;
   private final LogStart logStart;
-  private final AbortedTransactions aborts;
-  private final LogHealing healing;
-  private final Runnable doubtTransactions;
+  private final LogTransactions transactions;
+  private final Healing healing;
 
   LogTruncation(
       LogState state,
       LogAppender appender,
       LogStart logStart,
-      AbortedTransactions aborts,
-      LogHealing healing,
-      Runnable doubtTransactions) {
+      LogTransactions transactions,
+      Healing healing) {
     this.state = state;
     this.appender = appender;
     this.logStart = logStart;
-    this.aborts = aborts;
+    this.transactions = transactions;
     this.healing = healing;
-    this.doubtTransactions = doubtTransactions;
   }
 
   /** Truncates to the batch boundary at or before an offset. */
-  void truncate(long offset) throws IOException {
+  public void truncate(long offset) throws IOException {
+    state.checkIsExclusive();
     LogView before = state.view();
     if (offset < before.localStart()) {
       throw logStart.outOfRange(offset, before.end());
@@ -90,7 +88,7 @@ final class LogTruncation {
     Segment old = after.active();
     old.seal(); // Writes the index entries that are only in memory.
     old.retire();
-    aborts.reopened(after.end());
+    transactions.aborts().reopened(after.end());
     Segment reopened =
         Segment.openActive(state.segmentSetting(before.directory()), old.baseOffset());
     try {
@@ -121,12 +119,13 @@ final class LogTruncation {
   }
 
   /** A crash leaves a prefix of the old log, or an empty log at the old or the new start offset. */
-  void restart(long offset) throws IOException {
-    restart(offset, new LogTier.RemoteEnd(offset, List.of(), null));
+  public void restart(long offset) throws IOException {
+    restart(offset, new RemoteEnd(offset, List.of(), null));
   }
 
   /** Like {@link #restart(long)}, with the offsets from {@code start} on in a remote store. */
-  void restart(long start, LogTier.RemoteEnd remote) throws IOException {
+  public void restart(long start, RemoteEnd remote) throws IOException {
+    state.checkIsExclusive();
     LogView before = state.view();
     long offset = remote.offset();
     state.requireSpaceToFinish();
@@ -165,13 +164,13 @@ final class LogTruncation {
             state.producerCutoffMs(),
             state.host()::repaired);
       }
-      aborts.reopened(offset);
+      transactions.aborts().reopened(offset);
       logStart.checkPlanIsBelow(offset);
       state.publishRestarted(state.viewOf(new Segment[] {empty}, start, offset, offset));
       empty.syncLog();
       state.disk().syncDirectory(before.directory());
       state.flusher.restarted(state.view());
-      doubtTransactions.run();
+      transactions.doubtTransactions();
       state.replication.lowerSavedHighWatermark();
     } catch (IOException e) {
       state.fail(e);

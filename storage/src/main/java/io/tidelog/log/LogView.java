@@ -211,7 +211,7 @@ public final class LogView {
     return segments.size();
   }
 
-  Segment segment(int index) {
+  public Segment segment(int index) {
     return segments.get(index);
   }
 

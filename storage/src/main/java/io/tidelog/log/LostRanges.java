@@ -88,7 +88,7 @@ public final class LostRanges {
   }
 
   /** For a log whose side files were not read. It must not replace them, and restores nothing. */
-  static LostRanges inMemory() {
+  public static LostRanges inMemory() {
     return new LostRanges(Optional.empty(), Path.of(""), false);
   }
 
@@ -180,7 +180,7 @@ public final class LostRanges {
   }
 
   /** Records the segments of a view that is flushed. */
-  void hasSegments(LogView view) throws IOException {
+  public void hasSegments(LogView view) throws IOException {
     LogView before = listed;
     if (before != null && view.hasSegmentsOf(before)) {
       return;

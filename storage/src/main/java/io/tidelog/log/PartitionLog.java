@@ -7,64 +7,46 @@ import io.tidelog.disk.Internal;
 import io.tidelog.disk.NonBlocking;
 import io.tidelog.disk.WouldBlockException;
 import io.tidelog.limit.Limit;
-import io.tidelog.log.ReplicaRole.Kind;
-import io.tidelog.producer.ActiveProducer;
+import io.tidelog.log.Replication.Kind;
 import io.tidelog.producer.EndTransactionMarker;
-import io.tidelog.producer.FirstBatch;
-import io.tidelog.producer.OffsetRange;
-import io.tidelog.producer.ProducerState;
 import io.tidelog.producer.ProducerStateException;
-import io.tidelog.producer.ProducerStates;
 import io.tidelog.producer.TransactionGuard;
 import io.tidelog.record.RecordBatch;
-import io.tidelog.segment.AbortedTransaction;
-import io.tidelog.segment.Segment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
-import java.util.function.LongConsumer;
-import java.util.stream.Collectors;
+import java.util.function.Function;
 
 /**
  * The log of one partition: an ordered sequence of record batches, stored in segments. Thread-safe.
  * There is one writer at a time; readers take no lock and work on one immutable {@link LogView}.
  *
- * <p>This class connects the parts of a log, documents their operations, and runs its reads. {@code
- * LogState} has the locks and publishes each view, and {@code LogAppender} appends and rolls. The
- * description of the package follows an append, a read and a roll through the three.
+ * <p>This class has the main operations: append, read, roll, flush and truncate. It connects the
+ * parts of a log, and runs its reads. {@code LogState} has the locks and publishes each view, and
+ * {@link LogAppender} appends and rolls. The description of the package follows an append, a read
+ * and a roll through the three.
  *
- * <p>In a cluster the log is a replica, and {@link LogReplica} says who may change it.
+ * <p>The packages above take part through {@link Replication} and {@link Healing}, and change the
+ * log through its {@link LogHandle}.
  */
 public final class PartitionLog implements Appender {
   private static final long NEXT_VIEW_POLL_NS = 200_000;
 
   private final Identity identity;
   private final LogState state;
-  private final LogHealing healing;
-  private final LogLosses losses;
-  private final DeletedSegments deletedSegments;
-  private final LogTier tier;
+  private final Healing healing;
   private final CachedData cached;
-  private final AbortedCheck abortedCheck;
-  private final AbortedTransactions aborts;
+  private final LogTransactions transactions;
   private final LogReader reader;
   private final Admission admission;
   private final LogAppender appender;
   private final LogStart start;
   private final LogTruncation truncation;
   private final TimeSearch.Memory scannedTimes = new TimeSearch.Memory();
-
-  /** The end at startup, or of the tail that this replica has copied after its election. */
-  private volatile long inheritedEnd;
-
-  private volatile boolean hasInheritedTail;
 
   /**
    * Identifies a log.
@@ -75,34 +57,32 @@ public final class PartitionLog implements Appender {
    */
   public record Identity(TopicPartition topicPartition, TopicId topicId, Path directory) {}
 
+  /**
+   * @param newReplication gets a log that it cannot use until this constructor returns
+   * @param newHealing gets a log that has only its state so far
+   */
   public PartitionLog(
-      Identity identity, LogSurroundings around, LogSettings settings, LogContents contents) {
-    LogHost host = around.host();
-    LogCallbacks callbacks = new LogCallbacks(this, host, new ListenerSet<>());
+      Identity identity,
+      LogSurroundings around,
+      LogSettings settings,
+      LogContents contents,
+      Function<PartitionLog, Replication> newReplication,
+      Function<PartitionLog, Healing> newHealing) {
+    LogCallbacks callbacks = new LogCallbacks(this, around.host(), new ListenerSet<>());
     this.identity = identity;
-    this.inheritedEnd = contents.end();
-    Replication replication =
-        host.replicaHost()
-            .<Replication>map(replicaHost -> new LogReplica(this, around.clock(), replicaHost))
-            .orElseGet(Replication.SingleCopy::new);
-    LogSyncs syncs = new LogSyncs(this, host);
+    Replication replication = newReplication.apply(this);
+    LogSyncs syncs = new LogSyncs(this, around.host());
     this.state =
         new LogState(topicPartition(), around, callbacks, syncs, replication, settings, contents);
-    this.healing = new LogHealing(this, contents.lost());
-    this.losses = new LogLosses(this, contents.lost());
-    this.deletedSegments = new DeletedSegments(this);
-    this.tier = new LogTier(this);
+    this.healing = newHealing.apply(this);
     this.cached = new CachedData(around.clock());
-    this.abortedCheck = new AbortedCheck(this, contents.producers(), host::repaired);
-    this.aborts = new AbortedTransactions(abortedCheck, view());
-    this.reader = new LogReader(topicPartition().toString(), aborts);
-    this.admission = new Admission(state, healing, this::isHeld);
+    this.transactions = new LogTransactions(this);
+    this.reader = new LogReader(topicPartition().toString(), transactions.aborts());
+    this.admission = new Admission(state, healing);
     this.appender = new LogAppender(state, admission, cached);
-    this.start = new LogStart(state, appender, healing, losses);
-    this.truncation =
-        new LogTruncation(state, appender, start, aborts, healing, this::doubtTransactions);
+    this.start = new LogStart(state, appender, healing);
+    this.truncation = new LogTruncation(state, appender, start, transactions, healing);
     replication.checkEpochsIn(view());
-    healing.awaitEnd();
   }
 
   // ---- State
@@ -118,11 +98,6 @@ public final class PartitionLog implements Appender {
   /** The partition's current directory. */
   public Path directory() {
     return view().directory();
-  }
-
-  @Internal
-  public DeletedSegments deletedSegments() {
-    return deletedSegments;
   }
 
   /** The current offsets. */
@@ -141,7 +116,7 @@ public final class PartitionLog implements Appender {
       state.lost.expectCopy();
     }
     if (state.replication.isReplica() && state.replication.kind() == Kind.LEADER) {
-      syncSoon();
+      state.syncs.flushSoonIfAwaited();
     }
   }
 
@@ -150,31 +125,9 @@ public final class PartitionLog implements Appender {
     return state.flusher.recoveryPoint();
   }
 
-  /** The offset below which the records are durable, even if their indexes are not. */
-  @Internal
-  public long syncedEnd() {
-    return state.flusher.syncedEnd();
-  }
-
-  /** The log start offset that a checkpoint must hold: the current one, or a pending newer one. */
-  public long startToSave() {
-    return start.toSave();
-  }
-
   /** Read-only descriptions of the segments, by ascending base offset. The last one is active. */
   public List<SegmentInfo> segmentInfos() {
     return view().segmentInfos();
-  }
-
-  /**
-   * The live segments, by ascending base offset.
-   *
-   * @deprecated changing one of these bypasses the log's lock and corrupts the log; use {@link
-   *     #segmentInfos}
-   */
-  @Deprecated
-  public List<Segment> segments() {
-    return List.of(view().segments());
   }
 
   /** The total size of the segments' {@code .log} files. */
@@ -263,8 +216,8 @@ public final class PartitionLog implements Appender {
    * Like {@link #append(ByteBuffer, int, AppendSource)}, for the first batch of a transaction in
    * this partition.
    *
-   * @param guard from {@link #guardTransaction}, once the transaction coordinator has confirmed
-   *     that this partition is part of the transaction
+   * @param guard from {@link LogTransactions#guardTransaction}, once the transaction coordinator
+   *     has confirmed that this partition is part of the transaction
    */
   public Appended append(
       ByteBuffer produced, int leaderEpoch, AppendSource source, TransactionGuard guard)
@@ -315,34 +268,16 @@ public final class PartitionLog implements Appender {
     appender.appendOffers(false, offers.toArray(Offer[]::new));
   }
 
-  /**
-   * Whether an uncompressed batch of up to this size, with the current time, needs no roll, flush,
-   * recompression or index file, and the lock is free. Only a log's single writer can rely on that.
-   */
+  /** Whether it rejects clients, because a remote store or a backup may have later records. */
   @Internal
-  public boolean canAppendAtOnce(int maxBytes) {
-    return appender.canAppendAtOnce(maxBytes);
+  public boolean isHeld() {
+    return admission.isHeld();
   }
 
-  /**
-   * Reports that an append is blocked. Until the result is run, {@link #tryAppendAll} writes to no
-   * log of this data directory.
-   */
+  /** Counts the log's segments against a shared limit until it is closed; null ends that. */
   @Internal
-  public Runnable markBlocked() {
-    return state.host().markBlocked(state.directory());
-  }
-
-  /** Whether it is being written while its data directory is marked as blocked. */
-  @Internal
-  public boolean hasBlockedWrite() {
-    return appender.hasBlockedWrite();
-  }
-
-  /** Records the segments of a log that may have gaps. They must all be durable. */
-  @Internal
-  public void listSegments() throws IOException {
-    state.lost.hasSegments(view());
+  public void limitSegments(Limit limit) {
+    state.limitSegments(limit);
   }
 
   /** Rolls unless the active segment is empty. */
@@ -376,33 +311,6 @@ public final class PartitionLog implements Appender {
         now -> read(now, new LogReader.Request(offset, maxBytes, upTo, null).trusting(cached)));
   }
 
-  /** Like {@link #read}, but empty if the first batch does not fit in {@code maxBytes}. */
-  public LogSlice readWithin(long offset, int maxBytes, ReadUpTo upTo) throws IOException {
-    LogSlice slice = read(offset, maxBytes, upTo);
-    if (slice.sizeBytes() <= maxBytes) {
-      return slice;
-    }
-    slice.release();
-    return LogSlice.EMPTY;
-  }
-
-  /**
-   * Frees the space that the file system has preallocated for the segments. It does not wait for
-   * another thread, so the caller may hold the lock of any log.
-   *
-   * @return false if another thread has the log; try again
-   */
-  @Internal
-  public boolean tryReleasePreallocated() {
-    return appender.tryReleasePreallocated();
-  }
-
-  /** Whether a segment has grown since {@link #tryReleasePreallocated}. */
-  @Internal
-  public boolean mayHavePreallocated() {
-    return appender.mayHavePreallocated();
-  }
-
   /**
    * Like {@link #read}, for data that is known to be in the page cache.
    *
@@ -410,7 +318,7 @@ public final class PartitionLog implements Appender {
    */
   @Internal
   public LogSlice tryRead(long offset, int maxBytes, ReadUpTo upTo) throws IOException {
-    if (hasBlockedWrite() && offset < view().end()) {
+    if (appender.hasBlockedWrite() && offset < view().end()) {
       throw new WouldBlockException(); // On XFS, a read waits for the writes of its file.
     }
     NonBlocking scope = NonBlocking.begin();
@@ -462,17 +370,17 @@ public final class PartitionLog implements Appender {
 
   /** A query on one view; returns null if one of the view's segments was retired meanwhile. */
   @FunctionalInterface
-  private interface Query<T> {
+  interface Query<T> {
     T on(LogView view) throws IOException;
   }
 
-  private <T> T query(Query<T> query) throws IOException {
+  <T> T query(Query<T> query) throws IOException {
     while (true) {
       T result;
       try {
         result = query.on(state.openView());
       } catch (NoSuchFileException e) {
-        deletedSegments.replaceSoon();
+        healing.fileIsMissing();
         throw e;
       }
       if (result != null) {
@@ -485,237 +393,7 @@ public final class PartitionLog implements Appender {
     }
   }
 
-  // ---- Producers and transactions
-
-  /**
-   * Returns the guard that the first batch of a transaction needs. Take it before asking the
-   * transaction coordinator whether this partition is part of the transaction.
-   *
-   * @return empty if the transaction is already open here in that epoch
-   * @throws ProducerStateException the producer epoch is stale
-   */
-  public Optional<TransactionGuard> guardTransaction(FirstBatch batch) {
-    return state.withProducers(states -> states.guard(batch, state.nowMs()));
-  }
-
-  /**
-   * Like {@link #guardTransaction}, and charges a new producer to a client.
-   *
-   * @throws WouldBlockException another thread holds the lock for long, and this one may not wait
-   */
-  @Internal
-  public Optional<TransactionGuard> guardTransactionOf(
-      String client, FirstBatch batch, boolean mayWait) {
-    if (!state.lockAppends(mayWait)) {
-      throw new WouldBlockException();
-    }
-    try {
-      return state.producers.states().guard(batch, client, state.nowMs());
-    } finally {
-      state.appendLock().unlock();
-    }
-  }
-
-  /** See {@link ProducerStates#claim}. */
-  @Internal
-  public void claimProducer(long producerId, String client) {
-    state.betweenAppends(() -> state.producers.states().claim(producerId, client, state.nowMs()));
-  }
-
-  /** A consistent snapshot of the state of all producers. */
-  public List<ActiveProducer> activeProducers() {
-    return state.withProducers(ProducerStates::active);
-  }
-
-  /** The state of one producer. */
-  public Optional<ActiveProducer> activeProducer(long producerId) {
-    return state.withProducers(states -> states.active(producerId));
-  }
-
-  /**
-   * Puts all open transactions in doubt, if the log has a host that resolves them. Call it whenever
-   * the log may have come to lack a marker, before its producers can write.
-   */
-  @Internal
-  public void doubtTransactions() {
-    Consumer<DoubtedTransaction> resolver = state.host().resolver().orElse(null);
-    state.betweenAppends(() -> {
-      ProducerStates states = state.producers.states();
-      if (resolver != null
-          && states.firstOpenTransaction().isPresent()
-          && state.replication.kind() == Kind.LEADER) {
-        states.noteGap(Long.MAX_VALUE);
-        for (ProducerState open : states.inTransaction()) {
-          resolver.accept(
-              new DoubtedTransaction(
-                  this, state.lost, states.active(open.producerId()).orElseThrow()));
-        }
-      }
-    });
-  }
-
-  /**
-   * Makes the log sync its {@link Decisions}. The invariant: <b>a decision commits only when every
-   * in-sync replica has synced it.</b> Until then the log behaves as with fsync durability.
-   */
-  @Internal
-  public void syncDecisions(Decisions declared) {
-    state.betweenAppends(() -> {
-      appender.syncDecisions(declared);
-      if (hasOwnDecisions() || hasMarkers()) {
-        // The last run may have been killed before its sync.
-        state.flusher.decided(view().end());
-      }
-    });
-  }
-
-  /** Whether the topic's owner has declared decisions. */
-  private boolean hasOwnDecisions() {
-    return appender.decisions().orElse(Decisions.ABORT_MARKERS) != Decisions.ABORT_MARKERS;
-  }
-
-  /** This elected replica now ends where another one did after a crash. */
-  void inheritTail() {
-    inheritedEnd = view().end();
-    hasInheritedTail = true;
-  }
-
-  /** Whether the log continues after a crash of brokers that synced their decisions. */
-  boolean followsSyncedCrash() {
-    return state.host().hadSyncedDecisions(directory())
-        || (hasInheritedTail && appender.decisions().isPresent());
-  }
-
-  /** Whether a transaction from before this startup is still open. */
-  @Internal
-  public boolean hasInheritedTransaction() {
-    return state.withProducers(ProducerStates::firstOpenTransaction).orElse(inheritedEnd)
-        < inheritedEnd;
-  }
-
-  /** Whether a known producer has ended a transaction here. */
-  boolean hasMarkers() {
-    return state.withProducers(
-        states -> states.all().stream().anyMatch(one -> one.coordinatorEpoch() >= 0));
-  }
-
-  /** Counts this log's producers against a shared limit until the log is closed; null ends that. */
-  @Internal
-  public void limitProducers(Limit limit) {
-    state.limitProducers(limit);
-  }
-
-  /** Like {@link #limitProducers}, for segments. */
-  @Internal
-  public void limitSegments(Limit limit) {
-    state.limitSegments(limit);
-  }
-
-  /** Removes producers that have been idle for longer than producer.id.expiration.ms. */
-  public void expireProducers() {
-    long nowMs = state.nowMs();
-    if (state.host().clockCheck().confirms(nowMs)) {
-      long cutoffMs = settings().producerCutoffMs(nowMs);
-      state.betweenAppends(() -> state.producers.states().removeExpired(cutoffMs));
-    }
-  }
-
-  /**
-   * The outcome of the transaction that contains a producer's batch, as read_committed consumers
-   * see it. This holds even if the marker is lost; {@link TransactionReplay} has the rule.
-   *
-   * @param offset the base offset of a transactional batch of this producer
-   * @return empty while the transaction is open
-   */
-  public Optional<EndTransactionMarker.Outcome> transactionOutcome(long producerId, long offset)
-      throws IOException {
-    boolean isOpen =
-        offset >= view().stable()
-            && activeProducer(producerId)
-                .filter(producer -> producer.transactionStart().orElse(Long.MAX_VALUE) <= offset)
-                .isPresent();
-    if (isOpen) {
-      return Optional.empty();
-    }
-    boolean isAborted =
-        abortedBetween(offset, offset + 1).stream()
-            .anyMatch(aborted -> aborted.producerId() == producerId);
-    return Optional.of(
-        isAborted ? EndTransactionMarker.Outcome.ABORT : EndTransactionMarker.Outcome.COMMIT);
-  }
-
-  /** The aborted transactions that have records in a range of offsets, and perhaps others. */
-  List<AbortedTransaction> abortedBetween(long from, long upTo) throws IOException {
-    return abortedBetween(from, upTo, bytes -> {});
-  }
-
-  /** The same, and reports about the bytes that it reads from segments. */
-  List<AbortedTransaction> abortedBetween(long from, long upTo, LongConsumer scanned)
-      throws IOException {
-    return query(now -> aborts.between(now, Math.max(from, now.start()), upTo, scanned));
-  }
-
-  /** All that overlap a range, also if the log lacks their records. It may read the whole log. */
-  List<AbortedTransaction> abortedByScanning(long from, long upTo) throws IOException {
-    return query(now -> aborts.betweenByScanning(now, Math.max(from, now.localStart()), upTo));
-  }
-
-  /** The last batch of each known producer, by producer id. */
-  Map<Long, LastBatch> lastBatches() {
-    return state.withProducers(states ->
-        states.all().stream()
-            .collect(
-                Collectors.toMap(
-                    ProducerState::producerId,
-                    one -> new LastBatch(one.lastOffset(), one.epoch()))));
-  }
-
   // ---- Log start offset
-
-  /**
-   * Announces that the records below an offset are to be deleted, without touching the disk. The
-   * next write of the checkpoint includes it, so many logs that plan first share one write. Has no
-   * effect above the high watermark.
-   */
-  @Internal
-  public void planStart(long offset) {
-    start.plan(offset);
-  }
-
-  /** Whether the log has yet to advance to an offset of {@link #planStart}. */
-  @Internal
-  public boolean hasPlannedStart() {
-    return start.hasPlan();
-  }
-
-  /**
-   * Writes the checkpoint with the offset of {@link #planStart}. All logs of a data directory share
-   * that file, so the flushes of this one must not wait for it.
-   */
-  @Internal
-  public void savePlannedStart() throws IOException {
-    start.savePlan();
-  }
-
-  /**
-   * Like {@link #advanceStart}, after {@link #planStart}. A failure is retried in the background.
-   */
-  @Internal
-  public void advancePlannedStart(long offset) throws IOException {
-    start.advanceAfterPlan(offset);
-  }
-
-  /** Advances to the offset of {@link #planStart}, unless a truncation has withdrawn it. */
-  @Internal
-  public void applyPlannedStart() throws IOException {
-    start.applyPlan();
-  }
-
-  /** Runs {@link #applyPlannedStart} in the background until it succeeds. */
-  @Internal
-  public void applyPlannedStartSoon() {
-    start.applyPlanSoon();
-  }
 
   /**
    * Implements DeleteRecords: checkpoints the new log start offset, then publishes it. Has no
@@ -750,7 +428,7 @@ public final class PartitionLog implements Appender {
   public void truncateTo(long offset) throws IOException {
     state.exclusivelyAndNotify(() -> {
       truncation.truncate(offset);
-      doubtTransactions();
+      transactions.doubtTransactions();
     });
   }
 
@@ -762,15 +440,6 @@ public final class PartitionLog implements Appender {
     return state.replication.isReplica();
   }
 
-  /** Its role and the changes that only a replica has. Requires {@link #isReplica}. */
-  @Internal
-  public LogReplica replica() {
-    if (state.replication instanceof LogReplica replica) {
-      return replica;
-    }
-    throw new IllegalStateException(topicPartition() + " is not a replica");
-  }
-
   /**
    * Whether records that were appended in a leader epoch are committed. The high watermark alone
    * does not show that: a later leader may have put other records at their offsets.
@@ -779,122 +448,10 @@ public final class PartitionLog implements Appender {
    */
   @Internal
   public CommitStatus commitStatus(int leaderEpoch, long endOffset) {
-    long highWatermark = view().highWatermark();
-    if (!(state.replication instanceof LogReplica replica)) {
-      return highWatermark >= endOffset ? CommitStatus.COMMITTED : CommitStatus.PENDING;
-    }
-    CommitStatus status = replica.role().commitStatus(leaderEpoch, endOffset, highWatermark);
-    return status == CommitStatus.PENDING && isClosed() ? CommitStatus.FENCED : status;
-  }
-
-  /** How far this log counts as a copy: its end offset, or what it has synced if it must sync. */
-  @Internal
-  public long durableEnd() {
-    return state.durableEnd();
-  }
-
-  /** Whether the log has records that count only after a sync. */
-  @Internal
-  public boolean awaitsSync() {
-    long end = view().end(); // Read first, or a later append would count as unsynced.
-    return durableEnd() < end;
-  }
-
-  void syncSoon() {
-    if (!isClosed() && awaitsSync()) {
-      state.syncs.flushSoon();
-    }
-  }
-
-  // ---- Tiered storage and lost ranges
-
-  /** What a remote store needs of this log. */
-  @Internal
-  public LogTier tier() {
-    return tier;
-  }
-
-  /** See {@link LogTier#hold}. */
-  @Internal
-  public boolean isHeld() {
-    return tier.isHeld() || healing.awaitsEnd();
-  }
-
-  /**
-   * The missing and the known corrupt ranges that no read passes, by ascending offset. Does not
-   * read the disk.
-   */
-  @Internal
-  public List<OffsetRange> lostRanges() {
-    return healing.ranges();
-  }
-
-  @Internal
-  public LogLosses losses() {
-    return losses;
-  }
-
-  @Internal
-  public LogHealing healing() {
-    return healing;
-  }
-
-  /** Whether some of the lost ranges are missing, as opposed to corrupt. */
-  @Internal
-  public boolean hasMissingOffsets() {
-    return healing.hasMissingOffsets();
-  }
-
-  /** Whether compaction must wait: a lost marker may make a committed transaction look aborted. */
-  @Internal
-  public boolean awaitsRestore() {
-    return healing.awaitsRestore();
-  }
-
-  /** Whether an offset is missing or known to be corrupt. */
-  @Internal
-  public boolean isLost(long offset) {
-    List<OffsetRange> one = List.of(new OffsetRange(offset, offset + 1));
-    return isMissing(offset)
-        || healing.isLost(offset)
-        || !losses.skipped().intersect(one).isEmpty();
-  }
-
-  /** Whether an offset is in a missing range. */
-  @Internal
-  public boolean isMissing(long offset) {
-    return offset >= view().localStart()
-        && healing.hasMissingIn(new OffsetRange(offset, offset + 1));
-  }
-
-  /** A copy of the producer state at the start of a segment. */
-  LogProducers producersBefore(LogView at, int index) throws IOException {
-    try {
-      return state.producers.before(
-          at.segment(index).baseOffset(), at.segmentList().subList(0, index));
-    } catch (IOException e) {
-      throw at.hasRetiredSegment() ? SegmentPatch.changed(this) : e;
-    }
+    return state.replication.commitStatus(leaderEpoch, endOffset, view().highWatermark());
   }
 
   // ---- Flush
-
-  /** Flushes the log, and runs other work that syncs, for callers that must not wait. */
-  @Internal
-  public LogSyncs syncs() {
-    return state.syncs;
-  }
-
-  /** Whether most appends are synced, so that a flush has little to write. */
-  boolean syncsFrequently() {
-    return settings().durability() == Durability.FSYNC || hasOwnDecisions();
-  }
-
-  /** Whether flush.messages or flush.ms require a flush. */
-  @Internal
-  public boolean isFlushDue() {
-    return state.flusher.isDue(view(), settings());
-  }
 
   /** Makes all appends so far durable and advances the recovery point. Does not block appends. */
   public void flush() throws IOException {
@@ -904,18 +461,6 @@ public final class PartitionLog implements Appender {
   /** Flushes if flush.messages or flush.ms require it. */
   public void flushIfDue() throws IOException {
     state.flushIfDue();
-  }
-
-  /** Why the last flush failed, if acknowledgements wait for its retry. */
-  @Internal
-  public Optional<IOException> blockingFlushFailure() {
-    return awaitsSync() ? state.flushFailure() : Optional.empty();
-  }
-
-  /** Flushes, and on a single node advances the high watermark. The caller notifies. */
-  @Internal
-  public void syncAndCommit() throws IOException {
-    state.syncAndCommit();
   }
 
   // ---- Close
@@ -935,6 +480,11 @@ public final class PartitionLog implements Appender {
     state.abandon(new LogClosedException(topicPartition() + " is offline", null));
   }
 
+  /** Like {@link #abandon()}, and every later call gets the reason. */
+  public void abandon(IOException why) throws IOException {
+    state.abandon(new LogClosedException(why.getMessage(), why));
+  }
+
   /**
    * Abandons a log that leaves this node, and frees its producers. No limit counts them any more,
    * and requests, sessions and periodic tasks may refer to the log for some minutes.
@@ -945,30 +495,39 @@ public final class PartitionLog implements Appender {
     state.betweenAppends(state.producers::discard);
   }
 
-  // ---- For the classes that work on a whole log
+  // ---- The parts, each with the other operations of its job
 
-  LogState state() {
-    return state;
-  }
-
-  LogAppender appender() {
+  public LogAppender appender() {
     return appender;
   }
 
-  LogTruncation truncation() {
+  /** Flushes the log, and runs other work that syncs, for callers that must not wait. */
+  public LogSyncs syncs() {
+    return state.syncs;
+  }
+
+  public LogTransactions transactions() {
+    return transactions;
+  }
+
+  public LogStart logStart() {
+    return start;
+  }
+
+  public LogTruncation truncation() {
     return truncation;
   }
 
-  AbortedTransactions aborts() {
-    return aborts;
+  public Healing healing() {
+    return healing;
   }
 
-  AbortedCheck abortedCheck() {
-    return abortedCheck;
+  public LogHandle handle() {
+    return state;
   }
 
-  LogSurroundings surroundings() {
-    return state.environment;
+  LogState state() {
+    return state;
   }
 
   @Override

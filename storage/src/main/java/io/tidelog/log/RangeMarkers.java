@@ -55,7 +55,7 @@ public final class RangeMarkers {
 
   /** For another replica, the markers of the first lost range after an offset. Reads the disk. */
   public static byte[] encode(PartitionLog log, long offset) throws IOException {
-    OffsetRange lost = log.healing().rangeAfter(offset);
+    OffsetRange lost = LogHealing.of(log).rangeAfter(offset);
     List<RecordBatch> sent =
         lost == null ? List.of() : in(log, lost, List.of()).stream().limit(MAX_SENT).toList();
     ByteBuffer bytes = ByteBuffer.allocate(sent.stream().mapToInt(RecordBatch::sizeBytes).sum());
@@ -87,10 +87,11 @@ public final class RangeMarkers {
 
   /** Takes the aborts from the index, and the outcome from the remains of a marker. */
   private void addRecorded() throws IOException {
-    log.healing()
+    LogHealing.of(log)
         .producersAt(range.start())
         .forEach(each -> producers.put(each.producerId(), each));
-    for (AbortedTransaction abort : log.abortedByScanning(range.start(), range.end())) {
+    for (AbortedTransaction abort :
+        log.transactions().abortedByScanning(range.start(), range.end())) {
       if (abort.lastOffset() < range.end()) {
         add(abort.lastOffset(), abort.producerId(), Outcome.ABORT);
       }
@@ -118,12 +119,12 @@ public final class RangeMarkers {
     // The range may have only as many offsets as it had markers.
     producers.values().removeIf(producer -> producer.transactionStart().isEmpty());
     Set<Long> aborting = producerIds();
-    Map<Long, Boolean> commits = log.healing().nextOutcomes(producers.keySet(), range.end());
+    Map<Long, Boolean> commits = LogHealing.of(log).nextOutcomes(producers.keySet(), range.end());
     commits.values().removeIf(isCommit -> !isCommit);
     Set<Long> committing = commits.keySet();
     committing.removeAll(aborting); // Their abort comes first.
     // The next commit ends these too, unless a later lost range has an abort before it.
-    if (log.healing().rangeAfter(range.end()) == null) {
+    if (LogHealing.of(log).rangeAfter(range.end()) == null) {
       producers.keySet().removeAll(committing);
     }
     // A commit must precede the first abort of its producer.
@@ -135,7 +136,8 @@ public final class RangeMarkers {
                 (ProducerState one) -> firstAborts.getOrDefault(one.producerId(), range.end()))
             .thenComparing(one -> committing.contains(one.producerId())));
     // The index lacks the aborts at offsets that this log never had.
-    boolean missesLater = log.healing().hasMissingIn(new OffsetRange(range.end(), Long.MAX_VALUE));
+    boolean missesLater =
+        LogHealing.of(log).hasMissingIn(new OffsetRange(range.end(), Long.MAX_VALUE));
     long free = range.start();
     for (ProducerState open : byUrgency) {
       while (markers.containsKey(free)) {
@@ -182,15 +184,17 @@ public final class RangeMarkers {
   }
 
   private boolean spansEarlierRange(ProducerState open) {
-    OffsetRange first = log.healing().rangeAfter(open.transactionStart().orElseThrow());
+    OffsetRange first = LogHealing.of(log).rangeAfter(open.transactionStart().orElseThrow());
     return first != null && first.start() < range.start();
   }
 
   /** An earlier lost range may have ended a transaction, so only the last batch counts. */
   private boolean isCommitted(ProducerState open) throws IOException {
     long last = Math.max(open.transactionStart().orElseThrow(), open.lastOffset());
-    return !log.healing().hasMissed(open, range)
-        && log.transactionOutcome(open.producerId(), last).equals(Optional.of(Outcome.COMMIT));
+    return !LogHealing.of(log).hasMissed(open, range)
+        && log.transactions()
+            .transactionOutcome(open.producerId(), last)
+            .equals(Optional.of(Outcome.COMMIT));
   }
 
   private List<ProducerState> inTransaction() {

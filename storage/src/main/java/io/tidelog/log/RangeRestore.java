@@ -71,7 +71,7 @@ public final class RangeRestore implements Closeable {
     this.log = log;
     this.method = method;
     this.lost = lost;
-    this.mayHaveGaps = log.healing().mayHaveGaps();
+    this.mayHaveGaps = LogHealing.of(log).mayHaveGaps();
   }
 
   /**
@@ -91,7 +91,7 @@ public final class RangeRestore implements Closeable {
   }
 
   private boolean plan() throws IOException {
-    LogHealing healing = log.healing();
+    LogHealing healing = LogHealing.of(log);
     boolean applies =
         switch (method) {
           case IDENTICAL -> mayHaveGaps && !healing.hasMissingIn(lost);
@@ -120,7 +120,7 @@ public final class RangeRestore implements Closeable {
   /** The start of a range up to its first valid batch; null if it begins with one. */
   private static SegmentPatch firstWithoutValid(PartitionLog log, OffsetRange lost)
       throws IOException {
-    LogView view = log.healing().sealedTo(lost.start() + 1);
+    LogView view = LogHealing.of(log).sealedTo(lost.start() + 1);
     SegmentPatch patch = new SegmentPatch(log, view, lost.start(), lost.end());
     if (patch.valid() != null && patch.valid().start() > lost.start()) {
       patch = new SegmentPatch(log, view, lost.start(), patch.valid().start());
@@ -129,7 +129,7 @@ public final class RangeRestore implements Closeable {
   }
 
   private boolean isUncompactedAfterRange() throws IOException {
-    return !mayHaveGaps || log.healing().compactedTo() <= lost.start();
+    return !mayHaveGaps || LogHealing.of(log).compactedTo() <= lost.start();
   }
 
   /**
@@ -143,7 +143,7 @@ public final class RangeRestore implements Closeable {
       throws IOException {
     for (long from = lost.start(); from < lost.end(); ) {
       SegmentPatch patch =
-          new SegmentPatch(log, log.healing().sealedTo(from + 1), from, lost.end());
+          new SegmentPatch(log, LogHealing.of(log).sealedTo(from + 1), from, lost.end());
       OffsetRange valid = patch.valid();
       if (valid != null && (splices || patch.isValidComplete())) {
         completeRestore(log, new Outcome(List.of(patch), valid, List.of(valid), List.of(), true));
@@ -165,7 +165,7 @@ public final class RangeRestore implements Closeable {
       PartitionLog log, OffsetRange lost, List<List<RecordBatch>> markers) throws IOException {
     SegmentPatch first = firstWithoutValid(log, lost);
     if (first == null) {
-      throw SegmentPatch.changed(log);
+      throw LogChangedException.byRestore(log.topicPartition());
     }
     try (SegmentPatch patch = first) {
       OffsetRange range = new OffsetRange(patch.range().start(), patch.limit());
@@ -187,7 +187,7 @@ public final class RangeRestore implements Closeable {
   private static void fill(PartitionLog log, SegmentPatch patch, long from, long to)
       throws IOException {
     for (long next = from; next < to; ) {
-      long end = log.healing().endOfEpochAt(next, to);
+      long end = LogHealing.of(log).endOfEpochAt(next, to);
       patch.write(Filler.of(next, end, log.epochAt(next)));
       next = end;
     }
@@ -399,7 +399,7 @@ public final class RangeRestore implements Closeable {
   }
 
   private boolean isPastCompacted() throws IOException {
-    return fetchOffset >= log.healing().compactedTo();
+    return fetchOffset >= LogHealing.of(log).compactedTo();
   }
 
   /**
@@ -407,42 +407,41 @@ public final class RangeRestore implements Closeable {
    * missing meanwhile, so that a crash leaves nothing half done in service.
    */
   private static void completeRestore(PartitionLog log, Outcome outcome) throws IOException {
-    LogState state = log.state();
+    LogHandle handle = log.handle();
     OffsetRange replaced = outcome.replaced();
-    state.exclusivelyAndNotify(() -> {
-      if (!outcome.patches().stream().allMatch(patch -> patch.isCurrent(state.view()))) {
-        throw SegmentPatch.changed(log);
+    handle.exclusivelyAndNotify(() -> {
+      if (!outcome.patches().stream().allMatch(patch -> patch.isCurrent(log.view()))) {
+        throw LogChangedException.byRestore(log.topicPartition());
       }
-      state.requireSpaceToFinish();
-      state.sync();
+      handle.requireSpaceToFinish();
+      handle.sync();
       // Recovery must not truncate at the rest of the range.
-      state.callbacks.saveRecoveryPoint();
-      if (state.settings().compacts()) {
-        state.replication.allowGaps();
+      handle.host().saveRecoveryPoint(log);
+      if (log.settings().compacts()) {
+        handle.replication().allowGaps();
       }
       // The restored records are not compacted.
-      state.callbacks.beforeTruncation(replaced.start());
-      state.lost.willMiss(replaced.start(), replaced.end());
+      handle.host().cutting(log, replaced.start());
+      handle.lost().willMiss(replaced.start(), replaced.end());
       try {
         install(log, outcome);
       } catch (IOException e) {
-        state.fail(e);
+        handle.fail(e);
         throw e;
       }
     });
   }
 
   private static void install(PartitionLog log, Outcome outcome) throws IOException {
-    LogState state = log.state();
+    LogHandle handle = log.handle();
     for (SegmentPatch patch : outcome.patches()) {
       if (patch.hasFile()) {
         Segment old = patch.segment();
-        int index = state.view().floor(old.baseOffset());
+        int index = log.view().floor(old.baseOffset());
         Segment fresh =
-            patch.install(state.segmentSetting(state.directory()), outcome.keepsAborts());
-        log.aborts().reopened(state.view().end());
-        state.publish(
-            state.view().replacing(old.isRetired() ? index : index + 1, index + 1, fresh));
+            patch.install(handle.segmentSetting(log.directory()), outcome.keepsAborts());
+        log.transactions().aborts().reopened(log.view().end());
+        handle.publish(log.view().replacing(old.isRetired() ? index : index + 1, index + 1, fresh));
         if (old.isRetired()) {
           old.unpin();
         }
@@ -450,30 +449,32 @@ public final class RangeRestore implements Closeable {
     }
     OffsetRange replaced = outcome.replaced();
     if (!outcome.epochs().isEmpty()) {
-      state.epochs.replace(outcome.epochs(), replaced.end());
-      state.epochs.advanceTo(state.view().start()); // It may have moved during the restore.
-      state.epochs.save();
+      handle.epochs().replace(outcome.epochs(), replaced.end());
+      handle.epochs().advanceTo(log.view().start()); // It may have moved during the restore.
+      handle.epochs().save();
     }
-    List<OffsetRange> left = log.lostRanges();
+    List<OffsetRange> left = LogHealing.of(log).ranges();
     for (OffsetRange range : outcome.restored()) {
       left = OffsetRanges.of(left).minus(range.start(), range.end());
     }
     long restoredTo = outcome.restored().get(outcome.restored().size() - 1).end();
-    state.producers.rebuildFrom(
-        state.view(),
-        state.view().floor(replaced.start()),
-        restoredTo,
-        left,
-        state.producerCutoffMs(),
-        state.host()::repaired);
+    handle
+        .producers()
+        .rebuildFrom(
+            log.view(),
+            log.view().floor(replaced.start()),
+            restoredTo,
+            left,
+            handle.producerCutoffMs(),
+            handle.host()::repaired);
     // The last stable offset may have changed.
-    state.advanceHighWatermark(state.view().highWatermark());
-    log.healing().restored();
-    log.doubtTransactions();
+    handle.advanceHighWatermark(log.view().highWatermark());
+    LogHealing.of(log).restored();
+    log.transactions().doubtTransactions();
     for (OffsetRange range : outcome.restored()) {
-      state.lost.remove(range);
+      handle.lost().remove(range);
     }
-    log.losses().recordDamage();
+    LogLosses.of(log).recordDamage();
   }
 
   /** Deletes what was fetched and is not in the log. */

@@ -42,7 +42,7 @@ public final class Relocation implements Closeable {
   private static final int HELD_BYTES = 1 << 20;
 
   private final PartitionLog log;
-  private final LogState state;
+  private final LogHandle handle;
   private final LogSurroundings around;
   private final Disk disk;
   private final Path copy;
@@ -77,7 +77,7 @@ public final class Relocation implements Closeable {
 
   private Relocation(PartitionLog log, LogSurroundings around, Path copy) {
     this.log = log;
-    this.state = log.state();
+    this.handle = log.handle();
     this.around = around;
     this.disk = around.disk();
     this.copy = copy;
@@ -111,7 +111,7 @@ public final class Relocation implements Closeable {
    * @throws IOException if the copy fails; the log stays where it is
    */
   public boolean copyPiece() throws IOException {
-    state.requireOpen();
+    log.requireOpen();
     if (current == null && !beginNext()) {
       return isSmall(log.view().active());
     }
@@ -182,48 +182,48 @@ public final class Relocation implements Closeable {
    *     if the renames fail
    */
   public void finish(Renaming renaming) throws IOException {
-    state.exclusivelyAndNotify(() -> {
-      if (log.hasMissingOffsets()) {
-        throw new IOException(state.topicPartition() + " has missing offsets to restore first");
+    handle.exclusivelyAndNotify(() -> {
+      if (LogHealing.of(log).hasMissingOffsets()) {
+        throw new IOException(log.topicPartition() + " has missing offsets to restore first");
       }
-      state.syncAndCommit();
+      log.syncs().syncAndCommit();
       log.rollIfNotEmpty();
-      state.epochs.save();
-      state.epochs.copyTo(new LeaderEpochCheckpoint(disk, copy));
-      if (state.view().start() < state.view().localStart()) {
+      handle.epochs().save();
+      handle.epochs().copyTo(new LeaderEpochCheckpoint(disk, copy));
+      if (log.view().start() < log.view().localStart()) {
         new TieredMarker(disk, copy).create();
       }
-      copyRest(state.view());
+      copyRest(log.view());
       renaming.prepare();
       switchTo(renaming);
     });
   }
 
   private void switchTo(Renaming renaming) throws IOException {
-    LogView before = state.view();
+    LogView before = log.view();
     List<Segment> old = List.of(before.segments());
     old.forEach(Segment::retire);
     try {
       Path directory = renaming.carryOut();
-      Segment.Setting setting = state.segmentSetting(directory);
+      Segment.Setting setting = handle.segmentSetting(directory);
       Segment[] segments = new Segment[old.size()];
       for (int i = 0; i < segments.length - 1; i++) {
         segments[i] = Segment.open(setting, old.get(i).baseOffset());
       }
       segments[segments.length - 1] = Segment.openActive(setting, before.active().baseOffset());
       LogView after = before.withSegments(segments);
-      state.producers.moveTo(ProducerSnapshots.open(disk, directory));
-      state.epochs.moveTo(new LeaderEpochCheckpoint(disk, directory));
-      state.flusher.moved(after);
-      log.aborts().reopened(after.end());
-      state.lost.moveTo(directory);
-      state.publish(after);
-      log.losses().recheck();
+      handle.producers().moveTo(ProducerSnapshots.open(disk, directory));
+      handle.epochs().moveTo(new LeaderEpochCheckpoint(disk, directory));
+      handle.moved(after);
+      log.transactions().aborts().reopened(after.end());
+      handle.lost().moveTo(directory);
+      handle.publish(after);
+      LogLosses.of(log).recheck();
     } catch (IOException e) {
-      state.fail(e);
+      handle.fail(e);
       throw e;
     } catch (RuntimeException e) {
-      state.fail(new IOException(e));
+      handle.fail(new IOException(e));
       throw e;
     }
     for (Segment segment : old) {

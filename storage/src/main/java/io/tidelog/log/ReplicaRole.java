@@ -1,5 +1,7 @@
 package io.tidelog.log;
 
+import io.tidelog.log.Replication.Kind;
+
 /**
  * Who may change a replica's log.
  *
@@ -16,12 +18,6 @@ package io.tidelog.log;
 record ReplicaRole(Kind kind, int epoch, int firstEpoch, EndedLeadership ended) {
   static final ReplicaRole INITIAL =
       new ReplicaRole(Kind.NONE, -1, -1, new EndedLeadership(-1, -1, 0));
-
-  enum Kind {
-    NONE,
-    LEADER,
-    FOLLOWER
-  }
 
   record EndedLeadership(int firstEpoch, int lastEpoch, long highWatermark) {
     boolean hasCommitted(int leaderEpoch, long endOffset) {

@@ -1,57 +1,104 @@
 package io.tidelog.log;
 
-import io.tidelog.log.ReplicaRole.Kind;
 import java.io.IOException;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * What differs between the log of a single node and a replica in a cluster. It is a class, so that
- * its methods stay inside the package.
+ * What differs between the log of a single node and a replica in a cluster. The package {@code
+ * replica} implements it for a replica.
  */
 @NullMarked
-abstract sealed class Replication permits Replication.SingleCopy, LogReplica {
-  final boolean isReplica() {
-    return this instanceof LogReplica;
+public interface Replication {
+  /** The role of a log. */
+  enum Kind {
+    NONE,
+    LEADER,
+    FOLLOWER
   }
 
+  boolean isReplica();
+
   /** The settings that apply, given those of the topic. */
-  abstract LogSettings effective(LogSettings wanted);
+  LogSettings effective(LogSettings wanted);
 
-  abstract Kind kind();
+  Kind kind();
 
-  abstract boolean leadsIn(int leaderEpoch);
+  boolean leadsIn(int leaderEpoch);
+
+  /** The leader epoch in which a replica leads now, or -1. It is 0 for a single node. */
+  int ledEpoch();
 
   /** Throws {@link FencedLogException} unless the log leads in the offer's epoch. */
-  void admitAsLeader(Offer offer) {}
+  void admitAsLeader(Offer offer);
 
   /** Throws {@link FencedLogException} unless the log has this role. */
-  void requireRole(Kind kind, int leaderEpoch) {}
+  void requireRole(Kind kind, int leaderEpoch);
+
+  /**
+   * See {@link PartitionLog#commitStatus}.
+   *
+   * @param highWatermark read before this call, so that a later leader cannot have set it
+   */
+  CommitStatus commitStatus(int leaderEpoch, long endOffset, long highWatermark);
 
   /** Makes reads correct impossible leader epochs in the segments of a view. */
-  void checkEpochsIn(LogView view) {}
+  void checkEpochsIn(LogView view);
 
   /** See {@link ReplicaHost}, also for the next two. */
-  void allowGaps() throws IOException {}
+  void allowGaps() throws IOException;
 
-  void saveHighWatermark(long atLeast) throws IOException {}
+  void saveHighWatermark(long atLeast) throws IOException;
 
-  void lowerSavedHighWatermark() throws IOException {}
+  void lowerSavedHighWatermark() throws IOException;
 
   /** It always leads, commits its own appends, and stores no high watermark. */
-  static final class SingleCopy extends Replication {
+  final class SingleCopy implements Replication {
     @Override
-    LogSettings effective(LogSettings wanted) {
+    public boolean isReplica() {
+      return false;
+    }
+
+    @Override
+    public LogSettings effective(LogSettings wanted) {
       return wanted;
     }
 
     @Override
-    Kind kind() {
+    public Kind kind() {
       return Kind.LEADER;
     }
 
     @Override
-    boolean leadsIn(int leaderEpoch) {
+    public boolean leadsIn(int leaderEpoch) {
       return true;
     }
+
+    @Override
+    public int ledEpoch() {
+      return 0;
+    }
+
+    @Override
+    public CommitStatus commitStatus(int leaderEpoch, long endOffset, long highWatermark) {
+      return highWatermark >= endOffset ? CommitStatus.COMMITTED : CommitStatus.PENDING;
+    }
+
+    @Override
+    public void admitAsLeader(Offer offer) {}
+
+    @Override
+    public void requireRole(Kind kind, int leaderEpoch) {}
+
+    @Override
+    public void checkEpochsIn(LogView view) {}
+
+    @Override
+    public void allowGaps() {}
+
+    @Override
+    public void saveHighWatermark(long atLeast) {}
+
+    @Override
+    public void lowerSavedHighWatermark() {}
   }
 }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class ReturnedBatches {
   private final PartitionLog log;
-  private final LogState state;
+  private final LogHandle handle;
   private final OffsetRanges returned;
 
   /**
@@ -28,34 +28,36 @@ final class ReturnedBatches {
    */
   ReturnedBatches(PartitionLog log, OffsetRanges returned) {
     this.log = log;
-    this.state = log.state();
+    this.handle = log.handle();
     this.returned = returned;
   }
 
   /** Call it under both locks of the log. */
   void rebuildDerivedFiles() throws IOException {
-    LogView view = state.view();
+    LogView view = log.view();
     int[] affected =
         IntStream.range(0, view.segmentCount()).filter(i -> !in(view, i).isEmpty()).toArray();
     for (int index : affected) {
       reindex(view, index);
       checkLargestTimestamp(view, index);
     }
-    state.disk().syncDirectory(state.directory());
-    LossState losses = state.lost.state();
+    handle.disk().syncDirectory(log.directory());
+    LossState losses = handle.lost().state();
     List<OffsetRange> stillLost =
         LostRanges.corruptIn(view).plus(losses.missing().plus(losses.accepted()).minus(returned));
-    log.aborts().reopened(view.end());
+    log.transactions().aborts().reopened(view.end());
     for (int index : affected) {
       OffsetRanges here = in(view, index);
       long to = here.get(here.size() - 1).end();
-      state.producers.rebuildFrom(
-          view, index, to, stillLost, state.producerCutoffMs(), state.host()::repaired);
+      handle
+          .producers()
+          .rebuildFrom(
+              view, index, to, stillLost, handle.producerCutoffMs(), handle.host()::repaired);
       view.segment(index).writeSummaryIfSealed();
     }
-    state.advanceHighWatermark(view.highWatermark()); // The last stable offset may have changed.
-    log.healing().restored();
-    log.doubtTransactions();
+    handle.advanceHighWatermark(view.highWatermark()); // The last stable offset may have changed.
+    LogHealing.of(log).restored();
+    log.transactions().doubtTransactions();
   }
 
   private OffsetRanges in(LogView view, int index) {

@@ -62,7 +62,7 @@ final class SegmentPatch implements Closeable {
   SegmentPatch(PartitionLog log, LogView view, long from, long to) throws IOException {
     int index = view.floor(from);
     this.log = log;
-    this.around = log.surroundings();
+    this.around = log.handle().surroundings();
     this.disk = around.disk();
     this.segment = view.segment(index);
     this.segmentEnd = view.endOf(index);
@@ -70,13 +70,9 @@ final class SegmentPatch implements Closeable {
     this.from = from;
     this.to = Math.min(to, segmentEnd);
     if (segment == view.active()) {
-      throw changed(log);
+      throw LogChangedException.byRestore(log.topicPartition());
     }
     locate(view, index);
-  }
-
-  static LogChangedException changed(PartitionLog log) {
-    return new LogChangedException(log.topicPartition() + " changed while a range was restored");
   }
 
   /** Finds the bytes of the range, and widens it to the whole batches and corrupt bytes there. */
@@ -128,7 +124,7 @@ final class SegmentPatch implements Closeable {
    * nothing explains some part of the gap before it.
    */
   private boolean isMovedIntoMissing(RecordBatch batch, LogView view) {
-    LogHealing healing = log.healing();
+    LogHealing healing = LogHealing.of(log);
     return view.localStart() <= writtenTo
         && writtenTo < batch.baseOffset()
         && !healing.mayHaveGaps()
@@ -151,7 +147,7 @@ final class SegmentPatch implements Closeable {
 
   private void pin() throws IOException {
     if (!segment.pin()) {
-      throw changed(log);
+      throw LogChangedException.byRestore(log.topicPartition());
     }
   }
 

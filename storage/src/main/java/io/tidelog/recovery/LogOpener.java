@@ -6,13 +6,16 @@ import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.log.Durability;
 import io.tidelog.log.LeaderEpochs;
 import io.tidelog.log.LogContents;
+import io.tidelog.log.LogHealing;
 import io.tidelog.log.LogProducers;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.LogSurroundings;
 import io.tidelog.log.LostRanges;
-import io.tidelog.log.OutOfService;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.RecoveryReplay;
+import io.tidelog.log.ReplicaHost;
+import io.tidelog.log.Replication;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.producer.ProducerSnapshots;
 import io.tidelog.segment.Segment;
@@ -23,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -181,15 +185,15 @@ public final class LogOpener {
       epochRecovery.guessIfUnknown(segments, offsets, logStart, lost);
       long durableTo = isClean ? end : Math.min(state.recoveryPoint(), end);
       PartitionLog log =
-          new PartitionLog(
+          assemble(
               identity,
               around,
               settings,
               new LogContents(
                   segments, logStart, end, durableTo, epochs, producers, highWatermark, lost));
-      log.healing().skipUnavailable();
+      LogHealing.of(log).skipUnavailable();
       if (isClean && mayHaveGaps) {
-        log.listSegments(); // Kafka has left no list, and an idle log is never flushed.
+        lost.hasSegments(log.view()); // Kafka has left no list, and an idle log is never flushed.
       }
       return log;
     } catch (IOException | RuntimeException e) {
@@ -212,19 +216,43 @@ public final class LogOpener {
       IOException why)
       throws IOException {
     long start = Math.max(0, known.start());
+    long end = Math.max(start, known.recoveryPoint());
     Path directory = identity.directory();
     Segment.Setting setting = around.segmentSetting(directory, settings);
     LogContents contents =
         new LogContents(
             List.of(Segment.unread(setting, start)),
             start,
-            Math.max(start, known.recoveryPoint()),
+            end,
             known.recoveryPoint(),
             LeaderEpochs.lost(new LeaderEpochCheckpoint(around.disk(), directory)),
             new LogProducers(
                 identity.topicPartition(),
-                ProducerSnapshots.among(List.of(), around.disk(), directory)));
-    return new OutOfService(identity, around, settings).because(why, contents);
+                ProducerSnapshots.among(List.of(), around.disk(), directory)),
+            end,
+            LostRanges.inMemory());
+    PartitionLog log = assemble(identity, around, settings, contents);
+    log.abandon(why);
+    return log;
+  }
+
+  /** Makes a log of valid contents. It is a replica if its host has replicas. */
+  public static PartitionLog assemble(
+      PartitionLog.Identity identity,
+      LogSurroundings around,
+      LogSettings settings,
+      LogContents contents) {
+    Optional<ReplicaHost> host = around.host().replicaHost();
+    return new PartitionLog(
+        identity,
+        around,
+        settings,
+        contents,
+        log ->
+            host.isPresent()
+                ? new LogReplica(log, around.clock(), host.get())
+                : new Replication.SingleCopy(),
+        LogHealing::begin);
   }
 
   /** Whether the run that crashed had flushed the records below its high watermark. */

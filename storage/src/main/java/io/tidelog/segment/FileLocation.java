@@ -12,11 +12,6 @@ import java.nio.file.Path;
  */
 record FileLocation(Disk disk, FileCache cache, Path base, long baseOffset, String suffix) {
 
-  static FileLocation of(Segment.Setting setting, long baseOffset, String suffix) {
-    return new FileLocation(
-        setting.disk(), setting.cache(), setting.directory(), baseOffset, suffix);
-  }
-
   /** A file outside a store, with a cache of its own. */
   static FileLocation of(Disk disk, Path file) {
     return new FileLocation(disk, FileCache.forTool(), file, 0, null);

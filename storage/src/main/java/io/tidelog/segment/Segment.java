@@ -71,13 +71,17 @@ public final class Segment implements TimedSegment {
         Disk disk, Path directory, int indexIntervalBytes, long nowMs, Consumer<String> repairs) {
       this(disk, directory, indexIntervalBytes, nowMs, repairs, FileCache.forTool());
     }
+
+    FileLocation locate(long baseOffset, String suffix) {
+      return new FileLocation(disk, cache, directory, baseOffset, suffix);
+    }
   }
 
   private Segment(Setting setting, long baseOffset, int sizeBytes) {
     this.setting = setting;
     this.baseOffset = baseOffset;
-    this.log = new LogFile(FileLocation.of(setting, baseOffset, SegmentFiles.LOG), sizeBytes);
-    this.aborted = new TxnIndex(FileLocation.of(setting, baseOffset, SegmentFiles.TXN_INDEX));
+    this.log = new LogFile(setting.locate(baseOffset, SegmentFiles.LOG), sizeBytes);
+    this.aborted = new TxnIndex(setting.locate(baseOffset, SegmentFiles.TXN_INDEX));
     this.checked = new CheckedBytes(sizeBytes, setting.repairs(), this);
     this.batches = new SegmentBatches(this, checked);
     this.sizeBytes = sizeBytes;

@@ -166,11 +166,11 @@ final class SegmentIndexes {
   }
 
   private static FileLocation offsetFile(Segment.Setting setting, long baseOffset) {
-    return FileLocation.of(setting, baseOffset, SegmentFiles.OFFSET_INDEX);
+    return setting.locate(baseOffset, SegmentFiles.OFFSET_INDEX);
   }
 
   private static FileLocation timeFile(Segment.Setting setting, long baseOffset) {
-    return FileLocation.of(setting, baseOffset, SegmentFiles.TIME_INDEX);
+    return setting.locate(baseOffset, SegmentFiles.TIME_INDEX);
   }
 
   /** Indexes a batch that starts at a position, if an entry is due. A failure records nothing. */
@@ -325,7 +325,7 @@ final class SegmentIndexes {
   }
 
   private FileLocation summaryFile() {
-    return FileLocation.of(setting, offsets.baseOffset(), SegmentFiles.SUMMARY);
+    return setting.locate(offsets.baseOffset(), SegmentFiles.SUMMARY);
   }
 
   /** Whether the time index is known to lack no last entry. */

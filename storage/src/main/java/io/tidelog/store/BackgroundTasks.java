@@ -1,7 +1,8 @@
 package io.tidelog.store;
 
+import io.tidelog.log.ChangeMarker.Scope;
 import io.tidelog.log.LogChanges;
-import io.tidelog.log.LogChanges.Scope;
+import io.tidelog.log.LogHealing;
 import io.tidelog.log.LogSelection;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.store.TaskFailures.Task;
@@ -63,7 +64,8 @@ final class BackgroundTasks {
   }
 
   private boolean awaitsFlush(PartitionLog log) {
-    return (isUnflushed(log) && (log.settings().flushMs() != Long.MAX_VALUE || log.isFlushDue()))
+    return (isUnflushed(log)
+            && (log.settings().flushMs() != Long.MAX_VALUE || log.syncs().isFlushDue()))
         || failures.has(Task.FLUSH, log);
   }
 
@@ -79,7 +81,7 @@ final class BackgroundTasks {
 
   private void distrust() {
     for (PartitionLog log : logs.get()) {
-      log.healing().distrust();
+      LogHealing.of(log).distrust();
     }
   }
 
@@ -87,7 +89,8 @@ final class BackgroundTasks {
     around
         .scheduler()
         .every(
-            intervalMs, () -> onEachLog(Task.PRODUCER_EXPIRATION, PartitionLog::expireProducers));
+            intervalMs,
+            () -> onEachLog(Task.PRODUCER_EXPIRATION, one -> one.transactions().expireProducers()));
   }
 
   /** Runs retention on all logs, even on those that wait for a retry. */
@@ -102,7 +105,7 @@ final class BackgroundTasks {
 
   private void flushDue() {
     for (PartitionLog log : due(Task.FLUSH, awaitingFlush.current())) {
-      if (!log.isFlushDue()) {
+      if (!log.syncs().isFlushDue()) {
         failures.clear(Task.FLUSH, log.topicPartition());
       } else if (log.syncs().isIdle()) { // Jobs must not pile up behind a sync that hangs.
         log.syncs().add(() -> failures.attempt(Task.FLUSH, log, PartitionLog::flushIfDue));

@@ -5,9 +5,10 @@ import io.tidelog.compaction.CompactionPlan;
 import io.tidelog.compaction.Workspace;
 import io.tidelog.disk.Internal;
 import io.tidelog.disk.NotAFileException;
+import io.tidelog.log.ChangeMarker.Scope;
 import io.tidelog.log.CompactionSettings;
 import io.tidelog.log.LogChanges;
-import io.tidelog.log.LogChanges.Scope;
+import io.tidelog.log.LogHealing;
 import io.tidelog.log.LogSelection;
 import io.tidelog.log.LogSurroundings;
 import io.tidelog.log.LogView;
@@ -185,7 +186,7 @@ public final class Compactor implements Closeable {
   }
 
   private Optional<String> whyNot(PartitionLog log) {
-    if (!log.settings().compacts() || log.awaitsRestore()) {
+    if (!log.settings().compacts() || LogHealing.of(log).awaitsRestore()) {
       return Optional.of("it lacks offsets, or is no longer compacted");
     }
     return uncleanable
@@ -281,7 +282,7 @@ public final class Compactor implements Closeable {
     return log.settings().compacts()
         && (settings.schedule() == CleanerSettings.Schedule.WHEN_DUE || isRequested(log))
         && !log.isClosed()
-        && !log.awaitsRestore()
+        && !LogHealing.of(log).awaitsRestore()
         && !running.containsKey(partition)
         && !isMoving.test(partition)
         && failures.isDue(Task.COMPACTION, log)
@@ -295,7 +296,7 @@ public final class Compactor implements Closeable {
 
   /** May read every producer state of the node. */
   private boolean areOutcomesInDemand() {
-    return logs.values().stream().anyMatch(log -> log.healing().mayAskCoordinator());
+    return logs.values().stream().anyMatch(log -> LogHealing.of(log).mayAskCoordinator());
   }
 
   private Optional<Candidate> candidate(PartitionLog log) {

@@ -13,9 +13,9 @@ import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFullException;
 import io.tidelog.disk.DiskLock;
 import io.tidelog.disk.NewDirectory;
+import io.tidelog.log.ChangeMarker.Scope;
 import io.tidelog.log.Durability;
 import io.tidelog.log.LogChanges;
-import io.tidelog.log.LogChanges.Scope;
 import io.tidelog.log.LogSelection;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.recovery.KnownState;
@@ -98,7 +98,7 @@ final class DataDirectory implements Closeable {
     this.hadSyncedDecisions = syncedDecisions.exists();
     this.fsyncTopics = new FsyncTopics(disk, path);
     this.recoveryPoints = checkpoint(Kind.RECOVERY_POINT, PartitionLog::recoveryPoint);
-    this.starts = checkpoint(Kind.LOG_START, PartitionLog::startToSave);
+    this.starts = checkpoint(Kind.LOG_START, one -> one.logStart().toSave());
     this.highWatermarks = checkpoint(Kind.HIGH_WATERMARK, log -> log.view().highWatermark());
     this.events = around.events();
     this.saved = SavedOffsets.read(disk, path, this::tellDamaged);
@@ -442,7 +442,8 @@ final class DataDirectory implements Closeable {
   /** The last step of a clean shutdown. */
   void markStopped() throws IOException {
     // A transaction that the last crash left open needs the fact at the next startup too.
-    if (!hadSyncedDecisions || logs().stream().noneMatch(PartitionLog::hasInheritedTransaction)) {
+    if (!hadSyncedDecisions
+        || logs().stream().noneMatch(one -> one.transactions().hasInheritedTransaction())) {
       markDecisions(false);
     }
     forgetFsyncTopics();
@@ -521,7 +522,7 @@ final class DataDirectory implements Closeable {
   }
 
   synchronized void saveStartOf(PartitionLog log) throws IOException {
-    long start = log.startToSave();
+    long start = log.logStart().toSave();
     starts.saveUnlessBetween(log.topicPartition(), start, start);
   }
 

@@ -1,6 +1,7 @@
 package io.tidelog.store;
 
 import io.tidelog.disk.NonBlocking;
+import io.tidelog.log.ChangeMarker.Scope;
 import io.tidelog.log.LogChanges;
 import io.tidelog.log.LogSelection;
 import io.tidelog.log.NoRoomException;
@@ -94,8 +95,8 @@ final class DiskReserve {
             ? Optional.of(
                 changes.selectOpen(
                     "the release of preallocated space",
-                    LogChanges.Scope.CONDITION_AND_OFFSETS,
-                    log -> holds(log.directory()) && log.mayHavePreallocated()))
+                    Scope.CONDITION_AND_OFFSETS,
+                    log -> holds(log.directory()) && log.appender().mayHavePreallocated()))
             : Optional.empty();
     this.setReserveBytes = reservedBytes;
   }
@@ -204,7 +205,7 @@ final class DiskReserve {
     List<PartitionLog> left = new ArrayList<>(grown.orElseThrow().current());
     long sinceMs = around.elapsedMs();
     do {
-      left.removeIf(PartitionLog::tryReleasePreallocated);
+      left.removeIf(one -> one.appender().tryReleasePreallocated());
     } while (!left.isEmpty() && around.elapsedMs() - sinceMs < patienceMs);
     return left.isEmpty();
   }

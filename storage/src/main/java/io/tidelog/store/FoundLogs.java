@@ -5,6 +5,7 @@ import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.NotAFileException;
+import io.tidelog.log.LogHealing;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.LogSurroundings;
 import io.tidelog.log.LossState.End;
@@ -73,7 +74,7 @@ final class FoundLogs {
   private void reportLostTails() {
     List<String> ends =
         logs.values().stream()
-            .filter(log -> !log.isClosed() && log.healing().end() == End.TAIL_LOST)
+            .filter(log -> !log.isClosed() && LogHealing.of(log).end() == End.TAIL_LOST)
             .map(log -> log.topicPartition() + " at offset " + log.view().end())
             .sorted()
             .toList();

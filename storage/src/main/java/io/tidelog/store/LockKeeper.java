@@ -1,7 +1,6 @@
 package io.tidelog.store;
 
 import io.tidelog.disk.GuardedBy;
-import io.tidelog.log.OutOfService;
 import io.tidelog.log.PartitionLog;
 import java.io.IOException;
 import java.util.List;
@@ -55,7 +54,7 @@ final class LockKeeper {
     intrusion = Optional.of(message);
     for (PartitionLog log : directory.logs()) {
       try {
-        OutOfService.take(log, new IOException(message));
+        log.abandon(new IOException(message));
       } catch (IOException closedAllTheSame) {
         // Its callers get the message.
       }

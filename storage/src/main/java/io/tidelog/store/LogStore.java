@@ -11,6 +11,7 @@ import io.tidelog.log.Decisions;
 import io.tidelog.log.DoubtedTransaction;
 import io.tidelog.log.FinalFlush;
 import io.tidelog.log.LogChanges;
+import io.tidelog.log.LogHealing;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.LogSurroundings;
 import io.tidelog.log.PartitionLog;
@@ -314,7 +315,7 @@ public final class LogStore implements Closeable {
     boolean isWhole =
         !health.hasOfflineDirectory()
             && logs.values().stream()
-                .noneMatch(log -> log.isClosed() || !log.lostRanges().isEmpty());
+                .noneMatch(log -> log.isClosed() || !LogHealing.of(log).ranges().isEmpty());
     previousBrokerEpoch = isWhole && epochs.size() == 1 ? epochs.iterator().next() : -1;
     if (!isWhole) {
       for (DataDirectory directory : directories) {
@@ -486,7 +487,7 @@ public final class LogStore implements Closeable {
   }
 
   private void serve(PartitionLog log) {
-    decisions.apply(log.topicPartition().topic()).ifPresent(log::syncDecisions);
+    decisions.apply(log.topicPartition().topic()).ifPresent(log.transactions()::syncDecisions);
     logs.put(log.topicPartition(), log);
     changes.follow(log);
   }
@@ -522,7 +523,7 @@ public final class LogStore implements Closeable {
   @Internal
   public void resolveTransactionsWith(Consumer<DoubtedTransaction> resolver) {
     ((StoreHost) logSurroundings.host()).setResolver(resolver);
-    partitions().forEach(PartitionLog::doubtTransactions);
+    partitions().forEach(one -> one.transactions().doubtTransactions());
   }
 
   /**
@@ -541,7 +542,7 @@ public final class LogStore implements Closeable {
     // A killed process leaves records in the page cache, and a single node has committed them.
     List<PartitionLog> unsynced =
         partitions().stream()
-            .filter(log -> !log.isClosed() && !log.isReplica() && log.awaitsSync())
+            .filter(log -> !log.isClosed() && !log.isReplica() && log.syncs().awaitsSync())
             .toList();
     try (ParallelWork work =
         ParallelWork.start(around.platform(), waitingThreads(unsynced.size()))) {

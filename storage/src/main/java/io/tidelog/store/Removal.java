@@ -65,7 +65,7 @@ final class Removal {
         around.disk().syncDirectory(directory.path());
         if (!areNamesWhole) {
           directory.forgetRemoved();
-        } else if (here.stream().anyMatch(log -> log.startToSave() > 0)) {
+        } else if (here.stream().anyMatch(log -> log.logStart().toSave() > 0)) {
           directory.forgetStarts();
         }
       }

@@ -1,6 +1,9 @@
 package io.tidelog.store;
 
 import io.tidelog.disk.DiskFullException;
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogLosses;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.LogView;
 import io.tidelog.log.PartitionLog;
@@ -85,10 +88,10 @@ final class RetentionPass {
 
   /** Adds the verdict on the last segment to delete, if there is one. */
   private void choose(PartitionLog log, Map<PartitionLog, Verdict> group) throws IOException {
-    if (log.healing().holdsProducers()) {
+    if (LogHealing.of(log).holdsProducers()) {
       return; // A new leader is restoring ranges, whose records may not have expired.
     }
-    log.deletedSegments().checkOldest();
+    LogHealing.of(log).deletedSegments().checkOldest();
     rollIfDeletedFrom(log);
     LogView view = log.view();
     List<SegmentInfo> segments = log.segmentInfos();
@@ -120,7 +123,7 @@ final class RetentionPass {
       count--;
     }
     // A lost range at a segment's end is newer than the segment, so it expires with the next one.
-    while (count > 0 && log.isLost(condemned.get(count - 1).endOffset() - 1)) {
+    while (count > 0 && LogHealing.of(log).isLost(condemned.get(count - 1).endOffset() - 1)) {
       count--;
     }
     if (count == 0) {
@@ -137,7 +140,7 @@ final class RetentionPass {
   private static boolean mayHideRecentRecord(PartitionLog log, Verdict verdict, long cutoffMs)
       throws IOException {
     return verdict.reason() == Verdict.Reason.TIME
-        && log.losses().hasCorruptionIn(verdict.segment().baseOffset(), verdict.endOffset())
+        && LogLosses.of(log).hasCorruptionIn(verdict.segment().baseOffset(), verdict.endOffset())
         && verdict.segment().modifiedMs() >= cutoffMs;
   }
 
@@ -147,7 +150,7 @@ final class RetentionPass {
    */
   private boolean mayHaveOnlyTail(PartitionLog log) {
     return log.isReplica()
-        && !log.replica().hasServed()
+        && !LogReplica.of(log).hasServed()
         && !space.isFull(log.directory().getParent());
   }
 
@@ -167,13 +170,13 @@ final class RetentionPass {
   }
 
   private void delete(Map<PartitionLog, Verdict> group) {
-    group.forEach((log, last) -> log.planStart(last.endOffset()));
+    group.forEach((log, last) -> log.logStart().plan(last.endOffset()));
     group.forEach((log, last) -> failures.attempt(Task.RETENTION, log, each -> drop(each, last)));
   }
 
   private void drop(PartitionLog log, Verdict last) throws IOException {
     int dropped = log.dropSegmentsBelow(last.endOffset());
-    log.applyPlannedStartSoon(); // An append may have kept the last expired segment.
+    log.logStart().applyPlanSoon(); // An append may have kept the last expired segment.
     around
         .events()
         .happened(

@@ -2,16 +2,14 @@ package io.tidelog.store;
 
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.log.ClockCheck;
-import io.tidelog.log.Commitment;
 import io.tidelog.log.DoubtedTransaction;
-import io.tidelog.log.Durability;
 import io.tidelog.log.LogHost;
 import io.tidelog.log.LogSettings;
-import io.tidelog.log.LogSyncs;
 import io.tidelog.log.NoRoomException;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReplicaHost;
 import io.tidelog.log.SyncService;
+import io.tidelog.producer.ActiveProducer;
 import io.tidelog.segment.FileCache;
 import io.tidelog.store.Scheduler.Lane;
 import java.io.IOException;
@@ -19,6 +17,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 
@@ -35,7 +34,7 @@ final class StoreHost implements LogHost {
   private final Optional<ReplicaHost> replicaHost;
   private final BiPredicate<TopicPartition, LogSettings> hasCopy;
   private volatile ClockCheck clockCheck = ClockCheck.NONE;
-  private volatile Consumer<DoubtedTransaction> resolver;
+  private volatile BiConsumer<PartitionLog, ActiveProducer> resolver;
 
   /**
    * @param served the logs in service, which the store keeps up to date
@@ -172,7 +171,7 @@ final class StoreHost implements LogHost {
   }
 
   @Override
-  public Optional<Consumer<DoubtedTransaction>> resolver() {
+  public Optional<BiConsumer<PartitionLog, ActiveProducer>> resolver() {
     return Optional.ofNullable(resolver);
   }
 
@@ -202,7 +201,7 @@ final class StoreHost implements LogHost {
   }
 
   void setResolver(Consumer<DoubtedTransaction> next) {
-    resolver = next;
+    resolver = (log, producer) -> next.accept(new DoubtedTransaction(log, producer));
   }
 
   private final class Replicas implements ReplicaHost {
@@ -248,13 +247,5 @@ final class StoreHost implements LogHost {
         placing.of(log).lowerHighWatermarkOf(log);
       }
     }
-  }
-
-  @Override
-  public Commitment commitment(Durability durability) {
-    return switch (durability) {
-      case PAGE_CACHE -> Commitment.AT_ONCE;
-      case FSYNC -> LogSyncs.AFTER_FLUSH;
-    };
   }
 }

@@ -84,17 +84,6 @@ class ReadTest {
     return bytes.flip();
   }
 
-  @Test
-  void within_a_limit_the_first_batch_is_left_out_too_if_it_does_not_fit() throws IOException {
-    PartitionLog log = open(Map.of());
-    append(log, 3);
-    int batchBytes = (int) log.sizeBytes();
-    assertThat(bytes(log.readWithin(0, batchBytes - 1, ReadUpTo.HIGH_WATERMARK)).remaining())
-        .isZero();
-    assertThat(bytes(log.readWithin(0, batchBytes, ReadUpTo.HIGH_WATERMARK)).remaining())
-        .isEqualTo(batchBytes);
-  }
-
   @ParameterizedTest
   @EnumSource(ReadUpTo.class)
   void at_the_end_nothing_below_it_data_outside_of_the_log_an_error(ReadUpTo upTo)

@@ -140,7 +140,8 @@ class SharedWritesPropertyTest {
           group.clear();
           epoch += op.kind == Kind.NEW_LEADER ? 1 : 0;
           if (op.kind == Kind.GUARD) {
-            seen.add(tell(() -> log.guardTransaction(senders.first(op)).isPresent()));
+            seen.add(
+                tell(() -> log.transactions().guardTransaction(senders.first(op)).isPresent()));
           }
         }
         seen.addAll(way.append(log, group, epoch));

@@ -104,7 +104,7 @@ class StartIsSavedBeforeItIsShownTest {
     Meanwhile meanwhile = new Meanwhile();
     watched.watch((call, bytes) -> {
       if (call.kind() == DiskCall.Kind.RENAME && !meanwhile.isStarted()) {
-        meanwhile.start(() -> other.advanceStart(5), () -> other.startToSave() == 5);
+        meanwhile.start(() -> other.advanceStart(5), () -> other.logStart().toSave() == 5);
       }
     });
     log.advanceStart(3);

@@ -375,19 +375,4 @@ class SyncServiceTest {
     underWay.remove(0).run();
     assertThat(log.recoveryPoint()).isEqualTo(2);
   }
-
-  @Test
-  @SuppressWarnings("deprecation") // it is released
-  void a_programs_own_group_sync_shares_a_sync_on_its_executor() throws IOException {
-    PartitionLog log = written(ONE, FSYNC);
-    List<Runnable> own = new ArrayList<>();
-    GroupSync sync = new GroupSync(own::add, clock);
-
-    sync.written(log, 1);
-    sync.written(log, 1);
-    own.remove(0).run();
-
-    assertThat(own).isEmpty();
-    assertThat(log.view().highWatermark()).isOne();
-  }
 }

@@ -117,9 +117,9 @@ class TransactionsTest {
     begin(FIRST);
     end(FIRST, Outcome.COMMIT);
 
-    TransactionGuard late = log.guardTransaction(firstOf(FIRST, 0)).orElseThrow();
+    TransactionGuard late = log.transactions().guardTransaction(firstOf(FIRST, 0)).orElseThrow();
     assertRefused(Reason.OUT_OF_ORDER_SEQUENCE, "expected 1", () -> append(FIRST, 0, late));
-    TransactionGuard next = log.guardTransaction(firstOf(FIRST, 1)).orElseThrow();
+    TransactionGuard next = log.transactions().guardTransaction(firstOf(FIRST, 1)).orElseThrow();
     assertThat(append(FIRST, 1, next).baseOffset()).isEqualTo(2);
   }
 
@@ -163,8 +163,8 @@ class TransactionsTest {
         Reason.INVALID_TXN_STATE,
         "has not verified",
         () -> append(FIRST, 0, TransactionGuard.NONE));
-    append(FIRST, 0, log.guardTransaction(firstOf(FIRST)).orElseThrow());
-    assertThat(log.guardTransaction(firstOf(FIRST))).isEmpty();
+    append(FIRST, 0, log.transactions().guardTransaction(firstOf(FIRST)).orElseThrow());
+    assertThat(log.transactions().guardTransaction(firstOf(FIRST))).isEmpty();
     append(FIRST, 1, TransactionGuard.NONE);
     end(FIRST, Outcome.COMMIT);
     assertRefused(
@@ -176,7 +176,7 @@ class TransactionsTest {
   @Test
   void each_offer_of_a_shared_write_is_checked_with_its_own_guard() throws IOException {
     Lab.append(log, SimClock.START_MS, "first");
-    TransactionGuard guard = log.guardTransaction(firstOf(FIRST)).orElseThrow();
+    TransactionGuard guard = log.transactions().guardTransaction(firstOf(FIRST)).orElseThrow();
     Offer plain = new Offer(Lab.batch(Compression.NONE, SimClock.START_MS, "plain"), 0);
     Offer verified = new Offer(batch(FIRST, 0), 0, guard);
     Offer unverified = new Offer(batch(SECOND, 0), 0, guard);
@@ -194,25 +194,26 @@ class TransactionsTest {
   void the_outcome_of_a_transaction_is_known_while_an_earlier_one_is_open() throws IOException {
     begin(FIRST);
     begin(SECOND);
-    assertThat(log.transactionOutcome(SECOND.id(), 1)).isEmpty();
+    assertThat(log.transactions().transactionOutcome(SECOND.id(), 1)).isEmpty();
     end(SECOND, Outcome.ABORT);
     long again =
-        append(SECOND, 1, log.guardTransaction(firstOf(SECOND, 1)).orElseThrow()).baseOffset();
-    assertThat(log.transactionOutcome(SECOND.id(), again)).isEmpty();
+        append(SECOND, 1, log.transactions().guardTransaction(firstOf(SECOND, 1)).orElseThrow())
+            .baseOffset();
+    assertThat(log.transactions().transactionOutcome(SECOND.id(), again)).isEmpty();
     end(SECOND, Outcome.COMMIT);
 
-    assertThat(log.transactionOutcome(FIRST.id(), 0)).isEmpty();
-    assertThat(log.transactionOutcome(SECOND.id(), 1)).contains(Outcome.ABORT);
-    assertThat(log.transactionOutcome(SECOND.id(), again)).contains(Outcome.COMMIT);
+    assertThat(log.transactions().transactionOutcome(FIRST.id(), 0)).isEmpty();
+    assertThat(log.transactions().transactionOutcome(SECOND.id(), 1)).contains(Outcome.ABORT);
+    assertThat(log.transactions().transactionOutcome(SECOND.id(), again)).contains(Outcome.COMMIT);
   }
 
   @Test
   void a_marker_makes_a_guard_void() throws IOException {
-    TransactionGuard guard = log.guardTransaction(firstOf(FIRST)).orElseThrow();
+    TransactionGuard guard = log.transactions().guardTransaction(firstOf(FIRST)).orElseThrow();
     end(FIRST, Outcome.ABORT);
     assertRefused(Reason.INVALID_TXN_STATE, "has not verified", () -> append(FIRST, 0, guard));
-    TransactionGuard other = log.guardTransaction(firstOf(SECOND)).orElseThrow();
-    assertThat(log.guardTransaction(firstOf(FIRST))).isPresent();
+    TransactionGuard other = log.transactions().guardTransaction(firstOf(SECOND)).orElseThrow();
+    assertThat(log.transactions().guardTransaction(firstOf(FIRST))).isPresent();
     assertRefused(Reason.INVALID_TXN_STATE, "has not verified", () -> append(FIRST, 0, other));
   }
 
@@ -222,7 +223,7 @@ class TransactionsTest {
     begin(FIRST);
     Producer next = new Producer(FIRST.id(), (short) (FIRST.epoch() + 1));
     FirstBatch batch = new FirstBatch(next.id(), next.epoch(), 0, TransactionProtocol.V2);
-    TransactionGuard guard = log.guardTransaction(batch).orElseThrow();
+    TransactionGuard guard = log.transactions().guardTransaction(batch).orElseThrow();
     log.appendMarker(
         new EndTransactionMarker(next.id(), next.epoch(), 7, Outcome.ABORT, TransactionProtocol.V2),
         0);
@@ -241,7 +242,7 @@ class TransactionsTest {
     log.appendMarker(abort, 0);
     Producer restarted = new Producer(FIRST.id(), (short) 6);
     FirstBatch batch = new FirstBatch(restarted.id(), restarted.epoch(), 0, protocol);
-    TransactionGuard guard = log.guardTransaction(batch).orElseThrow();
+    TransactionGuard guard = log.transactions().guardTransaction(batch).orElseThrow();
 
     log.appendMarker(abort, 0);
 
@@ -255,10 +256,10 @@ class TransactionsTest {
       throws IOException {
     Producer later = new Producer(FIRST.id(), (short) (FIRST.epoch() + 1));
     if (isLaterFirst) {
-      assertThat(log.guardTransaction(firstOf(later))).isPresent();
+      assertThat(log.transactions().guardTransaction(firstOf(later))).isPresent();
     }
-    TransactionGuard guard = log.guardTransaction(firstOf(FIRST)).orElseThrow();
-    assertThat(log.guardTransaction(firstOf(later))).containsSame(guard);
+    TransactionGuard guard = log.transactions().guardTransaction(firstOf(FIRST)).orElseThrow();
+    assertThat(log.transactions().guardTransaction(firstOf(later))).containsSame(guard);
 
     end(FIRST, Outcome.ABORT);
 
@@ -267,18 +268,20 @@ class TransactionsTest {
 
   @Test
   void a_guard_is_forgotten_when_nobody_comes_back_with_it() throws IOException {
-    TransactionGuard guard = log.guardTransaction(firstOf(FIRST)).orElseThrow();
+    TransactionGuard guard = log.transactions().guardTransaction(firstOf(FIRST)).orElseThrow();
     lab.clock.advanceMs(24 * 60 * 60 * 1000L);
-    log.expireProducers();
+    log.transactions().expireProducers();
     assertRefused(Reason.INVALID_TXN_STATE, "has not verified", () -> append(FIRST, 0, guard));
   }
 
   @Test
   void guards_that_nobody_comes_back_with_take_no_more_room_than_there_is() throws IOException {
-    TransactionGuard first = log.guardTransaction(firstOf(FIRST)).orElseThrow();
-    TransactionGuard second = log.guardTransaction(firstOf(SECOND)).orElseThrow();
+    TransactionGuard first = log.transactions().guardTransaction(firstOf(FIRST)).orElseThrow();
+    TransactionGuard second = log.transactions().guardTransaction(firstOf(SECOND)).orElseThrow();
     for (int i = 0; i < 8_191; i++) {
-      assertThat(log.guardTransaction(firstOf(new Producer(1_000_000 + i, (short) 0)))).isPresent();
+      assertThat(
+              log.transactions().guardTransaction(firstOf(new Producer(1_000_000 + i, (short) 0))))
+          .isPresent();
     }
     assertRefused(Reason.INVALID_TXN_STATE, "has not verified", () -> append(FIRST, 0, first));
     append(SECOND, 0, second);
@@ -289,9 +292,9 @@ class TransactionsTest {
   void a_producer_with_an_open_transaction_is_never_forgotten() throws IOException {
     begin(FIRST);
     lab.clock.advanceMs(365L * 24 * 60 * 60 * 1000);
-    log.expireProducers();
+    log.transactions().expireProducers();
     assertThat(log.view().stable()).isZero();
-    assertThat(log.activeProducers()).hasSize(1);
+    assertThat(log.transactions().activeProducers()).hasSize(1);
     end(FIRST, Outcome.COMMIT);
     assertThat(log.view().stable()).isEqualTo(2);
   }
@@ -304,7 +307,7 @@ class TransactionsTest {
         Reason.INVALID_TXN_STATE,
         "has not verified",
         () -> log.append(offsets, 0, AppendSource.COORDINATOR));
-    TransactionGuard guard = log.guardTransaction(firstOf(FIRST)).orElseThrow();
+    TransactionGuard guard = log.transactions().guardTransaction(firstOf(FIRST)).orElseThrow();
     assertThat(log.append(offsets, 0, AppendSource.COORDINATOR, guard).baseOffset()).isZero();
   }
 
@@ -319,7 +322,9 @@ class TransactionsTest {
         "coordinator epoch 6 of the marker",
         () -> log.appendMarker(marker(FIRST, 6, Outcome.ABORT), 0));
     assertRefused(
-        Reason.INVALID_PRODUCER_EPOCH, "epoch 4", () -> log.guardTransaction(firstOf(older)));
+        Reason.INVALID_PRODUCER_EPOCH,
+        "epoch 4",
+        () -> log.transactions().guardTransaction(firstOf(older)));
     assertThat(end(FIRST, Outcome.COMMIT).baseOffset()).isEqualTo(2);
   }
 
@@ -372,7 +377,7 @@ class TransactionsTest {
     begin(SECOND);
     log.truncateTo(1);
     assertThat(log.view().stable()).isZero();
-    assertThat(log.activeProducers())
+    assertThat(log.transactions().activeProducers())
         .extracting(ActiveProducer::transactionStart)
         .containsExactly(OptionalLong.of(0));
     end(FIRST, Outcome.COMMIT);
@@ -415,7 +420,7 @@ class TransactionsTest {
     begin(FIRST);
     append(FIRST, 1, TransactionGuard.NONE);
     end(SECOND, Outcome.ABORT);
-    assertThat(log.activeProducers())
+    assertThat(log.transactions().activeProducers())
         .containsExactlyInAnyOrder(
             new ActiveProducer(11, (short) 4, 1, SimClock.START_MS, -1, OptionalLong.of(0), false),
             new ActiveProducer(

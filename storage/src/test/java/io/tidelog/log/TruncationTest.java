@@ -230,7 +230,7 @@ class TruncationTest {
       assertThat(append(log, batches - 1).duplicate()).isTrue();
       assertThatThrownBy(() -> append(log, batches + 1)).isInstanceOf(ProducerStateException.class);
     } else {
-      assertThat(log.activeProducers()).isEmpty();
+      assertThat(log.transactions().activeProducers()).isEmpty();
     }
   }
 }

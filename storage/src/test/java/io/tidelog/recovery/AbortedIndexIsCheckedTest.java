@@ -245,7 +245,7 @@ class AbortedIndexIsCheckedTest {
   /** Long enough for the next append to begin a segment. */
   private static void forget(Lab lab, SimClock clock) throws IOException {
     clock.advanceMs(TimeUnit.DAYS.toMillis(8));
-    lab.orders().expireProducers();
+    lab.orders().transactions().expireProducers();
   }
 
   @Test

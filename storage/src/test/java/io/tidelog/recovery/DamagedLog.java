@@ -3,6 +3,7 @@ package io.tidelog.recovery;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.checkpoint.OffsetCheckpoint;
+import io.tidelog.log.LogHealing;
 import io.tidelog.log.OffsetAtTime;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;
@@ -213,7 +214,7 @@ final class DamagedLog {
               .filter(each -> each.timestampMs() >= entry.timestampMs())
               .findFirst()
               .orElseThrow();
-      OffsetRange lost = log.healing().rangeAfter(first.offset() - 1);
+      OffsetRange lost = LogHealing.of(log).rangeAfter(first.offset() - 1);
       boolean followsLoss = lost != null && lost.end() == first.offset();
       assertThat(found.offset()).isEqualTo(followsLoss ? lost.start() : first.offset());
       assertThat(found.timestampMs()).isEqualTo(first.timestampMs());

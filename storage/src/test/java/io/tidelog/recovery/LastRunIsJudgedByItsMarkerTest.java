@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tidelog.checkpoint.FsyncTopics;
 import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
+import io.tidelog.log.LogLosses;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.segment.SegmentFiles;
@@ -51,7 +52,7 @@ class LastRunIsJudgedByItsMarkerTest {
   private static void appendAndCheckpoint(Lab lab) throws IOException {
     Lab.append(lab.orders(), START_MS, "a");
     Lab.append(lab.orders(), START_MS, "b");
-    lab.orders().syncAndCommit();
+    lab.orders().syncs().syncAndCommit();
     lab.scheduler.advanceMs(60_000);
   }
 
@@ -82,7 +83,7 @@ class LastRunIsJudgedByItsMarkerTest {
                 (_, sentence) -> events.add(sentence)))) {
       PartitionLog log = store.find(Lab.ORDERS).orElseThrow();
       assertThat(log.view().end()).isEqualTo(1);
-      return log.losses().restartedAt();
+      return LogLosses.of(log).restartedAt();
     }
   }
 

@@ -6,6 +6,8 @@ import io.tidelog.checkpoint.LostRange;
 import io.tidelog.checkpoint.SideFile;
 import io.tidelog.log.ColdCheck;
 import io.tidelog.log.Filler;
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogLosses;
 import io.tidelog.log.LostRanges;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.OffsetRange;
@@ -100,7 +102,7 @@ class LossesAreRecordedTest {
 
   /** Reads skip a lost start, and stop at any other loss. */
   private static List<OffsetRange> lost(Lab lab) throws IOException {
-    return lab.orders().losses().skipped().plus(lab.orders().lostRanges());
+    return LogLosses.of(lab.orders()).skipped().plus(LogHealing.of(lab.orders()).ranges());
   }
 
   @ParameterizedTest
@@ -110,7 +112,7 @@ class LossesAreRecordedTest {
     assertThat(lostAfterRestart()).containsExactly(loss.range());
 
     try (Lab lab = lab()) {
-      assertThat(lab.orders().losses().accept(List.of(new OffsetRange(0, 100))))
+      assertThat(LogLosses.of(lab.orders()).accept(List.of(new OffsetRange(0, 100))))
           .isEqualTo(loss.start == 0 ? List.of(loss.range()) : List.of());
       Lab.acceptMissing(lab.orders());
       Lab.values(lab.orders());
@@ -193,17 +195,17 @@ class LossesAreRecordedTest {
   void what_the_scrub_finds_is_known_after_a_restart_without_a_read() throws IOException {
     new Damage(disk).invert(log(0), 70);
     try (Lab lab = lab()) {
-      assertThat(lab.orders().lostRanges()).isEmpty();
+      assertThat(LogHealing.of(lab.orders()).ranges()).isEmpty();
       ColdCheck scrub = new ColdCheck(lab.orders());
       assertThat(scrub.step(1000)).isPositive();
     }
     try (Lab lab = lab()) {
-      assertThat(lab.orders().lostRanges()).containsExactly(new OffsetRange(0, 1));
+      assertThat(LogHealing.of(lab.orders()).ranges()).containsExactly(new OffsetRange(0, 1));
     }
 
     new Damage(disk).invert(log(0), 70);
     try (Lab lab = lab()) {
-      assertThat(lab.orders().lostRanges()).isEmpty();
+      assertThat(LogHealing.of(lab.orders()).ranges()).isEmpty();
     }
   }
 

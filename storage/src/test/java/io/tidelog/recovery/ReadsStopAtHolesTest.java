@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.checkpoint.SideFile;
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogLosses;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.producer.OffsetRange;
@@ -74,7 +76,7 @@ class ReadsStopAtHolesTest {
     for (long offset = log.view().start(); offset < log.view().end(); offset++) {
       log.read(offset, 1000, ReadUpTo.LAST_STABLE_OFFSET).release();
     }
-    assertThat(log.lostRanges()).isEmpty();
+    assertThat(LogHealing.of(log).ranges()).isEmpty();
   }
 
   @ParameterizedTest
@@ -165,7 +167,7 @@ class ReadsStopAtHolesTest {
     repair();
     try (Lab lab = open()) {
       assertStopsNobody(lab.orders());
-      assertThat(lab.orders().losses().inGap(3, 6)).containsExactly(new OffsetRange(3, 6));
+      assertThat(LogLosses.of(lab.orders()).inGap(3, 6)).containsExactly(new OffsetRange(3, 6));
     }
   }
 

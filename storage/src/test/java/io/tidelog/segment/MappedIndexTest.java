@@ -90,8 +90,7 @@ class MappedIndexTest {
   @Test
   void each_read_of_a_truncated_map_fails_at_once_also_in_compiled_code() throws IOException {
     try (IndexedSegments log = open(BATCHES, AT_ONCE).add(1)) {
-      IndexFile file =
-          IndexFile.open(FileLocation.of(log.setting, 0, SegmentFiles.OFFSET_INDEX), 8);
+      IndexFile file = IndexFile.open(log.setting.locate(0, SegmentFiles.OFFSET_INDEX), 8);
       file.keep(IndexHandles.Keep.DESCRIPTOR_OR_MAP);
       assertThat(failures(file, BATCHES + 500_000)).isZero();
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.testkit.DiskCall;
@@ -30,13 +31,13 @@ class CheckpointCostTest {
     for (int i = 1; i <= PARTITIONS; i++) {
       logs.add(
           store.create(new TopicPartition("orders", i), Lab.ORDERS_ID, LogSettings.of(configs)));
-      logs.get(i - 1).replica().becomeLeader(0);
+      LogReplica.of(logs.get(i - 1)).becomeLeader(0);
     }
     for (int end = 1; end <= 3; end++) {
       store.saveCheckpoints();
       for (PartitionLog log : logs) {
         Lab.append(log, SimClock.START_MS, "key:value");
-        log.replica().raiseHighWatermark(0, end);
+        LogReplica.of(log).raiseHighWatermark(0, end);
         log.flush();
       }
     }
@@ -54,12 +55,12 @@ class CheckpointCostTest {
     try (Replica replica = Replica.open(disk, DATA, Map.of())) {
       List<PartitionLog> logs = fill(replica.store, Map.of());
       for (PartitionLog log : logs) {
-        log.replica().becomeFollower(1);
-        log.replica().truncateAsFollower(1, 2);
+        LogReplica.of(log).becomeFollower(1);
+        LogReplica.of(log).truncateAsFollower(1, 2);
       }
       assertThat(rewritten).isEmpty();
 
-      logs.get(0).replica().truncateAsFollower(1, 1);
+      LogReplica.of(logs.get(0)).truncateAsFollower(1, 1);
       assertThat(rewritten)
           .containsExactly(
               "recovery-point-offset-checkpoint.tmp", "replication-offset-checkpoint.tmp");
@@ -97,7 +98,7 @@ class CheckpointCostTest {
         rewritten.clear();
         for (PartitionLog log : logs) {
           Lab.append(log, SimClock.START_MS, "key:value");
-          log.replica().raiseHighWatermark(0, end);
+          LogReplica.of(log).raiseHighWatermark(0, end);
           log.rollIfNotEmpty();
           log.flush();
           replica.store.compactor().compact(log.topicPartition());

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.disk.DiskFile;
 import io.tidelog.log.AppendSource;
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.RangeRestore;
 import io.tidelog.log.RangeRestore.Method;
 import io.tidelog.producer.OffsetRange;
@@ -46,7 +48,7 @@ class CompactedRestoreTest {
   @BeforeEach
   void writeTheSource() throws IOException {
     source = Replica.open(new SimDisk(0), DATA, COMPACTED);
-    source.log.replica().becomeLeader(1);
+    LogReplica.of(source.log).becomeLeader(1);
     for (String[] record : RECORDS) {
       SimpleRecord simple = new SimpleRecord(1, bytes(record[0]), bytes(record[1]));
       source.log.append(
@@ -76,7 +78,7 @@ class CompactedRestoreTest {
 
   private void copy(SimDisk disk, boolean compacts) throws IOException {
     try (Replica copy = Replica.open(disk, DATA, COMPACTED)) {
-      copy.log.replica().becomeFollower(1);
+      LogReplica.of(copy.log).becomeFollower(1);
       copy.copy(source, 1);
       if (compacts) {
         compact(copy);
@@ -104,11 +106,11 @@ class CompactedRestoreTest {
   }
 
   private boolean restore(Replica replica, Method method) throws IOException {
-    return replica.restoreFrom(source, replica.log.lostRanges().get(0), method);
+    return replica.restoreFrom(source, LogHealing.of(replica.log).ranges().get(0), method);
   }
 
   private static Map<String, String> latest(Replica replica) throws IOException {
-    assertThat(replica.log.lostRanges()).isEmpty();
+    assertThat(LogHealing.of(replica.log).ranges()).isEmpty();
     Map<String, String> latest = new HashMap<>();
     for (Record record : MemoryRecords.readableRecords(replica.bytes()).records()) {
       latest.compute(
@@ -140,7 +142,9 @@ class CompactedRestoreTest {
     copy(disk, true);
     corrupt(disk, 1);
     try (Replica replica = openAndRead(disk)) {
-      assertThat(replica.log.lostRanges().get(0).start()).as("the offset of the value").isZero();
+      assertThat(LogHealing.of(replica.log).ranges().get(0).start())
+          .as("the offset of the value")
+          .isZero();
       assertThat(restore(replica, Method.COMPLETE)).isFalse();
       assertThat(restore(replica, Method.IDENTICAL)).isTrue();
       assertThat(latest(replica)).isEqualTo(LATEST);
@@ -169,7 +173,7 @@ class CompactedRestoreTest {
       file.truncate(0);
     }
     try (Replica replica = Replica.open(disk, DATA, COMPACTED)) {
-      assertThat(replica.log.lostRanges()).containsExactly(new OffsetRange(2, 4));
+      assertThat(LogHealing.of(replica.log).ranges()).containsExactly(new OffsetRange(2, 4));
     }
   }
 
@@ -186,17 +190,17 @@ class CompactedRestoreTest {
             })
         .startingWith(disk -> {
           try (Replica copy = Replica.open(disk, DATA, COMPACTED)) {
-            copy.log.replica().becomeFollower(1);
-            copy.log.replica().appendAsFollower(1, ByteBuffer.wrap(uncompacted));
+            LogReplica.of(copy.log).becomeFollower(1);
+            LogReplica.of(copy.log).appendAsFollower(1, ByteBuffer.wrap(uncompacted));
           }
           corrupt(disk, 3);
         })
         .seeds(2)
         .afterEachCut((disk, acknowledged) -> {
           try (Replica replica = openAndRead(disk)) {
-            for (List<OffsetRange> lost = replica.log.lostRanges();
+            for (List<OffsetRange> lost = LogHealing.of(replica.log).ranges();
                 !lost.isEmpty();
-                lost = replica.log.lostRanges()) {
+                lost = LogHealing.of(replica.log).ranges()) {
               assertThat(
                       RangeRestore.keepValid(replica.log, lost.get(0), false).isPresent()
                           || restore(replica, Method.COMPLETE)

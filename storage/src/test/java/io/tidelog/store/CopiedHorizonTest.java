@@ -3,6 +3,7 @@ package io.tidelog.store;
 import static io.tidelog.testkit.SimClock.START_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.log.LogReplica;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -28,9 +29,10 @@ class CopiedHorizonTest {
   void a_replica_keeps_a_tombstone_for_the_full_time_after_it_has_removed_the_record()
       throws IOException {
     try (Replica replica = Replica.open(new SimDisk(1), Path.of("/data"), CONFIGS)) {
-      replica.log.replica().becomeFollower(1);
-      replica.log.replica().appendAsFollower(1, batch(0, new byte[1], RecordBatch.NO_TIMESTAMP));
-      replica.log.replica().appendAsFollower(1, batch(1, null, START_MS - 1));
+      LogReplica.of(replica.log).becomeFollower(1);
+      LogReplica.of(replica.log)
+          .appendAsFollower(1, batch(0, new byte[1], RecordBatch.NO_TIMESTAMP));
+      LogReplica.of(replica.log).appendAsFollower(1, batch(1, null, START_MS - 1));
       replica.log.rollIfNotEmpty();
       replica.commitAll(1);
 
@@ -52,13 +54,13 @@ class CopiedHorizonTest {
   @Test
   void the_same_holds_for_the_marker_of_aborted_records() throws IOException {
     try (Replica replica = Replica.open(new SimDisk(1), Path.of("/data"), CONFIGS)) {
-      replica.log.replica().becomeFollower(1);
+      LogReplica.of(replica.log).becomeFollower(1);
       MemoryRecordsBuilder aborted = builder(0, 7, false, RecordBatch.NO_TIMESTAMP);
       aborted.append(WRITTEN_MS, new byte[1], new byte[1]);
-      replica.log.replica().appendAsFollower(1, aborted.build().buffer());
+      LogReplica.of(replica.log).appendAsFollower(1, aborted.build().buffer());
       MemoryRecordsBuilder marker = builder(1, 7, true, START_MS - 1);
       marker.appendEndTxnMarker(WRITTEN_MS, new EndTransactionMarker(ControlRecordType.ABORT, 0));
-      replica.log.replica().appendAsFollower(1, marker.build().buffer());
+      LogReplica.of(replica.log).appendAsFollower(1, marker.build().buffer());
       replica.log.rollIfNotEmpty();
       replica.commitAll(1);
 

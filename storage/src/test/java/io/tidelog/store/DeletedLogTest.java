@@ -22,11 +22,11 @@ class DeletedLogTest {
       Writers writers = new Writers();
       writers.idempotent(1, 1, lab.clock.millis()).to(log, 0);
       writers.transactional(2, 1, lab.clock.millis()).to(log, 0);
-      assertThat(log.activeProducers()).hasSize(2);
+      assertThat(log.transactions().activeProducers()).hasSize(2);
 
       lab.store.delete(Lab.ORDERS);
 
-      assertThat(log.activeProducers()).isEmpty();
+      assertThat(log.transactions().activeProducers()).isEmpty();
       assertThat(log.view().stable()).isEqualTo(1);
     }
   }

@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.log.ColdCheck;
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogLosses;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.RangeRestore.Method;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
@@ -79,11 +82,12 @@ class DeletedSegmentsTest {
 
       assertThatThrownBy(() -> Lab.bytesAt(lab.orders(), 4, 1000))
           .isInstanceOf(LostOffsetsException.class);
-      assertThat(lab.orders().lostRanges()).containsExactly(new OffsetRange(4, 6));
+      assertThat(LogHealing.of(lab.orders()).ranges()).containsExactly(new OffsetRange(4, 6));
       Map<Long, String> committed = CommittedReader.all(lab.orders());
       for (SimDisk image : new SimDisk[] {unnoticed, disk.worstCrashImage()}) {
         try (Lab restarted = Lab.open(image, DATA, SETTINGS).harmed()) {
-          assertThat(restarted.orders().lostRanges()).containsExactly(new OffsetRange(4, 6));
+          assertThat(LogHealing.of(restarted.orders()).ranges())
+              .containsExactly(new OffsetRange(4, 6));
           assertThat(committed).isEqualTo(CommittedReader.all(restarted.orders()));
         }
       }
@@ -97,8 +101,8 @@ class DeletedSegmentsTest {
       delete(2, ".log");
       meet(lab, 0);
 
-      assertThat(lab.orders().lostRanges()).isEmpty();
-      assertThat(lab.orders().losses().skipped()).containsExactly(new OffsetRange(0, 4));
+      assertThat(LogHealing.of(lab.orders()).ranges()).isEmpty();
+      assertThat(LogLosses.of(lab.orders()).skipped()).containsExactly(new OffsetRange(0, 4));
       assertThat(CommittedReader.all(lab.orders())).containsOnlyKeys(5L, 6L, 7L, 8L);
     }
   }
@@ -108,7 +112,7 @@ class DeletedSegmentsTest {
     try (Lab lab = write(Outcome.COMMIT, 100)) {
       delete(0, ".");
       lab.store.enforceRetention(lab.orders());
-      assertThat(lab.orders().losses().skipped()).containsExactly(new OffsetRange(0, 2));
+      assertThat(LogLosses.of(lab.orders()).skipped()).containsExactly(new OffsetRange(0, 2));
 
       lab.scheduler.advanceMs(2 * HOUR_MS);
       assertThat(lab.orders().view().start()).isEqualTo(9);
@@ -129,7 +133,7 @@ class DeletedSegmentsTest {
 
     try (Lab lab = Lab.open(disk, DATA, SETTINGS).harmed()) {
       assertThat(CommittedReader.all(lab.orders())).containsKeys(0L, 1L);
-      assertThat(lab.orders().losses().all()).isEmpty();
+      assertThat(LogLosses.of(lab.orders()).all()).isEmpty();
     }
   }
 
@@ -139,12 +143,12 @@ class DeletedSegmentsTest {
     Map<String, String> twoBatches = Map.of("segment.bytes", "160");
     try (Replica leader = Replica.open(new SimDisk(2), DATA, twoBatches);
         Replica follower = Replica.open(disk, DATA, twoBatches)) {
-      leader.log.replica().becomeLeader(1);
-      follower.log.replica().becomeFollower(1);
+      LogReplica.of(leader.log).becomeLeader(1);
+      LogReplica.of(follower.log).becomeFollower(1);
       Writers writers = new Writers();
       for (long offset = 0; offset < 6; offset++) {
         writers.plain(1, START_MS).to(leader.log, 1);
-        follower.log.replica().appendAsFollower(1, Lab.bytesAt(leader.log, offset, 1));
+        LogReplica.of(follower.log).appendAsFollower(1, Lab.bytesAt(leader.log, offset, 1));
       }
       leader.commitAll(1);
       follower.commitAll(1);
@@ -156,7 +160,7 @@ class DeletedSegmentsTest {
       }
 
       OffsetRange lost = new OffsetRange(baseOffset, baseOffset + 2);
-      assertThat(follower.log.lostRanges()).containsExactly(lost);
+      assertThat(LogHealing.of(follower.log).ranges()).containsExactly(lost);
       assertThat(follower.restoreFrom(leader, lost, Method.COMPLETE)).isTrue();
       assertThat(CommittedReader.all(follower.log))
           .hasSize(6)
@@ -172,7 +176,8 @@ class DeletedSegmentsTest {
     }
     meet(lab, 0);
 
-    assertThat(lab.orders().losses().all().plus(lab.orders().lostRanges())).isEmpty();
+    assertThat(LogLosses.of(lab.orders()).all().plus(LogHealing.of(lab.orders()).ranges()))
+        .isEmpty();
     assertThat(disk.list(ORDERS)).noneMatch(name -> name.endsWith(SegmentFiles.LOG));
   }
 }

@@ -69,7 +69,7 @@ class FailedSyncCrashTest {
     lab.scheduler.runDue();
 
     assertThat(log.isClosed()).isTrue();
-    assertThat(log.syncedEnd()).isEqualTo(1);
+    assertThat(log.syncs().syncedEnd()).isEqualTo(1);
   }
 
   private static SimDisk afterFailedSync(Map<String, String> settings) throws IOException {

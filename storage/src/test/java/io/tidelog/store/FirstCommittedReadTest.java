@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.log.LiveSegments;
+import io.tidelog.log.LogTier;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
@@ -218,7 +219,7 @@ class FirstCommittedReadTest {
         assertThat(LiveSegments.of(log)).noneMatch(segment -> segment.aborted().isChecked());
         committed.put(Lab.append(log, SimClock.START_MS, pass + ":more").baseOffset(), "more");
         log.rollIfNotEmpty();
-        log.tier().check(log.view(), 1); // The full check, as before an upload.
+        LogTier.of(log).check(log.view(), 1); // The full check, as before an upload.
         lab.compact();
         assertThat(lab.events).noneMatch(event -> event.startsWith("REPAIRED"));
       }
@@ -293,7 +294,7 @@ class FirstCommittedReadTest {
     }
     try (Lab lab = Lab.open(disk, data, SETTINGS)) { // An upload must suit earlier releases.
       lab.orders().rollIfNotEmpty();
-      lab.orders().tier().check(lab.orders().view(), 0);
+      LogTier.of(lab.orders()).check(lab.orders().view(), 0);
       assertThat(LiveSegments.of(lab.orders()).get(0).aborted().all())
           .allMatch(entry -> entry.equals(entry.asOfItsMarker()));
       assertThat(lab.events).isEmpty();

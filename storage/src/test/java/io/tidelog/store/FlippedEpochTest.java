@@ -7,6 +7,8 @@ import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.checkpoint.LeaderEpochCheckpoint;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.log.AppendSource;
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.record.Compression;
 import io.tidelog.record.RecordBatch;
@@ -44,9 +46,9 @@ class FlippedEpochTest {
 
   private static Replica follower(SimDisk disk, List<Integer> epochs) throws IOException {
     Replica replica = Replica.open(disk, DATA, SMALL);
-    replica.log.replica().becomeFollower(CURRENT);
+    LogReplica.of(replica.log).becomeFollower(CURRENT);
     for (int offset = 0; offset < epochs.size(); offset++) {
-      replica.log.replica().appendAsFollower(CURRENT, batch(offset, epochs.get(offset)));
+      LogReplica.of(replica.log).appendAsFollower(CURRENT, batch(offset, epochs.get(offset)));
     }
     replica.commitAll(CURRENT);
     return replica;
@@ -108,11 +110,11 @@ class FlippedEpochTest {
         SimDisk disk = stopped(EPOCHS);
         flip(disk, offset, bit);
         try (Replica leader = Replica.open(disk, DATA, SMALL)) {
-          leader.log.replica().becomeLeader(CURRENT);
+          LogReplica.of(leader.log).becomeLeader(CURRENT);
 
           assertThat(served(leader.log)).as("offset %d", offset).isEqualTo(EPOCHS);
           assertThat(leader.events).singleElement().asString().contains("impossible leader epoch");
-          assertThat(leader.log.lostRanges()).isEmpty();
+          assertThat(LogHealing.of(leader.log).ranges()).isEmpty();
         }
       }
     }
@@ -122,7 +124,7 @@ class FlippedEpochTest {
   void a_batch_that_contains_the_log_start_offset_is_corrected() throws IOException {
     SimDisk disk = new SimDisk(1);
     try (Replica leader = Replica.open(disk, DATA, SMALL)) {
-      leader.log.replica().becomeLeader(1);
+      LogReplica.of(leader.log).becomeLeader(1);
       Lab.append(leader.log, START_MS, "deleted", "kept");
       Lab.append(leader.log, START_MS, "next");
       leader.commitAll(1);
@@ -130,7 +132,7 @@ class FlippedEpochTest {
     }
     flip(disk, 0, 1);
     try (Replica leader = Replica.open(disk, DATA, SMALL)) {
-      leader.log.replica().becomeLeader(CURRENT);
+      LogReplica.of(leader.log).becomeLeader(CURRENT);
       assertThat(RecordBatch.at(Lab.bytesAt(leader.log, 1, 1), 0).leaderEpoch()).isOne();
     }
   }
@@ -142,7 +144,7 @@ class FlippedEpochTest {
     flip(disk, LAST, 8);
     try (Replica replica = Replica.open(disk, DATA, SMALL)) {
       served(replica.log); // As for another replica that heals.
-      replica.log.replica().becomeLeader(CURRENT);
+      LogReplica.of(replica.log).becomeLeader(CURRENT);
 
       assertThat(served(replica.log)).isEqualTo(EPOCHS);
     }
@@ -171,10 +173,10 @@ class FlippedEpochTest {
     SimDisk disk = killed();
     flip(disk, offset, bit);
     try (Replica replica = Replica.open(disk, DATA, SMALL)) {
-      replica.log.replica().becomeFollower(CURRENT);
+      LogReplica.of(replica.log).becomeFollower(CURRENT);
       assertThat(history(replica.log)).as("offset %d, bit %d", offset, bit).isEqualTo(EPOCHS);
 
-      replica.log.healing().distrust();
+      LogHealing.of(replica.log).distrust();
       assertThat(served(replica.log)).as("offset %d, bit %d", offset, bit).isEqualTo(EPOCHS);
     }
   }
@@ -187,7 +189,7 @@ class FlippedEpochTest {
     try (Replica follower = follower(new SimDisk(1), sent)) {
       assertThat(history(follower.log)).isEqualTo(EPOCHS);
 
-      follower.log.healing().distrust();
+      LogHealing.of(follower.log).distrust();
       assertThat(served(follower.log)).isEqualTo(EPOCHS);
     }
   }
@@ -203,7 +205,7 @@ class FlippedEpochTest {
       SimDisk disk = stopped(EPOCHS);
       new LeaderEpochCheckpoint(disk, FOLDER).write(wrong);
       try (Replica leader = Replica.open(disk, DATA, SMALL)) {
-        leader.log.replica().becomeLeader(CURRENT);
+        LogReplica.of(leader.log).becomeLeader(CURRENT);
 
         assertThat(served(leader.log)).as("%s", wrong).isEqualTo(EPOCHS);
         assertThat(leader.events).isEmpty();
@@ -215,7 +217,7 @@ class FlippedEpochTest {
   void epochs_that_are_absent_or_start_over_are_copied_and_served_as_they_are() throws IOException {
     List<Integer> epochs = List.of(-1, -1, 5, 5, -1, 5, 5, 0, 0, 1);
     try (Replica leader = Replica.open(stopped(epochs), DATA, SMALL)) {
-      leader.log.replica().becomeLeader(2);
+      LogReplica.of(leader.log).becomeLeader(2);
 
       assertThat(served(leader.log)).isEqualTo(epochs);
       assertThat(history(leader.log)).endsWith(0, 0, 1);

@@ -4,8 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.checkpoint.OffsetCheckpoint;
-import io.tidelog.log.LogChanges;
-import io.tidelog.log.LogChanges.Scope;
+import io.tidelog.log.ChangeMarker.Scope;
 import io.tidelog.log.LogSelection;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
@@ -57,7 +56,7 @@ class IdleLogTest {
   void a_task_that_never_runs_keeps_no_deleted_log() throws IOException {
     try (Lab lab = idleForDays(Map.of())) {
       LogSelection neverPolled =
-          lab.store.changes().selectOpen("a task", LogChanges.Scope.CONDITION, log -> true);
+          lab.store.changes().selectOpen("a task", Scope.CONDITION, log -> true);
       WeakReference<Object> deleted = new WeakReference<>(lab.orders());
 
       lab.store.delete(Lab.ORDERS);

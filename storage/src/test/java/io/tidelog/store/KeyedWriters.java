@@ -108,7 +108,7 @@ final class KeyedWriters {
       if (inTransaction) {
         FirstBatch first =
             new FirstBatch(producer, (short) 0, writer.sequence, TransactionProtocol.V1);
-        guard = log.guardTransaction(first).orElse(TransactionGuard.NONE);
+        guard = log.transactions().guardTransaction(first).orElse(TransactionGuard.NONE);
       }
       log.append(Lab.copy(batch.finish()), 7, AppendSource.COORDINATOR, guard);
     }

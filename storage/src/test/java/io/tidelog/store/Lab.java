@@ -5,6 +5,8 @@ import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.log.AppendSource;
 import io.tidelog.log.Appended;
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogLosses;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.PartitionLog;
@@ -250,10 +252,10 @@ public final class Lab implements AutoCloseable {
 
   /** Accepts the missing offsets of the only replica, as an operator would. */
   public static void acceptMissing(PartitionLog log) throws IOException {
-    for (OffsetRange range : log.lostRanges()) {
-      if (log.healing().hasMissingIn(range)) {
-        log.losses().skip(range);
-        log.losses().accept(List.of(range));
+    for (OffsetRange range : LogHealing.of(log).ranges()) {
+      if (LogHealing.of(log).hasMissingIn(range)) {
+        LogLosses.of(log).skip(range);
+        LogLosses.of(log).accept(List.of(range));
       }
     }
   }

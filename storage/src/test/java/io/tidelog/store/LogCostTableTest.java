@@ -6,6 +6,7 @@ import static io.tidelog.testkit.SimClock.START_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.log.AppendSource;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.PartitionLog;
@@ -215,7 +216,7 @@ class LogCostTableTest {
     private void lead() {
       if (log.isReplica()) {
         store.resolveTransactionsWith(doubted -> {});
-        log.replica().becomeLeader(1);
+        LogReplica.of(log).becomeLeader(1);
         assertThat(log.endOfEpoch(0).endOffset()).isEqualTo(end);
       }
     }
@@ -240,7 +241,7 @@ class LogCostTableTest {
     }
 
     private void countOnlyUnderLock() {
-      disk.countOnly(file -> CompletableFuture.supplyAsync(log.replica()::isBusy).join());
+      disk.countOnly(file -> CompletableFuture.supplyAsync(LogReplica.of(log)::isBusy).join());
     }
 
     private void fetch(long offset, ReadUpTo upTo) throws IOException {
@@ -292,8 +293,8 @@ class LogCostTableTest {
     }
 
     private void truncate() throws IOException {
-      log.replica().becomeFollower(1);
-      log.replica().truncateAsFollower(1, end - 1);
+      LogReplica.of(log).becomeFollower(1);
+      LogReplica.of(log).truncateAsFollower(1, end - 1);
       assertThat(log.view().end()).isEqualTo(end - 1);
     }
 

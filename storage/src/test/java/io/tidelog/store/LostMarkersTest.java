@@ -146,7 +146,7 @@ class LostMarkersTest {
           assertThat(lab.events)
               .as(what)
               .anyMatch(event -> event.contains("its marker may be among"));
-          for (ActiveProducer open : log.activeProducers()) {
+          for (ActiveProducer open : log.transactions().activeProducers()) {
             if (open.mayHaveEnded()) {
               log.appendMarker(markerOf(open, Outcome.COMMIT), 0);
             }
@@ -354,7 +354,7 @@ class LostMarkersTest {
       other.delete(FOLDER.resolve("00000000000000000004.snapshot"));
       try (Lab lab = Lab.open(other, DATA, SETTINGS).harmed()) {
         assertThat(lab.orders().view().stable()).isZero();
-        ActiveProducer open = lab.orders().activeProducer(21).orElseThrow();
+        ActiveProducer open = lab.orders().transactions().activeProducer(21).orElseThrow();
         assertThat(open.mayHaveEnded()).isTrue();
         assertThat(lab.events).anyMatch(event -> event.contains("its marker may be among"));
         writers.newEpoch(21);

@@ -239,7 +239,7 @@ class MovedPartitionTest {
     log.appendMarker(marker(aborting, Outcome.ABORT), 5);
     Produced.beginTransaction(log, BETA, 6, SimClock.START_MS);
     FirstBatch first = new FirstBatch(14, (short) 0, 0, TransactionProtocol.V1);
-    TransactionGuard guard = log.guardTransaction(first).orElseThrow();
+    TransactionGuard guard = log.transactions().guardTransaction(first).orElseThrow();
     long stable = log.view().stable();
     two.moveTo(TwoDirectories.SECOND);
 
@@ -260,7 +260,7 @@ class MovedPartitionTest {
       LogSlice slice = log.read(0, 10_000, ReadUpTo.LAST_STABLE_OFFSET);
       assertThat(slice.aborted()).hasSize(1);
       slice.release();
-      assertThat(log.activeProducers()).hasSize(4);
+      assertThat(log.transactions().activeProducers()).hasSize(4);
       reopen();
     }
   }

@@ -8,8 +8,11 @@ import io.tidelog.checkpoint.LeaderEpochCheckpoint;
 import io.tidelog.checkpoint.TieredMarker;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.log.AppendSource;
-import io.tidelog.log.LogTier.RemoteEnd;
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogReplica;
+import io.tidelog.log.LogTier;
 import io.tidelog.log.PartitionLog;
+import io.tidelog.log.RemoteEnd;
 import io.tidelog.record.Compression;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.segment.SegmentFiles;
@@ -57,12 +60,12 @@ class NoValidBatchTest {
   @Test
   void a_replica_does_not_rely_on_the_epoch_that_it_guesses() throws IOException {
     PartitionLog log = Replica.open(disk, DATA, Map.of()).log;
-    log.replica().becomeLeader(5);
+    LogReplica.of(log).becomeLeader(5);
     log.append(Lab.batch(Compression.NONE, START_MS, "corrupt"), 5, AppendSource.CLIENT);
 
     try (Replica replica = Replica.open(crashAndCorrupt(log), DATA, Map.of())) {
       assertThat(replica.log.epochAt(0)).isNotEqualTo(RecordBatch.NO_LEADER_EPOCH);
-      assertThat(replica.log.healing().hasOpenEnd()).isTrue();
+      assertThat(LogHealing.of(replica.log).hasOpenEnd()).isTrue();
     }
   }
 
@@ -87,7 +90,7 @@ class NoValidBatchTest {
   void a_tiered_replica_that_has_lost_its_local_records_takes_the_remote_epochs()
       throws IOException {
     try (Replica replica = Replica.open(disk, DATA, Map.of("segment.bytes", "100"))) {
-      replica.log.replica().becomeLeader(5);
+      LogReplica.of(replica.log).becomeLeader(5);
       replica.log.append(Lab.batch(Compression.NONE, START_MS, "remote"), 5, AppendSource.CLIENT);
       replica.log.append(Lab.batch(Compression.NONE, START_MS, "lost"), 5, AppendSource.CLIENT);
     }
@@ -99,10 +102,10 @@ class NoValidBatchTest {
     }
 
     try (Replica replica = Replica.open(disk, DATA, Map.of())) {
-      replica.log.tier().restoreEpochs(new RemoteEnd(1, List.of(new EpochEntry(5, 0)), null));
+      LogTier.of(replica.log).restoreEpochs(new RemoteEnd(1, List.of(new EpochEntry(5, 0)), null));
 
       assertThat(replica.log.epochAt(0)).isEqualTo(5);
-      assertThat(replica.log.healing().hasOpenEnd()).isTrue();
+      assertThat(LogHealing.of(replica.log).hasOpenEnd()).isTrue();
     }
   }
 }

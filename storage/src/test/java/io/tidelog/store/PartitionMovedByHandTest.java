@@ -7,6 +7,7 @@ import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.NioDisk;
+import io.tidelog.log.LogHealing;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
@@ -83,7 +84,7 @@ class PartitionMovedByHandTest {
 
     for (int startup = 0; startup < 3; startup++) {
       Lab lab = Lab.open(simulated, List.of(source, target), new SimClock(), Map.of());
-      assertThat(lab.orders().lostRanges()).as("startup %d", startup).isEmpty();
+      assertThat(LogHealing.of(lab.orders()).ranges()).as("startup %d", startup).isEmpty();
       if (startup == 1) {
         lab.store.saveCheckpoints();
       }

@@ -70,10 +70,10 @@ class PlannedStartTest {
     try (Lab lab = open(disk)) {
       for (long start : new long[] {4, 6}) {
         for (PartitionLog log : lab.store.partitions()) {
-          fill(log, END).planStart(start);
+          fill(log, END).logStart().plan(start);
         }
         for (PartitionLog log : lab.store.partitions()) {
-          log.applyPlannedStart();
+          log.logStart().applyPlan();
           acknowledge.accept(new Deleted(log.topicPartition(), start));
         }
       }
@@ -109,8 +109,8 @@ class PlannedStartTest {
   void a_truncation_withdraws_the_plan_from_the_checkpoint() throws IOException {
     try (Lab lab = open(sim)) {
       PartitionLog log = fill(lab.orders(), END);
-      log.planStart(6);
-      log.applyPlannedStartSoon();
+      log.logStart().plan(6);
+      log.logStart().applyPlanSoon();
       lab.store.saveCheckpoints();
       assertThat(savedStarts(sim)).containsEntry(Lab.ORDERS, 6L);
 
@@ -126,15 +126,15 @@ class PlannedStartTest {
   @Test
   void an_offset_above_the_high_watermark_is_not_planned() throws IOException {
     try (Lab lab = open(sim)) {
-      fill(lab.orders(), END).planStart(END + 1);
-      assertThat(lab.orders().startToSave()).isZero();
+      fill(lab.orders(), END).logStart().plan(END + 1);
+      assertThat(lab.orders().logStart().toSave()).isZero();
     }
   }
 
   @Test
   void a_clean_shutdown_drops_a_plan_that_the_leader_epochs_lack() throws IOException {
     try (Lab lab = open(sim)) {
-      fill(lab.orders(), END).planStart(6);
+      fill(lab.orders(), END).logStart().plan(6);
       lab.store.saveCheckpoints();
     }
     try (Lab lab = open(sim)) {
@@ -146,9 +146,9 @@ class PlannedStartTest {
   void a_plan_that_could_not_be_saved_stays_invisible_and_is_retried() throws IOException {
     try (Lab lab = open(sim)) {
       PartitionLog log = fill(lab.orders(), END);
-      log.planStart(6);
+      log.logStart().plan(6);
       sim.failWhen(call -> call.path().toString().contains("leader-epoch"));
-      log.applyPlannedStartSoon();
+      log.logStart().applyPlanSoon();
       lab.scheduler.runDue();
       assertThat(log.view().start()).isZero();
 

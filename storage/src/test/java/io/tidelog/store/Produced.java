@@ -48,7 +48,7 @@ public final class Produced {
         transactional(producer, 0, timestampMs),
         leaderEpoch,
         AppendSource.CLIENT,
-        log.guardTransaction(first).orElseThrow());
+        log.transactions().guardTransaction(first).orElseThrow());
   }
 
   /** An idempotent producer. */

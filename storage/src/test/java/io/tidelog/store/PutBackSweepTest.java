@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.checkpoint.LeaderEpochCheckpoint;
 import io.tidelog.checkpoint.OffsetCheckpoint;
+import io.tidelog.log.LogLosses;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;
@@ -57,7 +58,7 @@ class PutBackSweepTest {
     static State of(PartitionLog log) throws IOException {
       return new State(
           CommittedReader.all(log),
-          Set.copyOf(log.activeProducers()),
+          Set.copyOf(log.transactions().activeProducers()),
           log.view().stable(),
           log.offsetAtTime(START_MS, ReadUpTo.LOG_END).offset());
     }
@@ -123,7 +124,7 @@ class PutBackSweepTest {
     try (Lab lab = open(disk)) {
       Lab.values(lab.orders());
       lab.orders().offsetAtTime(START_MS, ReadUpTo.LOG_END);
-      assertThat(lab.orders().losses().hasDamageFrom(0)).isTrue();
+      assertThat(LogLosses.of(lab.orders()).hasDamageFrom(0)).isTrue();
     }
   }
 
@@ -134,7 +135,7 @@ class PutBackSweepTest {
   private void requireAsBefore(SimDisk disk) throws IOException {
     try (Lab lab = Lab.open(disk, DATA, KEEP)) {
       assertThat(State.of(lab.orders())).isEqualTo(before);
-      assertThat(lab.orders().losses().hasDamageFrom(0)).isFalse();
+      assertThat(LogLosses.of(lab.orders()).hasDamageFrom(0)).isFalse();
     }
   }
 

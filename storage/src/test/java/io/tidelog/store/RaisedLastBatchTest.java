@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tidelog.checkpoint.CleanShutdownMarker;
 import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.checkpoint.OffsetCheckpoint;
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.record.Compression;
@@ -70,12 +72,12 @@ class RaisedLastBatchTest {
 
   private void write(Map<String, String> configs, List<Long> bases) throws IOException {
     try (Replica replica = Replica.open(disk, DATA, configs)) {
-      replica.log.replica().becomeFollower(0);
+      LogReplica.of(replica.log).becomeFollower(0);
       for (long base : bases) {
         ByteBuffer batch = Lab.batch(Compression.NONE, SimClock.START_MS + base, "a:1", "b:2");
         batch.putLong(RecordBatch.BASE_OFFSET_AT, base);
         batch.putInt(RecordBatch.PARTITION_LEADER_EPOCH_AT, 0);
-        replica.log.replica().appendAsFollower(0, batch);
+        LogReplica.of(replica.log).appendAsFollower(0, batch);
       }
       replica.commitAll(0);
     }
@@ -90,7 +92,9 @@ class RaisedLastBatchTest {
 
   private static void requireLastBatchIsLost(PartitionLog log, Shape shape) throws IOException {
     assertThat(log.view().end()).isEqualTo(shape.end());
-    assertThat(log.lostRanges()).extracting(OffsetRange::end).containsExactly(shape.end());
+    assertThat(LogHealing.of(log).ranges())
+        .extracting(OffsetRange::end)
+        .containsExactly(shape.end());
     assertThat(Lab.entries(log, 4096)).hasSize(2 * (shape.bases.size() - 1));
   }
 
@@ -128,7 +132,7 @@ class RaisedLastBatchTest {
     new OffsetCheckpoint(disk, DATA, OffsetCheckpoint.Kind.CLEANER).write(Map.of());
 
     try (Lab lab = Lab.open(disk, DATA, Map.of("cleanup.policy", policy)).harmed()) {
-      assertThat(lab.orders().lostRanges()).isEmpty();
+      assertThat(LogHealing.of(lab.orders()).ranges()).isEmpty();
       assertThat(lab.orders().view().end()).isEqualTo(Shape.AFTER_A_GAP.end());
     }
   }
@@ -168,7 +172,7 @@ class RaisedLastBatchTest {
     new Damage(disk).forgetCleanStop(DATA);
 
     try (Lab lab = Lab.open(disk, DATA, shape.configs()).harmed()) {
-      assertThat(lab.orders().lostRanges()).isEmpty();
+      assertThat(LogHealing.of(lab.orders()).ranges()).isEmpty();
       assertThat(lab.orders().view().end()).isEqualTo(shape.end());
     }
   }
@@ -183,7 +187,7 @@ class RaisedLastBatchTest {
 
     try (Replica replica = Replica.open(disk, DATA, shape.configs())) {
       assertThat(replica.log.view().end()).isEqualTo(4);
-      assertThat(replica.log.lostRanges()).containsExactly(new OffsetRange(0, 4));
+      assertThat(LogHealing.of(replica.log).ranges()).containsExactly(new OffsetRange(0, 4));
     }
   }
 
@@ -302,7 +306,7 @@ class RaisedLastBatchTest {
   private void requireWhole(Shape shape) throws IOException {
     try (Replica replica = Replica.open(disk, DATA, shape.configs())) {
       assertThat(replica.events).isEmpty();
-      assertThat(replica.log.lostRanges()).isEmpty();
+      assertThat(LogHealing.of(replica.log).ranges()).isEmpty();
       assertThat(replica.log.view().end()).isEqualTo(shape.end());
       assertThat(FullScan.of(disk, FOLDER).lastBatch().header().baseOffset())
           .isEqualTo(shape.lastBase());

@@ -12,8 +12,10 @@ import io.tidelog.log.AppendSource;
 import io.tidelog.log.FencedLogException;
 import io.tidelog.log.LogChangedException;
 import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogLosses;
 import io.tidelog.log.LogReplica;
 import io.tidelog.log.LogSettings;
+import io.tidelog.log.LogTier;
 import io.tidelog.log.LogView;
 import io.tidelog.log.RangeMarkers;
 import io.tidelog.log.RangeRestore;
@@ -122,7 +124,7 @@ class RangeRestoreTest {
     Writers writers = new Writers();
     for (int i = 0; i < 9; i++) {
       int epoch = 1 + i / 2;
-      healthy.log.replica().becomeLeader(epoch);
+      LogReplica.of(healthy.log).becomeLeader(epoch);
       writers.transactional(i % 2, 2, START_MS).to(healthy.log, epoch);
       writers.idempotent(10 + i, 1, START_MS).to(healthy.log, epoch);
       if (i > 0) {
@@ -141,7 +143,7 @@ class RangeRestoreTest {
   private SimDisk damagedCopy(SimDisk disk, Loss loss, Map<String, String> configs)
       throws IOException {
     try (Replica copy = Replica.open(disk, DATA, configs)) {
-      copy.log.replica().becomeFollower(5);
+      LogReplica.of(copy.log).becomeFollower(5);
       copy.copy(healthy, 5);
       copy.store.registeredAs(8);
     }
@@ -155,8 +157,8 @@ class RangeRestoreTest {
     assertThat(replica.bytes()).isEqualTo(healthy.bytes());
     assertThat(replica.log.view().offsets()).isEqualTo(healthy.log.view().offsets());
     assertThat(CommittedReader.all(replica.log)).isEqualTo(CommittedReader.all(healthy.log));
-    assertThat(replica.log.activeProducers())
-        .containsExactlyInAnyOrderElementsOf(healthy.log.activeProducers());
+    assertThat(replica.log.transactions().activeProducers())
+        .containsExactlyInAnyOrderElementsOf(healthy.log.transactions().activeProducers());
   }
 
   @ParameterizedTest
@@ -184,7 +186,7 @@ class RangeRestoreTest {
   void startup_reports_a_file_that_it_deletes_below_the_log_start_offset() throws IOException {
     SimDisk disk = new SimDisk(1);
     try (Replica copy = Replica.open(disk, DATA, SMALL)) {
-      copy.log.replica().becomeFollower(5);
+      LogReplica.of(copy.log).becomeFollower(5);
       copy.copy(healthy, 5);
       copy.log.advanceStart(copy.log.view().highWatermark());
     }
@@ -218,12 +220,12 @@ class RangeRestoreTest {
     SimDisk disk = damagedCopy(new SimDisk(1), Loss.TWO_WHOLE_SEGMENTS, SMALL);
     try (Replica replica = Replica.open(disk, DATA, SMALL)) {
       LogView withGap = replica.log.view();
-      long gap = replica.log.lostRanges().get(0).start();
+      long gap = LogHealing.of(replica.log).ranges().get(0).start();
       restoreAndCompare(replica);
 
-      assertThatThrownBy(() -> replica.log.tier().check(withGap, 0))
+      assertThatThrownBy(() -> LogTier.of(replica.log).check(withGap, 0))
           .isInstanceOf(LogChangedException.class);
-      assertThat(replica.log.tier().check(replica.log.view(), 0).end()).isEqualTo(gap);
+      assertThat(LogTier.of(replica.log).check(replica.log.view(), 0).end()).isEqualTo(gap);
     }
   }
 
@@ -253,21 +255,21 @@ class RangeRestoreTest {
     Replica.open(disk, DATA, compacted).close(); // It deletes the index, the only evidence.
 
     try (Replica replica = Replica.open(disk, DATA, compacted)) {
-      OffsetRange lost = replica.log.lostRanges().get(0);
+      OffsetRange lost = LogHealing.of(replica.log).ranges().get(0);
       assertThatThrownBy(() -> Lab.bytesAt(replica.log, lost.start(), 1))
           .isInstanceOf(LostOffsetsException.class);
 
-      replica.log.healing().setSole(true);
+      LogHealing.of(replica.log).setSole(true);
       assertThatThrownBy(() -> Lab.bytesAt(replica.log, lost.start(), 1))
           .isInstanceOf(LostOffsetsException.class);
     }
     try (Replica replica = Replica.open(disk, DATA, SMALL)) {
-      replica.log.healing().setSole(true);
-      replica.log.healing().setSole(false);
-      assertThat(replica.log.lostRanges()).hasSize(1);
-      assertThat(replica.log.losses().skipped()).isEmpty();
+      LogHealing.of(replica.log).setSole(true);
+      LogHealing.of(replica.log).setSole(false);
+      assertThat(LogHealing.of(replica.log).ranges()).hasSize(1);
+      assertThat(LogLosses.of(replica.log).skipped()).isEmpty();
       restoreAndCompare(replica);
-      assertThat(replica.log.healing().accepted()).isEmpty();
+      assertThat(LogHealing.of(replica.log).accepted()).isEmpty();
     }
   }
 
@@ -279,12 +281,12 @@ class RangeRestoreTest {
     try (Replica replica = Replica.open(disk, DATA, SMALL);
         Replica follower = Replica.open(new SimDisk(2), DATA, SMALL)) {
       Lab.values(replica.log);
-      List<OffsetRange> lost = replica.log.lostRanges();
+      List<OffsetRange> lost = LogHealing.of(replica.log).ranges();
       assertThat(lost).isNotEmpty();
-      while (!replica.log.lostRanges().isEmpty()) {
-        RangeRestore.giveUp(replica.log, replica.log.lostRanges().get(0), List.of());
+      while (!LogHealing.of(replica.log).ranges().isEmpty()) {
+        RangeRestore.giveUp(replica.log, LogHealing.of(replica.log).ranges().get(0), List.of());
       }
-      follower.log.replica().becomeFollower(5);
+      LogReplica.of(follower.log).becomeFollower(5);
       follower.copy(replica, 5);
 
       assertThat(follower.bytes()).isEqualTo(replica.bytes());
@@ -305,7 +307,7 @@ class RangeRestoreTest {
     SimDisk disk = new SimDisk(1);
     Map<Long, String> committed;
     try (Replica replica = Replica.open(disk, DATA, Map.of())) {
-      replica.log.replica().becomeLeader(1);
+      LogReplica.of(replica.log).becomeLeader(1);
       Writers writers = new Writers();
       writers.transactional(0, 1, START_MS).to(replica.log, 1);
       writers.transactional(1, 1, START_MS).to(replica.log, 1);
@@ -323,7 +325,7 @@ class RangeRestoreTest {
         Replica follower = Replica.open(new SimDisk(2), DATA, Map.of())) {
       Lab.values(replica.log);
       RangeRestore.giveUp(replica.log, new OffsetRange(2, 3), List.of());
-      follower.log.replica().becomeFollower(1);
+      LogReplica.of(follower.log).becomeFollower(1);
       follower.copy(replica, 1);
 
       assertThat(CommittedReader.all(follower.log)).containsOnlyKeys(0L, 1L).isEqualTo(committed);
@@ -334,7 +336,7 @@ class RangeRestoreTest {
   void a_commit_that_an_abort_follows_gets_one_of_the_first_offsets() throws IOException {
     SimDisk disk = new SimDisk(1);
     try (Replica replica = Replica.open(disk, DATA, Map.of())) {
-      replica.log.replica().becomeLeader(1);
+      LogReplica.of(replica.log).becomeLeader(1);
       Writers writers = new Writers();
       for (int producer = 0; producer < 3; producer++) {
         writers.transactional(producer, 1, START_MS).to(replica.log, 1);
@@ -355,7 +357,7 @@ class RangeRestoreTest {
         Replica follower = Replica.open(new SimDisk(2), DATA, Map.of())) {
       Lab.values(replica.log);
       RangeRestore.giveUp(replica.log, new OffsetRange(3, 8), List.of());
-      follower.log.replica().becomeFollower(1);
+      LogReplica.of(follower.log).becomeFollower(1);
       follower.copy(replica, 1);
 
       assertThat(CommittedReader.all(follower.log)).containsOnlyKeys(0L, 1L, 2L, 8L);
@@ -366,7 +368,7 @@ class RangeRestoreTest {
   void a_commit_is_kept_before_an_abort_of_its_producer_in_the_same_range() throws IOException {
     SimDisk disk = new SimDisk(1);
     try (Replica replica = Replica.open(disk, DATA, Map.of())) {
-      replica.log.replica().becomeLeader(1);
+      LogReplica.of(replica.log).becomeLeader(1);
       Writers writers = new Writers();
       for (Outcome outcome : List.of(Outcome.COMMIT, Outcome.ABORT, Outcome.COMMIT)) {
         writers.transactional(0, 1, START_MS).to(replica.log, 1);
@@ -381,9 +383,9 @@ class RangeRestoreTest {
     try (Replica replica = Replica.open(disk, DATA, Map.of());
         Replica follower = Replica.open(new SimDisk(2), DATA, Map.of())) {
       Lab.values(replica.log);
-      assertThat(replica.log.lostRanges()).containsExactly(new OffsetRange(1, 4));
+      assertThat(LogHealing.of(replica.log).ranges()).containsExactly(new OffsetRange(1, 4));
       RangeRestore.giveUp(replica.log, new OffsetRange(1, 4), List.of());
-      follower.log.replica().becomeFollower(1);
+      LogReplica.of(follower.log).becomeFollower(1);
       follower.copy(replica, 1);
 
       assertThat(CommittedReader.all(follower.log)).containsOnlyKeys(0L, 4L);
@@ -419,11 +421,11 @@ class RangeRestoreTest {
     try (Replica follower = Replica.open(second, DATA, Map.of());
         Replica leader = Replica.open(disk, DATA, Map.of())) {
       lead(leader, plan);
-      follower.log.replica().becomeFollower(1);
+      LogReplica.of(follower.log).becomeFollower(1);
       for (long offset = 0; offset < 3; offset++) {
-        follower.log.replica().appendAsFollower(1, Lab.bytesAt(leader.log, offset, 1));
+        LogReplica.of(follower.log).appendAsFollower(1, Lab.bytesAt(leader.log, offset, 1));
       }
-      follower.log.replica().skipLostAsFollower(1, 1, 4);
+      LogReplica.of(follower.log).skipLostAsFollower(1, 1, 4);
       follower.copy(leader, 1);
     }
     List<FullScan.Batch> all = FullScan.of(disk, FOLDER).batches();
@@ -444,7 +446,7 @@ class RangeRestoreTest {
         RangeRestore.giveUp(follower.log, new OffsetRange(offset, offset + 1), sent);
       }
 
-      copy.log.replica().becomeFollower(1);
+      LogReplica.of(copy.log).becomeFollower(1);
       copy.copy(follower, 1);
       assertThat(CommittedReader.all(copy.log)).containsOnlyKeys(visible);
     }
@@ -452,7 +454,7 @@ class RangeRestoreTest {
 
   /** The plan has one producer's batches: d for a record, C for a commit and A for an abort. */
   private static void lead(Replica replica, String plan) throws IOException {
-    replica.log.replica().becomeLeader(1);
+    LogReplica.of(replica.log).becomeLeader(1);
     Writers writers = new Writers();
     for (int i = 0; i < plan.length(); i++) {
       if (plan.charAt(i) == 'd') {
@@ -487,7 +489,7 @@ class RangeRestoreTest {
       for (OffsetRange range : ranges) {
         RangeRestore.giveUp(replica.log, range, List.of());
       }
-      follower.log.replica().becomeFollower(1);
+      LogReplica.of(follower.log).becomeFollower(1);
       follower.copy(replica, 1);
       assertThat(CommittedReader.all(replica.log).keySet()).containsExactlyElementsOf(visible);
       assertThat(CommittedReader.all(follower.log).keySet()).containsExactlyElementsOf(visible);
@@ -502,7 +504,7 @@ class RangeRestoreTest {
         Replica copy = Replica.open(new SimDisk(3), DATA, Map.of())) {
       Map<Long, String> committed;
       try (Replica leader = Replica.open(disk, DATA, Map.of())) {
-        leader.log.replica().becomeLeader(1);
+        LogReplica.of(leader.log).becomeLeader(1);
         Writers writers = new Writers();
         for (char each : (outcomes + "C").toCharArray()) {
           writers.transactional(0, 1, START_MS).to(leader.log, 1);
@@ -513,7 +515,7 @@ class RangeRestoreTest {
         leader.commitAll(1);
         committed = new HashMap<>(CommittedReader.all(leader.log));
         committed.keySet().removeIf(offset -> range.start() <= offset && offset < range.end());
-        LogReplica role = follower.log.replica();
+        LogReplica role = LogReplica.of(follower.log);
         role.becomeFollower(1);
         for (long offset = 0; offset < range.start(); offset++) {
           role.appendAsFollower(1, Lab.bytesAt(leader.log, offset, 1));
@@ -532,7 +534,7 @@ class RangeRestoreTest {
         RangeRestore.giveUp(follower.log, range, List.of(RangeMarkers.decode(sent)));
       }
 
-      copy.log.replica().becomeFollower(1);
+      LogReplica.of(copy.log).becomeFollower(1);
       copy.copy(follower, 1);
       assertThat(CommittedReader.all(follower.log)).as(range.describe()).isEqualTo(committed);
       assertThat(CommittedReader.all(copy.log)).as(range.describe()).isEqualTo(committed);
@@ -544,19 +546,20 @@ class RangeRestoreTest {
   void a_restore_leaves_the_guard_of_a_producer_valid(Outcome earlier) throws IOException {
     try (Replica leader = Replica.open(new SimDisk(1), DATA, Map.of());
         Replica replica = Replica.open(new SimDisk(2), DATA, Map.of())) {
-      leader.log.replica().becomeLeader(1);
+      LogReplica.of(leader.log).becomeLeader(1);
       Writers writers = new Writers();
       writers.plain(1, START_MS).to(leader.log, 1);
       writers.transactional(0, 1, START_MS).to(leader.log, 1);
       leader.log.appendMarker(writers.end(0, earlier, TransactionProtocol.V1), 1);
       leader.commitAll(1);
-      replica.log.replica().becomeFollower(1);
-      replica.log.replica().skipLostAsFollower(1, 1, 1);
+      LogReplica.of(replica.log).becomeFollower(1);
+      LogReplica.of(replica.log).skipLostAsFollower(1, 1, 1);
       replica.copy(leader, 1);
-      replica.log.replica().becomeLeader(2);
-      replica.log.healing().admitProducers();
+      LogReplica.of(replica.log).becomeLeader(2);
+      LogHealing.of(replica.log).admitProducers();
       Writers.Sent next = writers.transactional(0, 1, START_MS);
-      TransactionGuard guard = replica.log.guardTransaction(next.first()).orElseThrow();
+      TransactionGuard guard =
+          replica.log.transactions().guardTransaction(next.first()).orElseThrow();
 
       replica.restoreFrom(leader);
 
@@ -571,7 +574,7 @@ class RangeRestoreTest {
       throws IOException {
     SimDisk disk = new SimDisk(1);
     try (Replica replica = Replica.open(disk, DATA, Map.of())) {
-      replica.log.replica().becomeLeader(1);
+      LogReplica.of(replica.log).becomeLeader(1);
       for (int i = 0; i < 8; i++) {
         new Writers().plain(1, START_MS).to(replica.log, 1);
       }
@@ -585,7 +588,7 @@ class RangeRestoreTest {
 
     try (Replica replica = Replica.open(disk, DATA, Map.of())) {
       assertThat(replica.log.view().end()).isEqualTo(8);
-      assertThat(replica.log.lostRanges()).containsExactly(new OffsetRange(2, 8));
+      assertThat(LogHealing.of(replica.log).ranges()).containsExactly(new OffsetRange(2, 8));
     }
   }
 
@@ -596,7 +599,7 @@ class RangeRestoreTest {
     Map<String, String> configs = Map.of("segment.bytes", "600");
     SimDisk disk = new SimDisk(1);
     try (Replica copy = Replica.open(disk, DATA, configs)) {
-      copy.log.replica().becomeFollower(5);
+      LogReplica.of(copy.log).becomeFollower(5);
       copy.copy(healthy, 5);
     }
     FullScan.Batch first = FullScan.of(disk, FOLDER).batches().get(0);
@@ -617,9 +620,9 @@ class RangeRestoreTest {
   void producers_wait_for_the_last_batches_while_a_replica_may_have_them() throws IOException {
     try (Replica replica =
         Replica.open(damagedCopy(new SimDisk(1), Loss.LAST_SEGMENT, SMALL), DATA, SMALL)) {
-      LogHealing healing = replica.log.healing();
+      LogHealing healing = LogHealing.of(replica.log);
       healing.setSole(false);
-      replica.log.replica().becomeLeader(6);
+      LogReplica.of(replica.log).becomeLeader(6);
 
       healing.searched(
           new LogHealing.Search(healing.ranges(), List.of(new SourceId.Replica(2)), 6));
@@ -637,8 +640,8 @@ class RangeRestoreTest {
   void a_committed_read_stops_at_a_transaction_whose_marker_may_be_lost() throws IOException {
     SimDisk disk = damagedCopy(new SimDisk(1), Loss.TWO_WHOLE_SEGMENTS, SMALL);
     try (Replica replica = Replica.open(disk, DATA, SMALL)) {
-      replica.log.healing().setSole(false);
-      long lostFrom = replica.log.lostRanges().get(0).start();
+      LogHealing.of(replica.log).setSole(false);
+      long lostFrom = LogHealing.of(replica.log).ranges().get(0).start();
 
       assertThat(Lab.bytesAt(replica.log, lostFrom - 1, 1).hasRemaining()).isTrue();
       assertThatThrownBy(() -> replica.log.read(lostFrom - 1, 1, ReadUpTo.LAST_STABLE_OFFSET))
@@ -650,13 +653,13 @@ class RangeRestoreTest {
   void a_restored_commit_corrects_the_abort_that_was_indexed_without_it() throws IOException {
     try (Replica leader = Replica.open(new SimDisk(1), DATA, SMALL);
         Replica follower = Replica.open(new SimDisk(2), DATA, SMALL)) {
-      leader.log.replica().becomeLeader(1);
+      LogReplica.of(leader.log).becomeLeader(1);
       Writers writers = new Writers();
       for (Outcome outcome : List.of(Outcome.COMMIT, Outcome.ABORT)) {
         writers.transactional(0, 1, START_MS).to(leader.log, 1);
         leader.log.appendMarker(writers.end(0, outcome, TransactionProtocol.V1), 1);
       }
-      LogReplica replica = follower.log.replica();
+      LogReplica replica = LogReplica.of(follower.log);
       replica.becomeFollower(1);
       replica.appendAsFollower(1, Lab.bytesAt(leader.log, 0, 1));
       replica.skipLostAsFollower(1, 1, 2);
@@ -678,21 +681,21 @@ class RangeRestoreTest {
       throws IOException {
     try (Replica leader = Replica.open(new SimDisk(1), DATA, SMALL);
         Replica follower = Replica.open(new SimDisk(2), DATA, SMALL)) {
-      leader.log.replica().becomeLeader(1);
+      LogReplica.of(leader.log).becomeLeader(1);
       Writers writers = new Writers();
       writers.idempotent(10, 1, START_MS).to(leader.log, 1);
       writers.transactional(0, 1, START_MS).to(leader.log, 1);
       leader.log.appendMarker(writers.end(0, Outcome.ABORT, TransactionProtocol.V1), 1);
-      follower.log.replica().becomeFollower(1);
-      follower.log.replica().skipLostAsFollower(1, 1, 2);
-      follower.log.replica().appendAsFollower(1, Lab.bytesAt(leader.log, 2, 1));
+      LogReplica.of(follower.log).becomeFollower(1);
+      LogReplica.of(follower.log).skipLostAsFollower(1, 1, 2);
+      LogReplica.of(follower.log).appendAsFollower(1, Lab.bytesAt(leader.log, 2, 1));
       follower.commitAll(1);
 
       assertThat(follower.restoreFrom(leader, new OffsetRange(1, 2), RangeRestore.Method.COMPLETE))
           .isTrue();
       follower.log.advanceStart(1);
 
-      assertThat(follower.log.lostRanges()).isEmpty();
+      assertThat(LogHealing.of(follower.log).ranges()).isEmpty();
       assertThat(CommittedReader.all(follower.log)).isEmpty();
     }
   }
@@ -702,7 +705,7 @@ class RangeRestoreTest {
     SimDisk disk = damagedCopy(new SimDisk(1), Loss.TWO_WHOLE_SEGMENTS, SMALL);
     disk.delete(FOLDER.resolve("leader-epoch-checkpoint"));
     try (Replica replica = Replica.open(disk, DATA, SMALL)) {
-      OffsetRange lost = replica.log.lostRanges().get(0);
+      OffsetRange lost = LogHealing.of(replica.log).ranges().get(0);
       try (RangeRestore restore =
           RangeRestore.begin(replica.log, lost, RangeRestore.Method.COMPLETE)) {
         assertThat(restore.accept(healthy.bytes(), lost.start())).isFalse();
@@ -719,7 +722,7 @@ class RangeRestoreTest {
   @Test
   void a_batch_that_spans_the_log_start_offset_is_restored_after_later_ones() throws IOException {
     try (Replica replica = Replica.open(new SimDisk(1), DATA, SMALL)) {
-      LogReplica role = replica.log.replica();
+      LogReplica role = LogReplica.of(replica.log);
       role.becomeFollower(5);
       role.restartAt(5, 1);
       role.skipLostAsFollower(5, 1, 3);
@@ -737,7 +740,7 @@ class RangeRestoreTest {
   void the_epochs_of_a_lost_end_outlast_the_rereading_of_deleted_batches() throws IOException {
     SimDisk disk = new SimDisk(1);
     try (Replica copy = Replica.open(disk, DATA, Map.of())) {
-      copy.log.replica().becomeFollower(5);
+      LogReplica.of(copy.log).becomeFollower(5);
       copy.copy(healthy, 5);
       copy.log.advanceStart(2);
     }
@@ -755,7 +758,7 @@ class RangeRestoreTest {
       throws IOException {
     SimDisk disk = new SimDisk(1);
     Replica copy = Replica.open(disk, DATA, SMALL);
-    copy.log.replica().becomeFollower(5);
+    LogReplica.of(copy.log).becomeFollower(5);
     copy.copy(healthy, 5);
     SimDisk crashed = disk.restart(1);
     Loss.FIRST_SEGMENT.happen(crashed);
@@ -772,19 +775,20 @@ class RangeRestoreTest {
     SimDisk disk = damagedCopy(new SimDisk(1), Loss.FIRST_SEGMENT, SMALL);
     List<Long> bases = List.copyOf(SegmentFiles.baseOffsets(disk.list(FOLDER), ".log"));
     try (Replica replica = Replica.open(disk, DATA, SMALL)) {
-      replica.log.healing().setSole(true);
+      LogHealing.of(replica.log).setSole(true);
       if (isGivenUp) {
-        assertThat(replica.log.losses().accept(replica.log.losses().skipped())).hasSize(1);
+        assertThat(LogLosses.of(replica.log).accept(LogLosses.of(replica.log).skipped()))
+            .hasSize(1);
       }
-      assertThat(replica.log.lostRanges()).isEmpty();
+      assertThat(LogHealing.of(replica.log).ranges()).isEmpty();
     }
     Loss.deleteSegment(disk, bases.getFirst());
 
     try (Replica replica = Replica.open(disk, DATA, SMALL)) {
-      replica.log.healing().setSole(true);
+      LogHealing.of(replica.log).setSole(true);
 
-      assertThat(replica.log.lostRanges()).isEmpty();
-      assertThat(replica.log.losses().skipped())
+      assertThat(LogHealing.of(replica.log).ranges()).isEmpty();
+      assertThat(LogLosses.of(replica.log).skipped())
           .containsExactly(new OffsetRange(isGivenUp ? bases.get(0) : 0, bases.get(1)));
     }
   }
@@ -798,7 +802,7 @@ class RangeRestoreTest {
     SimDisk disk = new SimDisk(1);
     int position;
     try (Replica written = Replica.open(disk, DATA, indexed)) {
-      written.log.replica().becomeLeader(1);
+      LogReplica.of(written.log).becomeLeader(1);
       Writers writers = new Writers();
       for (int i = 0; i < 8; i++) {
         writers.idempotent(10, 1, START_MS + i).to(written.log, 1);
@@ -816,14 +820,14 @@ class RangeRestoreTest {
     try (Replica replica = Replica.open(disk, DATA, indexed)) {
       assertThatThrownBy(() -> Lab.bytesAt(replica.log, 2, 1))
           .isInstanceOf(LostOffsetsException.class);
-      assertThat(replica.log.lostRanges()).containsExactly(new OffsetRange(2, 3));
+      assertThat(LogHealing.of(replica.log).ranges()).containsExactly(new OffsetRange(2, 3));
     }
   }
 
   @Test
   void a_batch_may_span_the_end_that_the_log_had_before_it_took_over_another() throws IOException {
     try (Replica replica = Replica.open(new SimDisk(1), DATA, SMALL)) {
-      LogReplica role = replica.log.replica();
+      LogReplica role = LogReplica.of(replica.log);
       role.settleEnd(replica.log.view(), List.of(new EpochEntry(1, 0)), 1);
       role.settleEnd(replica.log.view(), List.of(new EpochEntry(1, 0)), 2);
 
@@ -837,7 +841,7 @@ class RangeRestoreTest {
   void restoring_the_second_of_two_ranges_keeps_the_abort_of_a_transaction_between_them()
       throws IOException {
     try (Replica leader = Replica.open(new SimDisk(1), DATA, Map.of())) {
-      leader.log.replica().becomeLeader(1);
+      LogReplica.of(leader.log).becomeLeader(1);
       Writers writers = new Writers();
       writers.transactional(0, 1, START_MS).to(leader.log, 1);
       leader.log.appendMarker(writers.end(0, Outcome.COMMIT, TransactionProtocol.V1), 1);
@@ -847,12 +851,12 @@ class RangeRestoreTest {
       SimDisk disk = new SimDisk(2);
       long[] ends = new long[5];
       try (Replica copy = Replica.open(disk, DATA, Map.of())) {
-        copy.log.replica().becomeFollower(1);
+        LogReplica.of(copy.log).becomeFollower(1);
         for (int offset = 0; offset < ends.length; offset++) {
           if (offset == 4) {
             copy.log.rollIfNotEmpty();
           }
-          copy.log.replica().appendAsFollower(1, Lab.bytesAt(leader.log, offset, 1));
+          LogReplica.of(copy.log).appendAsFollower(1, Lab.bytesAt(leader.log, offset, 1));
           ends[offset] = copy.log.sizeBytes();
         }
         copy.commitAll(1);
@@ -865,7 +869,7 @@ class RangeRestoreTest {
         Lab.values(replica.log);
         assertThat(replica.restoreFrom(leader, new OffsetRange(3, 4), RangeRestore.Method.COMPLETE))
             .isTrue();
-        assertThat(replica.log.transactionOutcome(0, 2)).contains(Outcome.ABORT);
+        assertThat(replica.log.transactions().transactionOutcome(0, 2)).contains(Outcome.ABORT);
       }
     }
   }
@@ -874,12 +878,12 @@ class RangeRestoreTest {
   void a_truncation_into_a_lost_range_keeps_the_offsets_below_it_on_record() throws IOException {
     SimDisk disk = damagedCopy(new SimDisk(1), Loss.TWO_WHOLE_SEGMENTS, SMALL);
     try (Replica replica = Replica.open(disk, DATA, SMALL)) {
-      OffsetRange lost = replica.log.lostRanges().get(0);
-      replica.log.replica().becomeFollower(6);
-      replica.log.replica().truncateAsFollower(6, lost.end() - 1);
+      OffsetRange lost = LogHealing.of(replica.log).ranges().get(0);
+      LogReplica.of(replica.log).becomeFollower(6);
+      LogReplica.of(replica.log).truncateAsFollower(6, lost.end() - 1);
 
       assertThat(replica.log.view().end()).isEqualTo(lost.end() - 1);
-      assertThat(replica.log.lostRanges())
+      assertThat(LogHealing.of(replica.log).ranges())
           .containsExactly(new OffsetRange(lost.start(), lost.end() - 1));
       assertThat(replica.log.epochAt(lost.end() - 2))
           .isEqualTo(healthy.log.epochAt(lost.end() - 2));
@@ -890,7 +894,7 @@ class RangeRestoreTest {
   void a_wrong_length_before_a_wrong_magic_costs_only_those_two_batches() throws IOException {
     SimDisk disk = new SimDisk(1);
     try (Replica replica = Replica.open(disk, DATA, Map.of())) {
-      replica.log.replica().becomeLeader(1);
+      LogReplica.of(replica.log).becomeLeader(1);
       for (int i = 0; i < 6; i++) {
         new Writers().plain(1, START_MS).to(replica.log, 1);
       }
@@ -903,7 +907,7 @@ class RangeRestoreTest {
 
     try (Replica replica = Replica.open(disk, DATA, Map.of())) {
       Lab.values(replica.log);
-      assertThat(replica.log.lostRanges()).containsExactly(new OffsetRange(1, 3));
+      assertThat(LogHealing.of(replica.log).ranges()).containsExactly(new OffsetRange(1, 3));
     }
   }
 
@@ -928,11 +932,11 @@ class RangeRestoreTest {
     SimDisk disk = damagedCopy(new SimDisk(1), Loss.LOG_FILE, SMALL);
     try (Replica replica = Replica.open(disk, DATA, SMALL)) {
       fetchOnce(replica);
-      List<OffsetRange> lost = replica.log.lostRanges();
+      List<OffsetRange> lost = LogHealing.of(replica.log).ranges();
       long withoutFirst = replica.log.sizeBytes() - replica.log.segmentInfos().get(0).sizeBytes();
       replica.log.apply(LogSettings.of(Map.of("retention.bytes", Long.toString(withoutFirst))));
       replica.scheduler.advanceMs(600_000);
-      assertThat(replica.log.lostRanges()).isEqualTo(lost);
+      assertThat(LogHealing.of(replica.log).ranges()).isEqualTo(lost);
 
       replica.log.apply(LogSettings.of(Map.of("retention.bytes", "400")));
       replica.scheduler.advanceMs(600_000);
@@ -955,8 +959,8 @@ class RangeRestoreTest {
   }
 
   private static void fetchOnce(Replica replica) {
-    replica.log.replica().becomeFollower(5);
-    replica.log.replica().raiseHighWatermark(5, replica.log.view().end());
+    LogReplica.of(replica.log).becomeFollower(5);
+    LogReplica.of(replica.log).raiseHighWatermark(5, replica.log.view().end());
   }
 
   @Test
@@ -966,7 +970,7 @@ class RangeRestoreTest {
             Replica.open(damagedCopy(new SimDisk(1), Loss.LOG_FILE, SMALL), DATA, SMALL);
         Replica replica =
             Replica.open(damagedCopy(new SimDisk(2), Loss.LOG_FILE, SMALL), DATA, SMALL)) {
-      OffsetRange lost = replica.log.lostRanges().get(0);
+      OffsetRange lost = LogHealing.of(replica.log).ranges().get(0);
       String message =
           "offsets %d to %d are missing and will be fetched"
               .formatted(lost.start(), lost.end() - 1);
@@ -993,7 +997,7 @@ class RangeRestoreTest {
   void batches_of_another_leader_epoch_are_not_taken() throws IOException {
     SimDisk disk = damagedCopy(new SimDisk(1), Loss.LOG_FILE, SMALL);
     try (Replica replica = Replica.open(disk, DATA, SMALL)) {
-      List<OffsetRange> lost = replica.log.lostRanges();
+      List<OffsetRange> lost = LogHealing.of(replica.log).ranges();
       try (RangeRestore restore =
           RangeRestore.begin(replica.log, lost.get(0), RangeRestore.Method.COMPLETE)) {
         ByteBuffer other = Lab.bytesAt(healthy.log, restore.fetchOffset(), 1);
@@ -1002,7 +1006,7 @@ class RangeRestoreTest {
         assertThat(restore.accept(other, Long.MAX_VALUE)).isFalse();
         assertThat(restore.end()).isEmpty();
       }
-      assertThat(replica.log.lostRanges()).isEqualTo(lost);
+      assertThat(LogHealing.of(replica.log).ranges()).isEqualTo(lost);
     }
   }
 }

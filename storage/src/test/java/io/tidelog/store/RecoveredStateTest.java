@@ -4,6 +4,8 @@ import static io.tidelog.testkit.SimClock.START_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.log.AppendSource;
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.ActiveProducer;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
@@ -32,7 +34,7 @@ class RecoveredStateTest {
 
   private Replica leader(Map<String, String> configs) throws IOException {
     Replica replica = Replica.open(disk, DATA, configs);
-    replica.log.replica().becomeLeader(1);
+    LogReplica.of(replica.log).becomeLeader(1);
     return replica;
   }
 
@@ -62,8 +64,8 @@ class RecoveredStateTest {
     new Damage(killed).invert(log(0), RecordBatch.PRODUCER_ID_AT + 7);
 
     try (Replica recovered = Replica.open(killed, DATA, Map.of())) {
-      assertThat(recovered.log.lostRanges()).containsExactly(new OffsetRange(0, 1));
-      assertThat(recovered.log.activeProducers())
+      assertThat(LogHealing.of(recovered.log).ranges()).containsExactly(new OffsetRange(0, 1));
+      assertThat(recovered.log.transactions().activeProducers())
           .extracting(ActiveProducer::producerId)
           .containsExactly(7L);
     }

@@ -3,6 +3,7 @@ package io.tidelog.store;
 import static io.tidelog.testkit.SimClock.START_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.ActiveProducer;
 import io.tidelog.segment.SegmentFiles;
@@ -53,7 +54,7 @@ class RecoveryCostTest {
       replica.store.saveCheckpoints();
     }
     append(replica.log, batches.subList(half, batches.size()));
-    List<ActiveProducer> producers = replica.log.activeProducers();
+    List<ActiveProducer> producers = replica.log.transactions().activeProducers();
     Map<Long, String> committed = CommittedReader.all(replica.log);
     Path active = replica.log.segmentInfos().get(1).path(SegmentFiles.LOG);
     boolean isFlushed = tail == Tail.HALF_FLUSHED || tail == Tail.AFTER_RESTART;
@@ -67,9 +68,10 @@ class RecoveryCostTest {
     CountingDisk counted = new CountingDisk(killed);
     try (Replica recovered = Replica.open(counted, DATA, CONFIG)) {
       assertThat(counted.take().readBytes()).isBetween(rereadBytes, rereadBytes * 5 / 4);
-      recovered.log.replica().becomeFollower(0);
+      LogReplica.of(recovered.log).becomeFollower(0);
       recovered.commitAll(0);
-      assertThat(recovered.log.activeProducers()).containsExactlyInAnyOrderElementsOf(producers);
+      assertThat(recovered.log.transactions().activeProducers())
+          .containsExactlyInAnyOrderElementsOf(producers);
       assertThat(CommittedReader.all(recovered.log)).isEqualTo(committed);
     }
     Soundness.require(killed, List.of(DATA));
@@ -77,15 +79,15 @@ class RecoveryCostTest {
 
   private static Replica follow(SimDisk disk, List<ByteBuffer> batches) throws IOException {
     Replica replica = Replica.open(disk, DATA, CONFIG);
-    replica.log.replica().becomeFollower(0);
+    LogReplica.of(replica.log).becomeFollower(0);
     append(replica.log, batches);
     return replica;
   }
 
   private static void append(PartitionLog log, List<ByteBuffer> batches) throws IOException {
     for (ByteBuffer batch : batches) {
-      log.replica().appendAsFollower(0, batch.duplicate());
+      LogReplica.of(log).appendAsFollower(0, batch.duplicate());
     }
-    log.replica().raiseHighWatermark(0, log.view().end());
+    LogReplica.of(log).raiseHighWatermark(0, log.view().end());
   }
 }

@@ -1,6 +1,8 @@
 package io.tidelog.store;
 
 import io.tidelog.disk.Disk;
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.RangeRestore;
@@ -58,15 +60,16 @@ final class Replica implements AutoCloseable {
   /** Fetches to the end of the leader's log, and takes its high watermark. */
   void copy(Replica leader, int leaderEpoch) throws IOException {
     while (log.view().end() < leader.log.view().end()) {
-      log.replica().appendAsFollower(leaderEpoch, Lab.bytesAt(leader.log, log.view().end(), 1_000));
+      LogReplica.of(log)
+          .appendAsFollower(leaderEpoch, Lab.bytesAt(leader.log, log.view().end(), 1_000));
     }
-    log.replica().raiseHighWatermark(leaderEpoch, leader.log.view().highWatermark());
+    LogReplica.of(log).raiseHighWatermark(leaderEpoch, leader.log.view().highWatermark());
   }
 
   /** Restores all lost ranges in small fetches. */
   void restoreFrom(Replica other) throws IOException {
-    while (!log.lostRanges().isEmpty()) {
-      OffsetRange lost = log.lostRanges().get(0);
+    while (!LogHealing.of(log).ranges().isEmpty()) {
+      OffsetRange lost = LogHealing.of(log).ranges().get(0);
       if (RangeRestore.keepValid(log, lost, false).isEmpty()
           && !restoreFrom(other, lost, RangeRestore.Method.COMPLETE)) {
         throw new AssertionError(lost + " was not restored");
@@ -93,7 +96,7 @@ final class Replica implements AutoCloseable {
   }
 
   void commitAll(int leaderEpoch) {
-    log.replica().raiseHighWatermark(leaderEpoch, log.view().end());
+    LogReplica.of(log).raiseHighWatermark(leaderEpoch, log.view().end());
   }
 
   /** All batches, joined. */

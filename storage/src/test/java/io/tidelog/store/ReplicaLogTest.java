@@ -10,6 +10,8 @@ import io.tidelog.log.CommitStatus;
 import io.tidelog.log.Decisions;
 import io.tidelog.log.EpochEnd;
 import io.tidelog.log.FencedLogException;
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.LossState;
 import io.tidelog.log.NoRoomException;
 import io.tidelog.log.Offer;
@@ -47,7 +49,7 @@ class ReplicaLogTest {
 
   private Replica leader(Map<String, String> configs, int batches) throws IOException {
     Replica leader = Replica.open(disk, ONE, configs);
-    leader.log.replica().becomeLeader(1);
+    LogReplica.of(leader.log).becomeLeader(1);
     for (int i = 0; i < batches; i++) {
       Lab.append(leader.log, START_MS, "k" + i % 3 + ":a" + i, "k" + i % 5 + ":b" + i);
     }
@@ -57,7 +59,7 @@ class ReplicaLogTest {
 
   private Replica follower(Map<String, String> configs) throws IOException {
     Replica follower = Replica.open(disk, TWO, configs);
-    follower.log.replica().becomeFollower(1);
+    LogReplica.of(follower.log).becomeFollower(1);
     return follower;
   }
 
@@ -81,26 +83,26 @@ class ReplicaLogTest {
     try (Replica replica = Replica.open(disk, ONE, Map.of())) {
       assertThatThrownBy(() -> replica.log.append(batch(0, 0), 1, AppendSource.CLIENT))
           .isInstanceOf(FencedLogException.class);
-      replica.log.replica().becomeLeader(1);
+      LogReplica.of(replica.log).becomeLeader(1);
       List<Offer> offers =
           List.of(new Offer(batch(0, 0), 1), new Offer(batch(0, 0), 1), new Offer(batch(0, 0), 0));
       replica.log.appendAll(offers);
       assertThatThrownBy(offers.get(2)::outcome).isInstanceOf(FencedLogException.class);
-      replica.log.replica().raiseHighWatermark(1, 1);
+      LogReplica.of(replica.log).raiseHighWatermark(1, 1);
       assertThat(replica.log.commitStatus(1, 2)).isEqualTo(CommitStatus.PENDING);
 
-      replica.log.replica().becomeFollower(2);
-      replica.log.replica().truncateAsFollower(2, 1);
-      replica.log.replica().appendAsFollower(2, batch(1, 2));
-      replica.log.replica().raiseHighWatermark(1, 2);
+      LogReplica.of(replica.log).becomeFollower(2);
+      LogReplica.of(replica.log).truncateAsFollower(2, 1);
+      LogReplica.of(replica.log).appendAsFollower(2, batch(1, 2));
+      LogReplica.of(replica.log).raiseHighWatermark(1, 2);
       assertThat(replica.log.view().highWatermark()).isEqualTo(1);
       replica.commitAll(2);
 
       assertThat(replica.log.commitStatus(1, 1)).isEqualTo(CommitStatus.COMMITTED);
       assertThat(replica.log.commitStatus(1, 2)).isEqualTo(CommitStatus.FENCED);
-      assertThatThrownBy(() -> replica.log.replica().appendAsFollower(1, batch(2, 1)))
+      assertThatThrownBy(() -> LogReplica.of(replica.log).appendAsFollower(1, batch(2, 1)))
           .isInstanceOf(FencedLogException.class);
-      assertThatThrownBy(() -> replica.log.replica().becomeLeader(2))
+      assertThatThrownBy(() -> LogReplica.of(replica.log).becomeLeader(2))
           .isInstanceOf(FencedLogException.class);
     }
   }
@@ -108,10 +110,10 @@ class ReplicaLogTest {
   @Test
   void an_epoch_is_known_from_its_start_and_dropped_if_nothing_was_written() throws IOException {
     try (Replica replica = leader(Map.of(), 2)) {
-      assertThat(replica.log.replica().becomeLeader(5)).isEqualTo(4);
+      assertThat(LogReplica.of(replica.log).becomeLeader(5)).isEqualTo(4);
       assertThat(replica.log.endOfEpoch(3)).isEqualTo(new EpochEnd(1, 4));
 
-      replica.log.replica().becomeFollower(6);
+      LogReplica.of(replica.log).becomeFollower(6);
       assertThat(replica.log.latestEpoch()).isEqualTo(1);
     }
   }
@@ -120,11 +122,11 @@ class ReplicaLogTest {
   void a_fetch_of_many_batches_is_one_write_without_its_incomplete_end() throws IOException {
     try (Replica leader = leader(Map.of(), 20);
         Replica follower = follower(Map.of())) {
-      follower.log.replica().appendAsFollower(1, Lab.bytesAt(leader.log, 0, 1));
+      LogReplica.of(follower.log).appendAsFollower(1, Lab.bytesAt(leader.log, 0, 1));
       ByteBuffer rest = Lab.bytesAt(leader.log, 2, 1 << 20);
       long changes = disk.changes();
 
-      follower.log.replica().appendAsFollower(1, rest.limit(rest.limit() - 1));
+      LogReplica.of(follower.log).appendAsFollower(1, rest.limit(rest.limit() - 1));
 
       assertThat(disk.changes() - changes).isEqualTo(1);
       assertThat(follower.log.view().end()).isEqualTo(38);
@@ -135,12 +137,12 @@ class ReplicaLogTest {
   @Test
   void a_follower_rejects_a_bad_crc_an_overlap_and_a_later_epoch() throws IOException {
     try (Replica follower = follower(Map.of())) {
-      follower.log.replica().appendAsFollower(1, batch(0, 1));
+      LogReplica.of(follower.log).appendAsFollower(1, batch(0, 1));
       ByteBuffer corrupt = batch(1, 1);
       corrupt.put(corrupt.limit() - 2, (byte) '?');
 
       for (ByteBuffer bad : List.of(corrupt, batch(0, 1), batch(1, 2))) {
-        assertThatThrownBy(() -> follower.log.replica().appendAsFollower(1, bad))
+        assertThatThrownBy(() -> LogReplica.of(follower.log).appendAsFollower(1, bad))
             .isInstanceOf(InvalidBatchException.class);
       }
       assertThat(Lab.values(follower.log)).containsExactly("v0");
@@ -167,7 +169,7 @@ class ReplicaLogTest {
       assertThat(CommittedReader.all(follower.log))
           .hasSize(11)
           .isEqualTo(CommittedReader.all(leader.log));
-      follower.log.replica().becomeLeader(2);
+      LogReplica.of(follower.log).becomeLeader(2);
       assertThat(last.to(follower.log, 2).duplicate()).isTrue();
     }
     requireNoFinding(ONE, TWO);
@@ -191,7 +193,7 @@ class ReplicaLogTest {
     try (Replica leader = Replica.open(disk, ONE, compacted);
         Replica follower = follower(compacted)) {
       assertThat(follower.bytes()).isEqualTo(leader.bytes());
-      assertThat(follower.log.lostRanges()).isEmpty();
+      assertThat(LogHealing.of(follower.log).ranges()).isEmpty();
     }
   }
 
@@ -207,13 +209,13 @@ class ReplicaLogTest {
       follower.scheduler.runNext();
       assertThat(follower.store.compactor().isRunning(follower.log)).isTrue();
 
-      follower.log.replica().restartAt(1, 0);
+      LogReplica.of(follower.log).restartAt(1, 0);
       for (long offset = 100; offset < 120; offset++) {
-        follower.log.replica().appendAsFollower(1, batch(offset, 1));
+        LogReplica.of(follower.log).appendAsFollower(1, batch(offset, 1));
       }
       follower.scheduler.runDue();
 
-      assertThat(follower.log.lostRanges()).isEmpty();
+      assertThat(LogHealing.of(follower.log).ranges()).isEmpty();
       assertThat(follower.store.compactor().uncleanable()).isEmpty();
       assertThat(follower.store.compactor().isRunning(follower.log)).isFalse();
     }
@@ -228,7 +230,7 @@ class ReplicaLogTest {
       leader.store.compactor().compact(Lab.ORDERS);
       leader.scheduler.runDue();
       Lab.append(leader.log, START_MS, "k:mine");
-      follower.log.replica().appendAsFollower(1, batch(60, 1));
+      LogReplica.of(follower.log).appendAsFollower(1, batch(60, 1));
     }
     ReplicaComparison equal = ReplicaComparison.of(disk, List.of(ONE, TWO));
     assertThat(equal.findings()).isEmpty();
@@ -236,7 +238,7 @@ class ReplicaLogTest {
 
     try (Replica leader = Replica.open(disk, ONE, compacted);
         Replica follower = follower(compacted)) {
-      leader.log.replica().becomeLeader(1);
+      LogReplica.of(leader.log).becomeLeader(1);
       leader.commitAll(1);
       follower.commitAll(1);
     }
@@ -250,13 +252,13 @@ class ReplicaLogTest {
   void a_gap_wider_than_a_segment_can_hold_starts_a_new_segment() throws IOException {
     long far = 5_000_000_000L;
     Replica follower = follower(Map.of());
-    follower.log.replica().appendAsFollower(1, batch(0, 1));
-    follower.log.replica().appendAsFollower(1, batch(far, 1));
+    LogReplica.of(follower.log).appendAsFollower(1, batch(0, 1));
+    LogReplica.of(follower.log).appendAsFollower(1, batch(far, 1));
     follower.log.flush();
 
     try (Replica again = Replica.open(disk.crash(1), TWO, Map.of())) {
       assertThat(Lab.values(again.log)).containsExactly("v0", "v" + far);
-      assertThat(again.log.lostRanges()).isEmpty();
+      assertThat(LogHealing.of(again.log).ranges()).isEmpty();
     }
   }
 
@@ -265,7 +267,7 @@ class ReplicaLogTest {
     try (Replica leader = leader(SMALL, 10);
         Replica follower = follower(SMALL)) {
       leader.log.advanceStart(7);
-      follower.log.replica().restartAt(1, 7);
+      LogReplica.of(follower.log).restartAt(1, 7);
       follower.copy(leader, 1);
       assertThat(follower.log.view().start()).isEqualTo(6);
       follower.log.advanceStart(7);
@@ -282,15 +284,15 @@ class ReplicaLogTest {
       follower.copy(leader, 1);
       for (int freeBytes = 0; freeBytes < 100; freeBytes++) {
         disk.limitSpace(freeBytes);
-        assertThatThrownBy(() -> follower.log.replica().restartAt(1, 1_000_000))
+        assertThatThrownBy(() -> LogReplica.of(follower.log).restartAt(1, 1_000_000))
             .isInstanceOf(DiskFullException.class);
-        assertThatThrownBy(() -> follower.log.replica().truncateAsFollower(1, 3))
+        assertThatThrownBy(() -> LogReplica.of(follower.log).truncateAsFollower(1, 3))
             .isInstanceOf(DiskFullException.class);
         assertThat(follower.log.isClosed()).isFalse();
       }
 
       disk.limitSpace(1 << 30);
-      follower.log.replica().restartAt(1, 1_000_000);
+      LogReplica.of(follower.log).restartAt(1, 1_000_000);
       assertThat(follower.log.view().start()).isEqualTo(1_000_000);
     }
   }
@@ -334,9 +336,9 @@ class ReplicaLogTest {
       assertThat(leader.log.view().highWatermark()).isEqualTo(6);
     }
     Replica replica = Replica.open(disk, ONE, Map.of());
-    replica.log.replica().becomeFollower(2);
-    replica.log.replica().truncateAsFollower(2, 2);
-    replica.log.replica().appendAsFollower(2, batch(2, 2));
+    LogReplica.of(replica.log).becomeFollower(2);
+    LogReplica.of(replica.log).truncateAsFollower(2, 2);
+    LogReplica.of(replica.log).appendAsFollower(2, batch(2, 2));
 
     try (Replica again = Replica.open(disk.restart(1), ONE, Map.of())) {
       assertThat(again.log.view().end()).isEqualTo(3);
@@ -350,23 +352,23 @@ class ReplicaLogTest {
       throws IOException {
     try (Replica leader = leader(Map.of(), 0);
         Replica follower = follower(Map.of())) {
-      leader.log.syncDecisions(Decisions.ABORT_MARKERS);
-      follower.log.syncDecisions(Decisions.ABORT_MARKERS);
+      leader.log.transactions().syncDecisions(Decisions.ABORT_MARKERS);
+      follower.log.transactions().syncDecisions(Decisions.ABORT_MARKERS);
       leader.log.appendMarker(
           new EndTransactionMarker(7, (short) 0, 0, outcome, TransactionProtocol.V1), 1);
       Lab.append(leader.log, START_MS, "a");
       follower.copy(leader, 1);
 
-      assertThat(leader.log.durableEnd()).isEqualTo(counted);
-      assertThat(follower.log.durableEnd()).isEqualTo(counted);
+      assertThat(leader.log.syncs().durableEnd()).isEqualTo(counted);
+      assertThat(follower.log.syncs().durableEnd()).isEqualTo(counted);
       try (Replica killed = Replica.open(disk.snapshot(), TWO, Map.of())) {
         killed.store.syncDecisions(topic -> Optional.of(Decisions.ABORT_MARKERS), true);
-        assertThat(killed.log.durableEnd()).isZero();
+        assertThat(killed.log.syncs().durableEnd()).isZero();
       }
 
       leader.scheduler.runDue();
       Lab.append(leader.log, START_MS, "b");
-      assertThat(leader.log.durableEnd()).isEqualTo(3);
+      assertThat(leader.log.syncs().durableEnd()).isEqualTo(3);
     }
   }
 
@@ -376,7 +378,7 @@ class ReplicaLogTest {
     Replica synced = Replica.inFsyncMode(disk, TWO);
     for (Replica each : List.of(cached, synced)) {
       each.store.registeredAs(7);
-      each.log.replica().becomeLeader(0);
+      LogReplica.of(each.log).becomeLeader(0);
       Lab.append(each.log, START_MS, "never synced");
       each.commitAll(0);
       each.store.saveCheckpoints();
@@ -388,9 +390,9 @@ class ReplicaLogTest {
     try (Replica upgraded = Replica.inFsyncMode(after, ONE);
         Replica steppedBack = Replica.open(after, TWO, Map.of())) {
       assertThat(List.of(upgraded, steppedBack))
-          .allMatch(each -> each.log.healing().end() == LossState.End.TAIL_LOST);
-      assertThat(upgraded.log.healing().mayLackLastRecords()).isTrue();
-      assertThat(steppedBack.log.healing().mayLackLastRecords()).isFalse();
+          .allMatch(each -> LogHealing.of(each.log).end() == LossState.End.TAIL_LOST);
+      assertThat(LogHealing.of(upgraded.log).mayLackLastRecords()).isTrue();
+      assertThat(LogHealing.of(steppedBack.log).mayLackLastRecords()).isFalse();
     }
   }
 
@@ -400,11 +402,11 @@ class ReplicaLogTest {
     Replica synced = Replica.inFsyncMode(disk, TWO);
     cached.store.registeredAs(11);
     synced.store.registeredAs(12);
-    synced.log.replica().becomeLeader(1);
+    LogReplica.of(synced.log).becomeLeader(1);
     Lab.append(synced.log, START_MS, "a");
-    assertThat(synced.log.durableEnd()).isZero();
+    assertThat(synced.log.syncs().durableEnd()).isZero();
     synced.scheduler.runDue();
-    assertThat(synced.log.durableEnd()).isEqualTo(1);
+    assertThat(synced.log.syncs().durableEnd()).isEqualTo(1);
     assertThat(synced.log.view().highWatermark()).isZero();
 
     SimDisk after = disk.crash(1);
@@ -426,17 +428,17 @@ class ReplicaLogTest {
     CrashSweep.<Long>of(
             (cut, acknowledge) -> {
               try (Replica replica = Replica.open(cut, ONE, SMALL)) {
-                replica.log.replica().becomeFollower(2);
-                replica.log.replica().restartAt(2, offset);
+                LogReplica.of(replica.log).becomeFollower(2);
+                LogReplica.of(replica.log).restartAt(2, offset);
                 acknowledge.accept(offset);
-                replica.log.replica().appendAsFollower(2, batch(offset, 2));
+                LogReplica.of(replica.log).appendAsFollower(2, batch(offset, 2));
               }
             })
         .startingWith(empty -> {
           try (Replica replica = Replica.open(empty, ONE, SMALL)) {
-            replica.log.replica().becomeFollower(1);
+            LogReplica.of(replica.log).becomeFollower(1);
             for (int i = 0; i < 14; i++) {
-              replica.log.replica().appendAsFollower(1, batch(i, 1));
+              LogReplica.of(replica.log).appendAsFollower(1, batch(i, 1));
             }
             replica.commitAll(1);
             replica.log.advanceStart(3);
@@ -448,7 +450,7 @@ class ReplicaLogTest {
           try (Replica replica = Replica.open(after, ONE, SMALL)) {
             long start = replica.log.view().start();
             assertThat(start).isIn(acknowledged.isEmpty() ? List.of(3L, offset) : acknowledged);
-            assertThat(replica.log.lostRanges()).isEmpty();
+            assertThat(LogHealing.of(replica.log).ranges()).isEmpty();
             List<Lab.Entry> entries = Lab.entries(replica.log, 1_000);
             assertThat(entries)
                 .hasSize((int) (replica.log.view().end() - start))

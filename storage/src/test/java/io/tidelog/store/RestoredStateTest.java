@@ -4,6 +4,7 @@ import static io.tidelog.testkit.SimClock.START_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.log.AppendSource;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.RangeRestore.Method;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
 import io.tidelog.producer.OffsetRange;
@@ -33,7 +34,7 @@ class RestoredStateTest {
   @BeforeEach
   void write() throws IOException {
     leader = Replica.open(new SimDisk(1), DATA, TWO_BATCHES);
-    leader.log.replica().becomeLeader(1);
+    LogReplica.of(leader.log).becomeLeader(1);
     Writers writers = new Writers();
     retried = writers.idempotent(10, 1, START_MS);
     writers.idempotent(11, 1, START_MS).to(leader.log, 1);
@@ -62,12 +63,12 @@ class RestoredStateTest {
   /** The follower has restarted, so it also has a snapshot at its end. */
   private Replica followerWithout(List<Long> offsets) throws IOException {
     try (Replica follower = Replica.open(disk, DATA, TWO_BATCHES)) {
-      follower.log.replica().becomeFollower(1);
+      LogReplica.of(follower.log).becomeFollower(1);
       for (long offset = 0; offset < leader.log.view().end(); offset++) {
         if (offsets.contains(offset)) {
-          follower.log.replica().skipLostAsFollower(1, 1, offset + 1);
+          LogReplica.of(follower.log).skipLostAsFollower(1, 1, offset + 1);
         } else {
-          follower.log.replica().appendAsFollower(1, Lab.bytesAt(leader.log, offset, 1));
+          LogReplica.of(follower.log).appendAsFollower(1, Lab.bytesAt(leader.log, offset, 1));
         }
       }
       follower.commitAll(1);
@@ -83,8 +84,8 @@ class RestoredStateTest {
   private void assertIsLikeTheLeader(Replica follower) throws IOException {
     assertThat(follower.log.view().offsets()).isEqualTo(leader.log.view().offsets());
     assertThat(CommittedReader.all(follower.log)).isEqualTo(CommittedReader.all(leader.log));
-    assertThat(follower.log.activeProducers())
-        .containsExactlyInAnyOrderElementsOf(leader.log.activeProducers());
+    assertThat(follower.log.transactions().activeProducers())
+        .containsExactlyInAnyOrderElementsOf(leader.log.transactions().activeProducers());
   }
 
   @ParameterizedTest
@@ -109,7 +110,7 @@ class RestoredStateTest {
   void the_retry_of_a_restored_batch_is_a_duplicate() throws IOException {
     try (Replica follower = followerWithout(List.of(2L))) {
       restore(follower, 2);
-      follower.log.replica().becomeLeader(2);
+      LogReplica.of(follower.log).becomeLeader(2);
 
       assertThat(follower.log.append(retried.copy(), 2, AppendSource.CLIENT).lastOffset())
           .isEqualTo(2);

@@ -6,6 +6,7 @@ import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.disk.ForwardingDisk;
+import io.tidelog.log.LogHealing;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.SegmentInfo;
 import io.tidelog.producer.OffsetRange;
@@ -82,11 +83,11 @@ class ScrubTest {
       SegmentInfo active = lab.orders().segmentInfos().getLast();
       Path file = SegmentFiles.path(lab.orders().directory(), active.baseOffset(), ".log");
       new Damage(sim).invert(file, active.sizeBytes() - 2);
-      assertThat(lab.orders().lostRanges()).isEmpty();
+      assertThat(LogHealing.of(lab.orders()).ranges()).isEmpty();
 
       lab.scheduler.advanceMs(Scrub.PASS_INTERVAL_MS);
 
-      assertThat(lab.orders().lostRanges()).containsExactly(new OffsetRange(100, 101));
+      assertThat(LogHealing.of(lab.orders()).ranges()).containsExactly(new OffsetRange(100, 101));
     }
   }
 
@@ -106,7 +107,7 @@ class ScrubTest {
       startScrub(lab);
       lab.scheduler.advanceMs(60_000);
 
-      assertThat(lab.orders().lostRanges()).hasSize(1);
+      assertThat(LogHealing.of(lab.orders()).ranges()).hasSize(1);
     }
   }
 
@@ -127,7 +128,7 @@ class ScrubTest {
       lab.scheduler.advanceMs(60_000);
 
       assertThat(lab.events).anyMatch(event -> event.contains("scrub of orders-0 failed"));
-      assertThat(others).allMatch(log -> !log.lostRanges().isEmpty());
+      assertThat(others).allMatch(log -> !LogHealing.of(log).ranges().isEmpty());
       sim.heal();
     }
   }
@@ -142,7 +143,8 @@ class ScrubTest {
       lab.scheduler.advanceMs(60_000);
 
       assertThat(lab.events).filteredOn(event -> event.contains("deleted " + FIRST_LOG)).hasSize(1);
-      assertThat(lab.orders().lostRanges()).contains(new OffsetRange(second, second + 1));
+      assertThat(LogHealing.of(lab.orders()).ranges())
+          .contains(new OffsetRange(second, second + 1));
     }
   }
 

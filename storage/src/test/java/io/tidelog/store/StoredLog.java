@@ -8,6 +8,7 @@ import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.testkit.SimClock;
@@ -88,9 +89,9 @@ final class StoredLog {
     ManualScheduler scheduler = new ManualScheduler(clock);
     try (LogStore store = open(disk, clock, scheduler, true)) {
       PartitionLog log = store.create(PARTITION, ID, LogSettings.of(config()));
-      log.replica().becomeFollower(0);
-      log.replica().appendAsFollower(0, joined(batches));
-      log.replica().raiseHighWatermark(0, batches.size());
+      LogReplica.of(log).becomeFollower(0);
+      LogReplica.of(log).appendAsFollower(0, joined(batches));
+      LogReplica.of(log).raiseHighWatermark(0, batches.size());
       long before = log.sizeBytes();
       scheduler.advanceMs(120_000);
       assertThat(log.sizeBytes() < before).isEqualTo(writer == Writer.COMPACTION);

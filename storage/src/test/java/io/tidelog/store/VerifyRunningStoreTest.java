@@ -3,6 +3,7 @@ package io.tidelog.store;
 import static io.tidelog.testkit.SimClock.START_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.log.LogReplica;
 import io.tidelog.testkit.SimDisk;
 import io.tidelog.verify.Finding;
 import io.tidelog.verify.FindingKind;
@@ -21,7 +22,7 @@ class VerifyRunningStoreTest {
   void no_finding_speaks_of_a_crash() throws IOException {
     SimDisk disk = new SimDisk(0);
     try (Replica replica = Replica.open(disk, DATA, Map.of())) {
-      replica.log.replica().becomeLeader(0);
+      LogReplica.of(replica.log).becomeLeader(0);
       new Writers().idempotent(1, 1, START_MS).to(replica.log, 0);
 
       assertThat(Verifier.verify(disk, DATA, VerifyOptions.batches()).atLeast(Severity.NOTE))

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.disk.ForwardingDisk;
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;
@@ -57,14 +59,14 @@ class WindowsRulesTest {
       @Override
       void run(Disk disk) throws IOException {
         try (Replica healthy = Replica.open(new SimDisk(0), DATA, SMALL)) {
-          healthy.log.replica().becomeLeader(1);
+          LogReplica.of(healthy.log).becomeLeader(1);
           Writers writers = new Writers();
           for (int i = 0; i < 20; i++) {
             writers.idempotent(1, 1, SimClock.START_MS).to(healthy.log, 1);
           }
           healthy.commitAll(1);
           try (Replica copy = Replica.open(disk, DATA, SMALL)) {
-            copy.log.replica().becomeFollower(1);
+            LogReplica.of(copy.log).becomeFollower(1);
             copy.copy(healthy, 1);
           }
           try (DiskFile file =
@@ -73,7 +75,7 @@ class WindowsRulesTest {
           }
           try (Replica damaged = Replica.open(disk, DATA, SMALL)) {
             Lab.values(damaged.log);
-            assertThat(damaged.log.lostRanges()).hasSize(1);
+            assertThat(LogHealing.of(damaged.log).ranges()).hasSize(1);
             damaged.restoreFrom(healthy);
 
             assertThat(damaged.bytes()).isEqualTo(healthy.bytes());

@@ -71,7 +71,7 @@ public final class Writers {
       TransactionGuard guard =
           first == null
               ? TransactionGuard.NONE
-              : log.guardTransaction(first).orElse(TransactionGuard.NONE);
+              : log.transactions().guardTransaction(first).orElse(TransactionGuard.NONE);
       return log.append(copy(), leaderEpoch, AppendSource.CLIENT, guard);
     }
   }

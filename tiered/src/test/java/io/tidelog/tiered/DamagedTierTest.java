@@ -10,6 +10,7 @@ import io.tidelog.feature.TierSpec;
 import io.tidelog.health.FeatureReport.Problem;
 import io.tidelog.health.Finding.Kind;
 import io.tidelog.log.FencedLogException;
+import io.tidelog.log.LogLosses;
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.metadata.IdentityFiles;
@@ -125,7 +126,7 @@ class DamagedTierTest {
     assertThat(node.probe().storeError())
         .contains("orders-0 is incomplete", "Check that it is mounted");
     assertThat(fetch(0)).isEqualTo(-1);
-    assertThat(node.partition("orders").log().losses().all()).isEmpty();
+    assertThat(LogLosses.of(node.partition("orders").log()).all()).isEmpty();
 
     Files.move(share, node.bucket, StandardCopyOption.ATOMIC_MOVE);
     node.until(() -> node.findings().isEmpty());
@@ -329,7 +330,7 @@ class DamagedTierTest {
 
     Files.delete(log);
     node.until(() -> node.probe().storeError() == null);
-    node.until(() -> !node.log("orders").losses().blockingGaps().isEmpty());
+    node.until(() -> !LogLosses.of(node.log("orders")).blockingGaps().isEmpty());
     assertThat(fetch(3)).isEqualTo(-1);
     assertThat(node.giveUp("orders")).containsExactly(new OffsetRange(3, 6));
     assertThat(node.read("orders", 0)).containsExactly(0, 1, 2, 6, 7, 8);

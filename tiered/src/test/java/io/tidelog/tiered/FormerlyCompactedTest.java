@@ -4,6 +4,8 @@ import static org.apache.kafka.common.config.ConfigResource.Type.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.disk.NioDisk;
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogLosses;
 import io.tidelog.log.SegmentInfo;
 import io.tidelog.objectstore.DirectoryStore;
 import io.tidelog.objectstore.ObjectStore;
@@ -51,7 +53,7 @@ class FormerlyCompactedTest {
       node.tierAll(NAME);
 
       assertThat(node.read(NAME, 0)).containsExactly(2, 4, 5, 6);
-      assertThat(node.log(NAME).losses().all().overlaps(1, 2)).isTrue();
+      assertThat(LogLosses.of(node.log(NAME)).all().overlaps(1, 2)).isTrue();
     }
   }
 
@@ -68,9 +70,9 @@ class FormerlyCompactedTest {
 
       for (String topic : List.of("kept", NAME)) {
         assertThat(node.objects(topic, ".log")).hasSize(KEYS.length());
-        node.log(topic).healing().setSole(false);
+        LogHealing.of(node.log(topic)).setSole(false);
         assertThat(node.read(topic, 0)).containsExactly(1, 2, 4, 5, 6);
-        node.log(topic).healing().setSole(true);
+        LogHealing.of(node.log(topic)).setSole(true);
       }
       assertThat(node.losses()).singleElement().asString().contains(NAME, "Either compaction");
       assertThat(node.giveUp(NAME)).isEqualTo(GAPS);
@@ -93,8 +95,8 @@ class FormerlyCompactedTest {
       node.stop();
       Files.writeString(cleaned, offsets);
       node.start();
-      node.log(NAME).healing().setSole(false);
-      node.until(() -> !node.log(NAME).losses().blockingGaps().isEmpty());
+      LogHealing.of(node.log(NAME)).setSole(false);
+      node.until(() -> !LogLosses.of(node.log(NAME)).blockingGaps().isEmpty());
 
       node.alter(TOPIC, NAME, "remote.log.copy.disable", "false");
       node.until(() -> node.objects(NAME, ".log").size() == KEYS.length());
@@ -118,7 +120,7 @@ class FormerlyCompactedTest {
       node.start();
       node.alter(TOPIC, NAME, "remote.log.copy.disable", "false", "local.retention.ms", "1");
       node.tierAll(NAME);
-      node.log(NAME).healing().setSole(false);
+      LogHealing.of(node.log(NAME)).setSole(false);
 
       node.probe().runNow().get();
 
@@ -162,7 +164,7 @@ class FormerlyCompactedTest {
   private static void assertIsComplete(TieredNode node) throws Exception {
     assertThat(node.read(NAME, 0)).containsExactly(1, 2, 4, 5, 6);
     assertThat(node.list(NAME, OffsetSpec.forTimestamp(node.firstMs + 3))).isEqualTo(4);
-    assertThat(node.log(NAME).losses().all()).isEmpty();
+    assertThat(LogLosses.of(node.log(NAME)).all()).isEmpty();
     assertThat(node.objects(NAME, ".log")).as("no gap stops a new replica").hasSize(KEYS.length());
   }
 

@@ -9,6 +9,7 @@ import io.tidelog.backup.write.BackupAgent;
 import io.tidelog.checkpoint.LostOffsets;
 import io.tidelog.checkpoint.SideFile;
 import io.tidelog.disk.NioDisk;
+import io.tidelog.log.LogHealing;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.objectstore.owner.Ownership;
 import io.tidelog.producer.OffsetRange;
@@ -549,7 +550,7 @@ class HealingFromCopiesTest {
     soon().until(() -> node.losses().equals(List.of("UNAVAILABLE offsets 3 to 5")));
     point(); // It is this node's own, and its copy ends before those offsets.
     node.restart();
-    soon().until(() -> node.log("orders").healing().isFinalAt(3));
+    soon().until(() -> LogHealing.of(node.log("orders")).isFinalAt(3));
     node.giveUp("orders");
     assertThat(node.read("orders", 0)).containsExactly(0, 1, 2, 6, 7, 8, 9, 10, 11);
   }

@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.tidelog.checkpoint.TieredMarker;
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogLosses;
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;
@@ -224,7 +226,7 @@ class TieredNodeTest {
     node.tierAll(topic);
     assertThat(node.read(topic, 0)).isEqualTo(numbers(0, 10));
     assertThat(node.objects(topic, "")).containsAll(objects);
-    assertThat(node.partition(topic).log().losses().skipped()).isEmpty();
+    assertThat(LogLosses.of(node.partition(topic).log()).skipped()).isEmpty();
   }
 
   @Test
@@ -238,9 +240,9 @@ class TieredNodeTest {
       Files.delete(node.data.resolve("gap-0").resolve("%020d.%s".formatted(6, suffix)));
     }
     node.start();
-    node.until(() -> node.log("gap").isMissing(6));
+    node.until(() -> LogHealing.of(node.log("gap")).isMissing(6));
     node.restart();
-    node.until(() -> node.log("gap").healing().isFinalAt(6));
+    node.until(() -> LogHealing.of(node.log("gap")).isFinalAt(6));
 
     assertThat(node.giveUp("gap")).containsExactly(new OffsetRange(6, 9));
     assertThat(node.read("gap", 0)).hasSize(10);

@@ -16,6 +16,7 @@ import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskLock;
 import io.tidelog.disk.DiskLockedException;
 import io.tidelog.disk.NewDirectory;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.SegmentInfo;
 import io.tidelog.metadata.Ids;
@@ -208,11 +209,11 @@ public final class CloneDirectory {
     public void rewind(LogCopy copy, PartitionLog log) throws IOException {
       LogCopy held = heldPartOf(copy);
       if (!held.runs().isEmpty()) {
-        log.replica().truncateAsFollower(copy.leaderEpoch(), held.end());
+        LogReplica.of(log).truncateAsFollower(copy.leaderEpoch(), held.end());
       } else if (log.sizeBytes() > 0
           || log.view().end() != copy.start()
           || Destination.lacksOffsets(log)) {
-        log.replica().restartAt(copy.leaderEpoch(), copy.start());
+        LogReplica.of(log).restartAt(copy.leaderEpoch(), copy.start());
       }
       if (log.view().end() != held.end() || Destination.lacksOffsets(log)) {
         List<LogCopy> others =
@@ -252,7 +253,8 @@ public final class CloneDirectory {
       List<SegmentInfo> segments = log.segmentInfos();
       // A truncation rebuilds the producers from the snapshot at the start of its segment.
       if (segments.get(segments.size() - 1).sizeBytes() > MAX_REPLAY_BYTES
-          && log.activeProducers().stream().anyMatch(one -> one.transactionStart().isPresent())) {
+          && log.transactions().activeProducers().stream()
+              .anyMatch(one -> one.transactionStart().isPresent())) {
         log.rollIfNotEmpty();
       }
     }

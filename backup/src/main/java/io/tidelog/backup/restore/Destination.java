@@ -2,6 +2,7 @@ package io.tidelog.backup.restore;
 
 import io.tidelog.backup.format.LogCopy;
 import io.tidelog.backup.format.Run;
+import io.tidelog.log.LogHealing;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.store.LogStore;
 import java.io.IOException;
@@ -27,6 +28,6 @@ interface Destination {
   default void completed() throws IOException {}
 
   static boolean lacksOffsets(PartitionLog log) {
-    return log.hasMissingOffsets() || !log.lostRanges().isEmpty();
+    return LogHealing.of(log).hasMissingOffsets() || !LogHealing.of(log).ranges().isEmpty();
   }
 }

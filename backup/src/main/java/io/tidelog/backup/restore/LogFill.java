@@ -3,6 +3,7 @@ package io.tidelog.backup.restore;
 import io.tidelog.backup.format.LogCopy;
 import io.tidelog.backup.format.Run;
 import io.tidelog.log.Filler;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.producer.ActiveProducer;
 import io.tidelog.record.RecordBatch;
@@ -44,7 +45,7 @@ final class LogFill {
     this.log = log;
     this.runs = copy.runs().stream().filter(run -> run.end() > log.view().end()).toList();
     this.salvage = new Salvage(copy.id(), reader.gaps, log.epochAt(log.view().end() - 1));
-    for (ActiveProducer producer : log.activeProducers()) {
+    for (ActiveProducer producer : log.transactions().activeProducers()) {
       producer
           .transactionStart()
           .ifPresent(start -> salvage.isOpen(producer.producerId(), producer.epoch(), start));
@@ -90,13 +91,14 @@ final class LogFill {
         listener.lacks(copy.id(), batch.baseOffset(), batch.nextOffset());
       }
       if (to - from >= APPEND_BYTES || to == bytes.limit() || Filler.is(batch)) {
-        log.replica().appendAsFollower(copy.leaderEpoch(), bytes.slice(from, to - from));
+        LogReplica.of(log).appendAsFollower(copy.leaderEpoch(), bytes.slice(from, to - from));
         requireEnd(batch.nextOffset());
         from = to;
       }
     }
     requireEnd(run.end());
-    log.expireProducers(); // The source has forgotten them, and all of them may not fit the heap.
+    log.transactions()
+        .expireProducers(); // The source has forgotten them, and all of them may not fit the heap.
     unflushedBytes += run.sizeBytes();
   }
 

@@ -5,6 +5,7 @@ import io.tidelog.backup.format.RestoreMark;
 import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.NewDirectory;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.PartitionLog;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -78,9 +79,9 @@ final class NewDestination implements Destination {
   public void rewind(LogCopy copy, PartitionLog log) throws IOException {
     if ((log.sizeBytes() == 0 && log.view().end() != copy.start())
         || Destination.lacksOffsets(log)) {
-      log.replica().restartAt(copy.leaderEpoch(), copy.start());
+      LogReplica.of(log).restartAt(copy.leaderEpoch(), copy.start());
     } else if (log.view().end() > copy.end()) {
-      log.replica().truncateAsFollower(copy.leaderEpoch(), copy.end());
+      LogReplica.of(log).truncateAsFollower(copy.leaderEpoch(), copy.end());
     }
   }
 }

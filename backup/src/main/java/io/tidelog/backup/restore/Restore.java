@@ -12,6 +12,8 @@ import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.SystemLimits;
 import io.tidelog.disk.Disk;
 import io.tidelog.log.AppendSource;
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogReplica;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.metadata.Ids;
@@ -237,11 +239,11 @@ public final class Restore {
     List<LogFill> fills = new ArrayList<>();
     for (LogCopy copy : point.logs()) {
       PartitionLog log = store.find(copy.id().partition()).orElseThrow();
-      log.replica().becomeFollower(copy.leaderEpoch());
+      LogReplica.of(log).becomeFollower(copy.leaderEpoch());
       destination.rewind(copy, log);
       // Recovery may doubt the end, and would later take what is appended here for missing.
-      log.healing().endIsKnown();
-      log.planStart(copy.start()); // All logs share one write of the checkpoint.
+      LogHealing.of(log).endIsKnown();
+      log.logStart().plan(copy.start()); // All logs share one write of the checkpoint.
       fills.add(new LogFill(reader, copy, log));
     }
     return fills;
@@ -290,8 +292,8 @@ public final class Restore {
     PartitionLog log = fill.log;
     fill.requireEnd(copy.end());
     destination.beforeAdditions(log);
-    log.replica().becomeLeader(epoch);
-    for (ActiveProducer producer : log.activeProducers()) {
+    LogReplica.of(log).becomeLeader(epoch);
+    for (ActiveProducer producer : log.transactions().activeProducers()) {
       if (producer.transactionStart().isPresent()) {
         if (!records.commits(producer.producerId())) {
           listener.aborts(
@@ -318,8 +320,8 @@ public final class Restore {
           epoch,
           AppendSource.COORDINATOR);
     }
-    log.replica().raiseHighWatermark(epoch, log.view().end());
-    log.applyPlannedStart();
+    LogReplica.of(log).raiseHighWatermark(epoch, log.view().end());
+    log.logStart().applyPlan();
     log.advanceStart(copy.start());
     log.dropSegmentsBelow(copy.start());
   }

@@ -7,6 +7,7 @@ import io.tidelog.backup.format.Point;
 import io.tidelog.backup.format.Run;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.log.Filler;
+import io.tidelog.log.LogHealing;
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;
@@ -147,10 +148,10 @@ final class BackupSource implements RestoreSource {
       isOwn = found.isOwn();
       hadLosses = point.losses().contains(id);
     }
-    if (copy != null && !isOwn && log.healing().awaitsEnd()) {
+    if (copy != null && !isOwn && LogHealing.of(log).awaitsEnd()) {
       throw unproven();
     }
-    long end = !isOwn ? 0 : log.healing().awaitsEnd() ? copy.end() : ownTo();
+    long end = !isOwn ? 0 : LogHealing.of(log).awaitsEnd() ? copy.end() : ownTo();
     return new OffsetRange(Math.min(end, isOwn ? copy.start() : 0), end);
   }
 
@@ -171,7 +172,7 @@ final class BackupSource implements RestoreSource {
     }
     List<OffsetRange> lossy =
         hadLosses
-            ? log.lostRanges().stream().filter(log.healing()::hasMissingIn).toList()
+            ? LogHealing.of(log).ranges().stream().filter(LogHealing.of(log)::hasMissingIn).toList()
             : List.of();
     return load(run)
         ? RestoreSource.of(bytes, offset, end, log, lossy)
@@ -187,7 +188,7 @@ final class BackupSource implements RestoreSource {
   /** The offset below which the copy has this log's batches, as seen from the next lost range. */
   private long provenTo(long offset) throws IOException {
     long end = isOwn ? ownTo() : copy.end();
-    OffsetRange lost = log.healing().rangeAfter(offset);
+    OffsetRange lost = LogHealing.of(log).rangeAfter(offset);
     if (lost != null && lost.start() < end && !followers.containsKey(lost.end())) {
       Match after = lost.end() < end ? compare(lost.end()) : Match.UNKNOWN;
       if (after == Match.OTHER
@@ -230,7 +231,7 @@ final class BackupSource implements RestoreSource {
           && !Filler.is(stored)) {
         return stored.baseOffset() == own.baseOffset() && stored.crc() == own.crc()
             ? Match.SAME
-            : log.healing().mayHaveGaps() ? Match.UNKNOWN : Match.OTHER;
+            : LogHealing.of(log).mayHaveGaps() ? Match.UNKNOWN : Match.OTHER;
       }
     }
     return Match.UNKNOWN;

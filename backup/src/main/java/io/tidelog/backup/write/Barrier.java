@@ -5,6 +5,7 @@ import io.tidelog.coordinator.txn.MarkerGate;
 import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.feature.LineCall;
 import io.tidelog.log.LogClosedException;
+import io.tidelog.log.LogHealing;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
@@ -229,7 +230,7 @@ final class Barrier {
     Map<PartitionLog, Long> ends = new HashMap<>();
     for (PartitionLog log : store.partitions()) {
       long end = log.view().end(); // A follower's high watermark lags.
-      if (!log.isClosed() && log.healing().hasCopy()) {
+      if (!log.isClosed() && LogHealing.of(log).hasCopy()) {
         try {
           if (log.recoveryPoint() < end
               || !flushed.containsKey(log)) { // It also lists the segments.

@@ -1,6 +1,7 @@
 package io.tidelog.backup.write;
 
 import io.tidelog.log.Filler;
+import io.tidelog.log.LogHealing;
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.replica.Partition;
@@ -23,7 +24,7 @@ final class LocalReader {
       ByteBuffer bytes = take(partition.read(offset, maxBytes, ReadUpTo.HIGH_WATERMARK));
       if (bytes.hasRemaining()
           || offset >= end
-          || !(partition.log().healing().isSole() || partition.isLostEverywhere(offset))) {
+          || !(LogHealing.of(partition.log()).isSole() || partition.isLostEverywhere(offset))) {
         return bytes;
       }
     } catch (LostOffsetsException lost) {

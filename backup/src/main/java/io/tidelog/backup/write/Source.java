@@ -3,6 +3,8 @@ package io.tidelog.backup.write;
 import io.tidelog.backup.format.ClientView;
 import io.tidelog.backup.format.LogId;
 import io.tidelog.backup.format.Point;
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogLosses;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.LogView;
 import io.tidelog.metadata.NodeIdentity;
@@ -63,8 +65,8 @@ interface Source {
           view.highWatermark(),
           view.sizeBytes(),
           settings.compacts() ? settings.compaction().deleteRetentionMs() : -1,
-          !partition.log().losses().damage().isEmpty()
-              || partition.log().lostRanges().stream()
+          !LogLosses.of(partition.log()).damage().isEmpty()
+              || LogHealing.of(partition.log()).ranges().stream()
                   .anyMatch(range -> partition.isLostEverywhere(range.start())));
     }
 

@@ -6,6 +6,7 @@ import io.tidelog.checkpoint.CleanShutdownMarker;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.disk.Disk;
+import io.tidelog.log.LogHealing;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.metadata.IdentityFiles;
 import io.tidelog.metadata.NodeIdentity;
@@ -80,8 +81,8 @@ public record StoppedHealing(
         // Only a running node knows which offsets of a tiered log are remote.
         if (log != null && !log.isClosed() && !log.settings().isTiered()) {
           int epoch = image.topics().getPartition(id.topicId(), id.index()).leaderEpoch;
-          log.healing().findDamage();
-          if (!log.lostRanges().isEmpty()) {
+          LogHealing.of(log).findDamage();
+          if (!LogHealing.of(log).ranges().isEmpty()) {
             RestoreSource source =
                 new BackupSource(newest, log, reads::add, store.surroundings().scheduler());
             CompletableFuture<Result> result =
@@ -109,20 +110,20 @@ public record StoppedHealing(
                 log.topicPartition(),
                 stored == null
                     ? List.of()
-                    : OffsetRanges.of(log.lostRanges()).intersect(List.of(stored)),
+                    : OffsetRanges.of(LogHealing.of(log).ranges()).intersect(List.of(stored)),
                 stored == null));
   }
 
   private static CompletableFuture<Result> heal(
       PartitionLog log, RestoreSource source, int leaderEpoch) throws IOException {
-    List<OffsetRange> before = log.lostRanges();
-    log.healing().beginLeading(leaderEpoch);
+    List<OffsetRange> before = LogHealing.of(log).ranges();
+    LogHealing.of(log).beginLeading(leaderEpoch);
     HealingRound round = new HealingRound(log, List.of());
     return round
         .restore()
         .thenCompose(none -> round.restoreFrom(List.of(source), leaderEpoch))
         .thenApply(none -> {
-          List<OffsetRange> restored = OffsetRanges.of(before).minus(log.lostRanges());
+          List<OffsetRange> restored = OffsetRanges.of(before).minus(LogHealing.of(log).ranges());
           return new Result(
               log.topicPartition(),
               OffsetRanges.of(restored).from(log.view().start()),

@@ -202,6 +202,7 @@ final class SimulatedLogs implements AutoCloseable {
     int sequence = sequences.merge(topic, 1, Integer::sum) - 1;
     TransactionGuard guard =
         log(topic)
+            .transactions()
             .guardTransaction(
                 new FirstBatch(
                     producerId, (short) 0, sequence, TransactionProtocol.ofLevel((short) 1)))
@@ -306,7 +307,8 @@ final class SimulatedLogs implements AutoCloseable {
           next = batch.nextOffset();
           if (batch.isControlBatch()
               || (batch.isTransactional()
-                  && log.transactionOutcome(batch.producerId(), batch.baseOffset())
+                  && log.transactions()
+                          .transactionOutcome(batch.producerId(), batch.baseOffset())
                           .orElse(Outcome.ABORT)
                       == Outcome.ABORT)) {
             continue;

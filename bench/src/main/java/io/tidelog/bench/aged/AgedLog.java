@@ -108,7 +108,9 @@ final class AgedLog {
           MemoryRecords.withTransactionalRecords(
               Compression.NONE, PRODUCER_ID, EPOCH, sequence, records);
       TransactionGuard guard =
-          log.guardTransaction(new FirstBatch(PRODUCER_ID, EPOCH, sequence, TransactionProtocol.V1))
+          log.transactions()
+              .guardTransaction(
+                  new FirstBatch(PRODUCER_ID, EPOCH, sequence, TransactionProtocol.V1))
               .orElse(TransactionGuard.NONE);
       log.append(transactional.buffer(), EPOCH, AppendSource.CLIENT, guard);
       log.append(

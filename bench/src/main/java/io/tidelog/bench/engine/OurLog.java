@@ -24,7 +24,7 @@ final class OurLog implements AutoCloseable {
       store.create(new TopicPartition("bench", 0), new TopicId(1, 1), LogSettings.DEFAULTS);
 
   @SuppressWarnings("deprecation") // The benchmark measures the segment's own index.
-  private final Segment first = log.segments().get(0);
+  private final Segment first = log.view().segment(0);
 
   OurLog() throws IOException {}
 

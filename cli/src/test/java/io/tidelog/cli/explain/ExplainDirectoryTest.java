@@ -78,7 +78,7 @@ class ExplainDirectoryTest {
                   .append(TIME_MS + 5, null, utf8("open"))),
           0,
           AppendSource.CLIENT,
-          opened.guardTransaction(first).orElseThrow());
+          opened.transactions().guardTransaction(first).orElseThrow());
     }
   }
 

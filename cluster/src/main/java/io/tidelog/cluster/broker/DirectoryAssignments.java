@@ -2,7 +2,8 @@ package io.tidelog.cluster.broker;
 
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.disk.Internal;
-import io.tidelog.log.LogChanges.Scope;
+import io.tidelog.log.ChangeMarker.Scope;
+import io.tidelog.log.LogHealing;
 import io.tidelog.log.LogSelection;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.replica.LeaderReplica;
@@ -223,7 +224,7 @@ public final class DirectoryAssignments {
             && Arrays.stream(state.replicas).anyMatch(id -> isOnline(image.cluster(), state, id));
     if (mustWait && Math.min(minIsr(topic, image), Leader.countedReplicas(state)) > 1) {
       try {
-        log.healing().doubtEnd();
+        LogHealing.of(log).doubtEnd();
         return false;
       } catch (IOException e) {
         LOG.debug("Recording the loss in {} failed and is repeated", log.topicPartition(), e);

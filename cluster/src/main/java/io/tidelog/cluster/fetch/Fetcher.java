@@ -260,7 +260,7 @@ public final class Fetcher {
   }
 
   private void watchStart(FollowedPartition partition) {
-    if (partition.follower.log().hasPlannedStart()) {
+    if (partition.follower.log().logStart().hasPlan()) {
       awaitsStart = true;
       assigned.mark(partition);
       checkPositionsAtMs = Math.min(checkPositionsAtMs, nowMs + START_CHECK_MS);
@@ -517,7 +517,11 @@ public final class Fetcher {
 
   private void advance(FollowedPartition partition) {
     try {
-      partition.follower.log().applyPlannedStartSoon(); // DeleteRecords waits, producers must not.
+      partition
+          .follower
+          .log()
+          .logStart()
+          .applyPlanSoon(); // DeleteRecords waits, producers must not.
       watchStart(partition);
       if (!session.contains(partition) || isOverThrottle(partition)) {
         fetchAgain(partition);

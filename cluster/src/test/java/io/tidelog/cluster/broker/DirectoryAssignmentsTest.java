@@ -5,6 +5,7 @@ import static org.apache.kafka.common.DirectoryId.LOST;
 import static org.apache.kafka.common.DirectoryId.UNASSIGNED;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.log.LogLosses;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -204,7 +205,7 @@ class DirectoryAssignmentsTest {
             .setDirectories(List.of(isReplaced ? UNREGISTERED : OWN)));
     broker.start();
 
-    assertThat(broker.partition("t").log().losses().hasRestarted()).isEqualTo(isReplaced);
+    assertThat(LogLosses.of(broker.partition("t").log()).hasRestarted()).isEqualTo(isReplaced);
   }
 
   // ---- One bad topic

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tidelog.cluster.TestCluster;
+import io.tidelog.log.LogHealing;
 import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -82,7 +83,7 @@ class LastCopyTest {
       file.seek(file.length() - 500_000);
       file.write('y');
     }
-    log(topic, 1).healing().distrust(); // as a minute does
+    LogHealing.of(log(topic, 1)).distrust(); // as a minute does
   }
 
   private static void reassign(String topic, Integer... replicas) throws Exception {
@@ -121,7 +122,7 @@ class LastCopyTest {
     corruptLeader("corrupt");
 
     reassign("corrupt", 1);
-    eventually(() -> assertThat(log("corrupt", 1).lostRanges()).hasSize(1));
+    eventually(() -> assertThat(LogHealing.of(log("corrupt", 1)).ranges()).hasSize(1));
     reassign("valid", 1);
 
     eventually(() -> assertThat(directoriesOnSecond("valid")).isEmpty());

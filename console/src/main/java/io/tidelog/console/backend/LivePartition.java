@@ -216,7 +216,8 @@ final class LivePartition implements PartitionData {
   public Outcome outcome(RecordBatch batch) throws IOException {
     try {
       Outcome local =
-          log.transactionOutcome(batch.producerId(), batch.lastOffset())
+          log.transactions()
+              .transactionOutcome(batch.producerId(), batch.lastOffset())
               .map(ended ->
                   ended == EndTransactionMarker.Outcome.ABORT ? Outcome.ABORTED : Outcome.COMMITTED)
               .orElse(Outcome.OPEN);
@@ -250,7 +251,7 @@ final class LivePartition implements PartitionData {
     if (view.stable() == view.highWatermark() || log.isClosed()) {
       return List.of();
     }
-    return log.activeProducers().stream()
+    return log.transactions().activeProducers().stream()
         .filter(producer -> producer.transactionStart().isPresent())
         .map(producer ->
             new OpenTransaction(

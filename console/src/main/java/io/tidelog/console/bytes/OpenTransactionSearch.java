@@ -29,7 +29,8 @@ final class OpenTransactionSearch {
   Optional<List<ActiveProducer>> of(InspectedLog log) throws IOException {
     if (log.live() != null) {
       boolean isAllStable = log.offsets().stable() == log.offsets().end();
-      return Optional.of(isAllStable ? List.of() : open(log.live().activeProducers()));
+      return Optional.of(
+          isAllStable ? List.of() : open(log.live().transactions().activeProducers()));
     }
     FutureTask<List<ActiveProducer>> task = replayOf(log);
     try {

@@ -68,7 +68,7 @@ class FrozenFileSystemIT {
         try (var starting = patientProducer(address, "all")) {
           blocked = send(waiting, "t", 1 - good);
           var log = broker.internals().node().cache().find("t").orElseThrow().partitions();
-          await().until(log.get(1 - good).log()::hasBlockedWrite);
+          await().until(log.get(1 - good).log().appender()::hasBlockedWrite);
           assertThat(send(running, "t", good).get(1, TimeUnit.MINUTES).offset()).isOne();
           assertThat(send(starting, "t", good).get(1, TimeUnit.MINUTES).offset()).isEqualTo(2);
           assertThat(blocked).isNotDone();

@@ -7,6 +7,8 @@ import io.tidelog.controller.NewTopic;
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.feature.LineCall;
 import io.tidelog.feature.RegistrySpec;
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogLosses;
 import io.tidelog.metadata.Features;
 import io.tidelog.registry.store.Change;
 import io.tidelog.registry.store.Nodes;
@@ -312,7 +314,8 @@ final class NodeLog implements SchemaLog {
         .partition(0)
         .filter(Partition::isLeader)
         .map(Partition::log)
-        .filter(log -> !log.lostRanges().isEmpty() || !log.losses().damage().isEmpty())
+        .filter(
+            log -> !LogHealing.of(log).ranges().isEmpty() || !LogLosses.of(log).damage().isEmpty())
         .isPresent()) {
       return Optional.of(
           "_schemas has lost records, so schemas may be missing and deleted ones may be back. Restore them, or accept the loss with `tidelog cluster give-up _schemas --partition 0`.");

@@ -1,9 +1,6 @@
 package io.tidelog.log.schedules;
 
-import io.tidelog.log.Commitment;
-import io.tidelog.log.Durability;
 import io.tidelog.log.LogHost;
-import io.tidelog.log.LogSyncs;
 import io.tidelog.log.PartitionLog;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -12,11 +9,6 @@ import java.util.List;
 /** A host without checkpoints or background work, so that only the steps use the log. */
 final class IdleHost implements LogHost {
   final List<String> reports = new ArrayList<>();
-
-  @Override
-  public Commitment commitment(Durability durability) {
-    return LogSyncs.AFTER_FLUSH;
-  }
 
   @Override
   public void repaired(String sentence) {

@@ -31,7 +31,7 @@ final class Referee {
     this.reports = reports;
     this.log = log;
     this.expectedEnd = log.view().end();
-    this.checkedSyncedEnd = log.syncedEnd();
+    this.checkedSyncedEnd = log.syncs().syncedEnd();
     // Only a call of the disk can make an early claim true, so this sees every such claim.
     disk.failWhen(call -> {
       Schedule.atomically(this::checkSynced);
@@ -85,7 +85,8 @@ final class Referee {
   /** With fsync durability, the high watermark also claims that records are synced. */
   void checkSynced() {
     LogView view = log.view();
-    long claimed = Math.max(view.highWatermark(), Math.max(log.syncedEnd(), log.recoveryPoint()));
+    long claimed =
+        Math.max(view.highWatermark(), Math.max(log.syncs().syncedEnd(), log.recoveryPoint()));
     if (claimed > checkedSyncedEnd) {
       List<Long> durable = durableOffsets();
       require(

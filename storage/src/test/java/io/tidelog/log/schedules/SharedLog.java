@@ -9,12 +9,14 @@ import io.tidelog.log.LogRewrite;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.LogSurroundings;
+import io.tidelog.log.LostRanges;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;
 import io.tidelog.log.Validations;
 import io.tidelog.producer.ProducerSnapshots;
 import io.tidelog.record.Compression;
 import io.tidelog.record.compress.KafkaCodecs;
+import io.tidelog.recovery.LogOpener;
 import io.tidelog.segment.Segment;
 import io.tidelog.segment.SegmentDraft;
 import io.tidelog.store.Lab;
@@ -70,7 +72,7 @@ public final class SharedLog implements Subject {
       }
       batches.add(append(OLD_BATCH));
     }
-    log.syncAndCommit();
+    log.syncs().syncAndCommit();
     append(OLD_BATCH);
 
     rewrite = LogRewrite.begin(log, environment, 4);
@@ -91,8 +93,10 @@ public final class SharedLog implements Subject {
             0,
             0,
             LeaderEpochs.lost(new LeaderEpochCheckpoint(environment.disk(), DIRECTORY)),
-            new LogProducers(Lab.ORDERS, ProducerSnapshots.open(environment.disk(), DIRECTORY)));
-    return new PartitionLog(
+            new LogProducers(Lab.ORDERS, ProducerSnapshots.open(environment.disk(), DIRECTORY)),
+            0,
+            LostRanges.inMemory());
+    return LogOpener.assemble(
         new PartitionLog.Identity(Lab.ORDERS, Lab.ORDERS_ID, DIRECTORY),
         environment,
         SETTINGS,
@@ -118,7 +122,7 @@ public final class SharedLog implements Subject {
         case ROLL -> log.rollIfNotEmpty();
         case FLUSH -> {
           long end = log.view().end();
-          log.syncAndCommit();
+          log.syncs().syncAndCommit();
           Schedule.atomically(() -> referee.flushed(end));
         }
         case TRUNCATE -> log.truncateTo(5);

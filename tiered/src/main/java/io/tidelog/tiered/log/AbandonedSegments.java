@@ -2,6 +2,7 @@ package io.tidelog.tiered.log;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tidelog.log.LogHealing;
 import io.tidelog.log.LogView;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.objectstore.Content;
@@ -90,7 +91,7 @@ record AbandonedSegments(Services services, TidelogRemoteStorageManager manager)
     RemoteSegments listed = services.awaitList(services.catchUp(log));
     boolean isSettled =
         !log.isHeld()
-            && !log.healing().isEndUnknown()
+            && !LogHealing.of(log).isEndUnknown()
             && Replicas.contains(partition.state().isr, services.nodeId());
     LogView view = log.view();
     Lineage lineage = new Lineage(log, listed.finished());

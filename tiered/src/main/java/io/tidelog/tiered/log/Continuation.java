@@ -1,9 +1,10 @@
 package io.tidelog.tiered.log;
 
 import io.tidelog.config.ConfigLookup;
-import io.tidelog.log.LogTier.RemoteEnd;
+import io.tidelog.log.LogTier;
 import io.tidelog.log.LogView;
 import io.tidelog.log.PartitionLog;
+import io.tidelog.log.RemoteEnd;
 import io.tidelog.metrics.RemoteProbe.Counters;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.producer.ProducerSnapshot;
@@ -89,7 +90,7 @@ final class Continuation {
     RemoteSegment tip = segments.finished().stream().max(NEWEST).orElse(null);
     LogView view = log.view();
     boolean hasRemote = tip != null && tip.endOffset() >= view.start();
-    if (log.tier().isHeld()
+    if (LogTier.of(log).isHeld()
         && (hasRemote || view.start() < view.end() || services.relisting.isPossible())
         && !segments.isComplete()
         && !allowsUncleanElection(log)) {
@@ -124,7 +125,7 @@ final class Continuation {
                 Services.on(
                     services.local,
                     () -> {
-                      log.tier().leadAfter(leaderEpoch, remote, end, hasTip);
+                      LogTier.of(log).leadAfter(leaderEpoch, remote, end, hasTip);
                       LOG.warn(
                           "{} lacks records that the remote store has up to offset {}. Its local log ended at {}, and continues at {}.",
                           log.topicPartition(),
@@ -161,7 +162,7 @@ final class Continuation {
     return Services.on(
         services.local,
         () -> {
-          log.tier().leadAfter(leaderEpoch, new RemoteEnd(end, List.of(), null), end, false);
+          LogTier.of(log).leadAfter(leaderEpoch, new RemoteEnd(end, List.of(), null), end, false);
           log.advanceStart(end);
           return null;
         });
@@ -170,11 +171,11 @@ final class Continuation {
   /** Restores lost leader epochs, which are what finds the remote segments. */
   CompletableFuture<Void> restoreEpochs(PartitionLog log, RemoteSegments segments) {
     LogView view = log.view();
-    long begin = Math.min(log.tier().epochsBegin(), view.localStart());
+    long begin = Math.min(LogTier.of(log).epochsBegin(), view.localStart());
     if (begin <= view.start()) {
       return DONE;
     }
-    int firstEpoch = log.epochAt(log.tier().epochsBegin());
+    int firstEpoch = log.epochAt(LogTier.of(log).epochsBegin());
     return segments.finished().stream()
         .filter(each -> each.startOffset() < begin && each.endOffset() >= view.start())
         .filter(each ->
@@ -189,7 +190,7 @@ final class Continuation {
                     Services.<Void>on(
                         services.local,
                         () -> {
-                          log.tier().restoreEpochs(remote);
+                          LogTier.of(log).restoreEpochs(remote);
                           return null;
                         })))
         .orElse(DONE);
@@ -228,7 +229,7 @@ final class Continuation {
                   "{}: {} are neither local nor remote, and will be fetched from another replica or the backup",
                   log.topicPartition(),
                   new OffsetRange(from, view.localStart()).describe());
-              log.tier().restoreFrom(remote, view);
+              LogTier.of(log).restoreFrom(remote, view);
               return null;
             }));
   }

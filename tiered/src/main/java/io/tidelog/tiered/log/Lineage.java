@@ -1,6 +1,7 @@
 package io.tidelog.tiered.log;
 
 import io.tidelog.log.EpochEnd;
+import io.tidelog.log.LogTier;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.tiered.metadata.RemoteSegment;
 import java.util.ArrayList;
@@ -34,7 +35,7 @@ final class Lineage {
         log.view().start(),
         finished,
         segment -> sharedTo(log, segment),
-        log.tier().epochsBegin() <= log.view().start(),
+        LogTier.of(log).epochsBegin() <= log.view().start(),
         isLeftOut);
   }
 

@@ -1,7 +1,10 @@
 package io.tidelog.tiered.log;
 
 import io.tidelog.log.LogChangedException;
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogLosses;
 import io.tidelog.log.LogSlice;
+import io.tidelog.log.LogTier;
 import io.tidelog.log.LogView;
 import io.tidelog.log.OffsetAtTime;
 import io.tidelog.log.OffsetOutOfRangeException;
@@ -191,7 +194,7 @@ final class Lookups {
                 this::after);
         if (batches.bytes().hasRemaining()) {
           long first = batches.bytes().getLong(batches.bytes().position());
-          log.losses().found(first, batches.nextOffset());
+          LogLosses.of(log).found(first, batches.nextOffset());
           return onHeap(
               batches.bytes(),
               bound == ReadUpTo.LAST_STABLE_OFFSET
@@ -220,7 +223,7 @@ final class Lookups {
       if (to > offset) {
         return new Piece(found, offset, to);
       }
-      boolean knowsEpoch = offset >= log.tier().epochsBegin() || segments.count() == 0;
+      boolean knowsEpoch = offset >= LogTier.of(log).epochsBegin() || segments.count() == 0;
       if (!isFresh || !services.relisting.isAbsent(segments, offset) || !knowsEpoch) {
         throw new Unknown(log, offset);
       }
@@ -243,10 +246,10 @@ final class Lookups {
         throw new Unknown(log, offset); // Continuation.closeGap hands these offsets to healing.
       }
       long gapEnd = next == null ? view.localStart() : next.from();
-      if (!isLostStart && !log.losses().maySkip(new OffsetRange(offset, gapEnd))) {
+      if (!isLostStart && !LogLosses.of(log).maySkip(new OffsetRange(offset, gapEnd))) {
         throw new Unknown(log, offset);
       }
-      log.losses().missing(offset, gapEnd);
+      LogLosses.of(log).missing(offset, gapEnd);
       if (warnings.tryLog(services.elapsedMs())) {
         LOG.warn(
             "{}: offsets {} to {} are neither local nor remote; consumers skip them",
@@ -285,11 +288,11 @@ final class Lookups {
           return all;
         }
       }
-      if (!log.healing().awaited().isEmpty()) {
+      if (!LogHealing.of(log).awaited().isEmpty()) {
         throw new IOException(
             log.topicPartition() + " must restore offsets that may hold transaction markers");
       }
-      all.addAll(log.tier().abortedBetween(view, from, to));
+      all.addAll(LogTier.of(log).abortedBetween(view, from, to));
       return all;
     }
 

@@ -1,5 +1,6 @@
 package io.tidelog.tiered.log;
 
+import io.tidelog.log.LogTier;
 import io.tidelog.log.LogView;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.objectstore.DamagedObjectException;
@@ -85,7 +86,7 @@ final class Relisting {
 
   /** A held log may end before the remote one. */
   static long neededBelow(PartitionLog log) {
-    return log.tier().isHeld() ? Long.MAX_VALUE : log.view().localStart();
+    return LogTier.of(log).isHeld() ? Long.MAX_VALUE : log.view().localStart();
   }
 
   /**

@@ -3,6 +3,7 @@ package io.tidelog.tiered.log;
 import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.checkpoint.StateFile;
 import io.tidelog.log.LogLosses;
+import io.tidelog.log.LogTier;
 import io.tidelog.log.LogView;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.objectstore.StoreWatch;
@@ -71,7 +72,7 @@ final class RemoteGaps {
    * stays open, so that an operator can put its objects back.
    */
   void fillFirst(OffsetRanges gaps, RemoteSegments remote, Runnable filled) throws IOException {
-    LogLosses losses = log.losses();
+    LogLosses losses = LogLosses.of(log);
     for (OffsetRange gap : gaps) {
       boolean mayBeCompacted = gap.end() <= services.compactedBelow(log);
       if (mayBeCompacted) {
@@ -90,10 +91,10 @@ final class RemoteGaps {
   }
 
   private CompletableFuture<Void> fill(RemoteSegments remote, OffsetRange gap) {
-    Services.check(log.losses().maySkip(gap), "a gap is on record before it is filled", log);
+    Services.check(LogLosses.of(log).maySkip(gap), "a gap is on record before it is filled", log);
     long from = gap.start();
     long to = gap.end();
-    List<EpochEntry> epochs = log.tier().epochsBelow(to);
+    List<EpochEntry> epochs = LogTier.of(log).epochsBelow(to);
     Optional<RemoteLogSegmentMetadata> begun =
         remote.all().stream()
             .filter(one ->

@@ -7,6 +7,7 @@ import io.tidelog.feature.NodeFeature;
 import io.tidelog.log.FencedLogException;
 import io.tidelog.log.LogChangedException;
 import io.tidelog.log.LogClosedException;
+import io.tidelog.log.LogHealing;
 import io.tidelog.log.OffsetOutOfRangeException;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.metadata.Ids;
@@ -190,7 +191,7 @@ final class Services implements Closeable {
 
   /** Whether no other replica could have offsets that this one lacks. */
   static boolean isSole(PartitionLog log) {
-    return log.healing().isSole();
+    return LogHealing.of(log).isSole();
   }
 
   /** The offset below which this replica is known to have been compacted. */

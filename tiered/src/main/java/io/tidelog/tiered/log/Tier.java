@@ -5,13 +5,14 @@ import io.tidelog.feature.LineCall;
 import io.tidelog.feature.NodeCall;
 import io.tidelog.feature.NodeFeature;
 import io.tidelog.health.FeatureReport;
-import io.tidelog.log.LogChanges.Scope;
+import io.tidelog.log.ChangeMarker.Scope;
 import io.tidelog.log.LogSelection;
 import io.tidelog.log.LogSlice;
-import io.tidelog.log.LogTier.RemoteEnd;
+import io.tidelog.log.LogTier;
 import io.tidelog.log.OffsetAtTime;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.ReadUpTo;
+import io.tidelog.log.RemoteEnd;
 import io.tidelog.metrics.RemoteProbe;
 import io.tidelog.objectstore.ObjectStore;
 import io.tidelog.objectstore.StoreWatch;
@@ -195,7 +196,7 @@ public final class Tier implements RemoteTier, RemoteProbe, StoredCopy, NodeFeat
   }
 
   private static boolean needsRemote(PartitionLog log) {
-    return log.settings().isTiered() || log.tier().isHeld() || TieredLog.isTurningOff(log);
+    return log.settings().isTiered() || LogTier.of(log).isHeld() || TieredLog.isTurningOff(log);
   }
 
   private synchronized boolean awaitsTick(PartitionLog log) {

@@ -1,6 +1,8 @@
 package io.tidelog.tiered.log;
 
 import io.tidelog.config.TierPolicy;
+import io.tidelog.log.LogHealing;
+import io.tidelog.log.LogLosses;
 import io.tidelog.log.LogTier;
 import io.tidelog.log.LogView;
 import io.tidelog.log.PartitionLog;
@@ -140,7 +142,7 @@ final class TieredLog {
     if (!log.settings().isTiered()) {
       return null;
     }
-    if (log.tier().isHeld() && upkeep.error() != null) {
+    if (LogTier.of(log).isHeld() && upkeep.error() != null) {
       return "%s serves no client: %s".formatted(log.topicPartition(), upkeep.error());
     }
     if (relisting.error() != null) {
@@ -208,12 +210,12 @@ final class TieredLog {
     retryAtMs = NEVER;
     seenActiveBase = activeBase();
     CompletableFuture<Void> settled =
-        log.tier().isHeld() && role.isLeader()
-            ? continuation.settle(log, role.leaderEpoch()).thenRun(() -> log.tier().release())
+        LogTier.of(log).isHeld() && role.isLeader()
+            ? continuation.settle(log, role.leaderEpoch()).thenRun(() -> LogTier.of(log).release())
             : DONE;
     return then(
             settled.thenCompose(none -> services.catchUp(log)),
-            remote -> log.tier().isHeld() ? DONE : keep(role, remote))
+            remote -> LogTier.of(log).isHeld() ? DONE : keep(role, remote))
         .whenCompleteAsync(
             (none, failure) -> {
               if (failure != null) {
@@ -234,7 +236,7 @@ final class TieredLog {
 
   /** The view must be older than the lineage, which may otherwise be that of other records. */
   private TierPlanner plan(LogView view, Lineage lineage, TierPolicy policy) {
-    List<OffsetRange> awaited = log.healing().awaited();
+    List<OffsetRange> awaited = LogHealing.of(log).awaited();
     return new TierPlanner(
         new TierPlanner.Facts(
             view.offsets(),
@@ -246,7 +248,7 @@ final class TieredLog {
             Services.isSole(log) && awaited.isEmpty(),
             services.compactedBelow(log),
             awaited,
-            log::isLost,
+            LogHealing.of(log)::isLost,
             uploader.current(),
             services.nowMs(),
             services.expiryMs()));
@@ -277,7 +279,7 @@ final class TieredLog {
     LogView before = log.view();
     Lineage lineage = lineageOf(remote);
     if (!policy.isEnabled() && policy.deletesOnDisable()) {
-      log.tier().dropRemote();
+      LogTier.of(log).dropRemote();
     }
     boolean isUnlisted = isTiered && services.relisting.isNeeded(before, remote, lineage);
     if (isUnlisted) {
@@ -294,13 +296,13 @@ final class TieredLog {
       }
     }
     // While it restores ranges, their records may not have expired.
-    boolean isRestoring = log.healing().holdsProducers();
+    boolean isRestoring = LogHealing.of(log).holdsProducers();
     if (isTiered && role.isStillLeader() && !isRestoring) {
       Optional<Verdict> expired =
           plan(log.view(), lineage, policy)
               .expired(end -> services.node.store().mayExpire(log, end));
-      expired.ifPresent(last -> log.planStart(last.endOffset()));
-      if (expired.isPresent() && log.hasPlannedStart()) {
+      expired.ifPresent(last -> log.logStart().plan(last.endOffset()));
+      if (expired.isPresent() && log.logStart().hasPlan()) {
         // The queued partitions plan first, and share the write of the checkpoint.
         return then(DONE, none -> expire(expired.get(), role, remote));
       }
@@ -314,7 +316,7 @@ final class TieredLog {
     boolean isWaiting = (isTiered && offload(plan, lineage, view)) || isUnlisted;
     OffsetRanges absent =
         isTiered && role.isStillLeader() ? gaps.find(before, remote, lineage) : OffsetRanges.NONE;
-    log.losses().setRemoteGaps(absent);
+    LogLosses.of(log).setRemoteGaps(absent);
     if (!policy.isCopyDisabled()) {
       gaps.fillFirst(absent, remote, this::retrySoon);
     }
@@ -333,7 +335,7 @@ final class TieredLog {
 
   private CompletableFuture<Void> expire(Verdict last, Partition role, RemoteSegments remote)
       throws IOException {
-    log.applyPlannedStart();
+    log.logStart().applyPlan();
     LOG.info(
         "{}: the log now starts at offset {} because of {}",
         log.topicPartition(),
@@ -350,7 +352,7 @@ final class TieredLog {
       return false;
     }
     long found = copies.foundTo(lineage, view.localStart(), offload.removableTo());
-    int deleted = log.tier().deleteLocalBelow(found, view);
+    int deleted = LogTier.of(log).deleteLocalBelow(found, view);
     if (deleted > 0) {
       LOG.info(
           "{}: deleted {} local segment(s) below offset {}",

@@ -86,7 +86,7 @@ final class Uploader {
     return Services.on(
             services.copiers,
             () -> {
-              LogTier.Sealed checked = log.tier().check(view, index);
+              LogTier.Sealed checked = LogTier.of(log).check(view, index);
               // So the epochs are those of these records.
               if (!leader.isStillLeader()) {
                 throw new LogChangedException(
