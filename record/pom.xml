@@ -12,8 +12,6 @@
   <name>Tidelog record</name>
   <description>RecordBatch v2 and records as views over bytes</description>
   <dependencies>
-    <!-- Only for @Internal, which nothing loads at run time. -->
-    <dependency><groupId>io.tidelog</groupId><artifactId>tidelog-disk</artifactId><scope>provided</scope></dependency>
     <dependency><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId></dependency>
     <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId></dependency>
     <dependency><groupId>org.xerial.snappy</groupId><artifactId>snappy-java</artifactId></dependency>

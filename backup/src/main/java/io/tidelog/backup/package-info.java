@@ -9,7 +9,4 @@
  *
  * <p>Threads: the thread that starts the broker, or that of the command.
  */
-@Internal
 package io.tidelog.backup;
-
-import io.tidelog.disk.Internal;

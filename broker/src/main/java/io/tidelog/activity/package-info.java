@@ -10,7 +10,4 @@
  * <p>Threads: the event loops write, and any thread reads. A request locks only its own client or
  * group. The first request of a connection, topic or partition also locks the table.
  */
-@Internal
 package io.tidelog.activity;
-
-import io.tidelog.disk.Internal;

@@ -10,7 +10,6 @@ import io.tidelog.config.RemovedConfigs;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.coordinator.txn.Transactions;
-import io.tidelog.disk.Internal;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.feature.NodeFeature;
 import io.tidelog.feature.NodeFeature.Phase;
@@ -101,7 +100,6 @@ public final class Broker implements AutoCloseable {
   }
 
   /** Starts a broker on the real disk and clock. */
-  @Internal
   public static Broker start(BrokerSettings settings, BrokerHooks hooks)
       throws BrokerStartException {
     return start(
@@ -126,7 +124,6 @@ public final class Broker implements AutoCloseable {
   }
 
   /** Starts a broker for a host that needs its components. */
-  @Internal
   public static Broker start(BrokerSettings settings, Surroundings around, BrokerHooks hooks)
       throws BrokerStartException {
     for (String warning : settings.warnings()) {
@@ -422,7 +419,6 @@ public final class Broker implements AutoCloseable {
   }
 
   /** The components, for the console. */
-  @Internal
   public BrokerInternals internals() {
     if (internals == null) {
       throw new IllegalStateException("This node is only a controller");
@@ -444,13 +440,11 @@ public final class Broker implements AutoCloseable {
   }
 
   /** Why a node of a cluster does not serve it now. */
-  @Internal
   public Optional<String> whyNotReady() {
     return member == null ? Optional.empty() : member.whyNotReady();
   }
 
   /** The metrics of this node's part in the quorum; empty on a single node. */
-  @Internal
   public Optional<QuorumMetrics> quorum() {
     return member == null ? Optional.empty() : member.quorumMetrics();
   }
@@ -480,7 +474,6 @@ public final class Broker implements AutoCloseable {
   }
 
   /** Shuts down without the controlled shutdown. */
-  @Internal
   public synchronized void closeWithoutHandover() throws IOException {
     isClosed = true;
     parts.close();

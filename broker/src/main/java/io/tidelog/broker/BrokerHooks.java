@@ -2,7 +2,6 @@ package io.tidelog.broker;
 
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.coordinator.txn.Transactions;
-import io.tidelog.disk.Internal;
 import io.tidelog.metrics.BrokerMetrics;
 import io.tidelog.metrics.snapshot.BrokerMonitor;
 import io.tidelog.net.Server;
@@ -15,13 +14,11 @@ import java.io.IOException;
 import java.util.Optional;
 
 /** Gives the program that hosts a broker access to its components during startup. */
-@Internal
 public interface BrokerHooks {
   /** Changes nothing. */
   BrokerHooks NONE = new BrokerHooks() {};
 
   /** The components of one broker. */
-  @Internal
   record Components(
       LogStore store,
       CombinedNode node,

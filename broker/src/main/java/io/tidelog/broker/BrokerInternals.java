@@ -2,7 +2,6 @@ package io.tidelog.broker;
 
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.coordinator.txn.Transactions;
-import io.tidelog.disk.Internal;
 import io.tidelog.net.ListenerSecurity;
 import io.tidelog.net.Server;
 import io.tidelog.protocol.Dispatcher;
@@ -26,7 +25,6 @@ import java.util.stream.Stream;
  * @param secured the TLS and SASL of each listener that has any, by name
  * @param connections the gate that all listeners of the node share
  */
-@Internal
 public record BrokerInternals(
     BrokerSettings settings,
     Surroundings around,

@@ -2,7 +2,6 @@ package io.tidelog.broker;
 
 import io.tidelog.disk.DiskFullException;
 import io.tidelog.disk.DiskLockedException;
-import io.tidelog.disk.Internal;
 import io.tidelog.disk.NotAFileException;
 import io.tidelog.metadata.RejectedDirectoryException;
 import io.tidelog.net.ListenException;
@@ -29,7 +28,6 @@ public final class BrokerStartException extends IOException {
     this.error = error;
   }
 
-  @Internal
   public static BrokerStartException of(StartupError error, String message) {
     return new BrokerStartException(error, message, null);
   }

@@ -3,7 +3,6 @@ package io.tidelog.broker;
 import io.tidelog.config.ClusterSettings;
 import io.tidelog.controller.ClusterControl;
 import io.tidelog.disk.Disk;
-import io.tidelog.disk.Internal;
 import io.tidelog.metadata.IdentityFiles;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.metadata.StartupValidator;
@@ -30,7 +29,6 @@ import org.apache.kafka.server.common.KRaftVersion;
  * is one atomic write to the metadata log, and leaves a directory that a single node can still
  * serve, so it may be interrupted and repeated.
  */
-@Internal
 public final class ClusterGrowth {
   private static final String LISTENER = "CONTROLLER";
 

@@ -4,7 +4,6 @@ import io.tidelog.config.ClusterSettings;
 import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.controller.Policies;
-import io.tidelog.disk.Internal;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.net.NetEvents;
 import io.tidelog.protocol.BrokerFacts;
@@ -30,7 +29,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** What a {@link ClusterMember} needs of its node. */
-@Internal
 public final class ClusterHost {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterHost.class);
 

@@ -1,6 +1,5 @@
 package io.tidelog.broker;
 
-import io.tidelog.disk.Internal;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.metrics.QuorumMetrics;
 import io.tidelog.replica.CombinedNode;
@@ -18,7 +17,6 @@ import org.apache.kafka.image.MetadataImage;
  * loaded only if the settings ask for a cluster. Startup calls the methods in this order, and stops
  * after {@link #start} for a node without the broker role.
  */
-@Internal
 public interface ClusterMember extends Closeable {
   /** Found by {@link java.util.ServiceLoader}. */
   interface Provider {

@@ -1,6 +1,5 @@
 package io.tidelog.broker;
 
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -21,7 +20,6 @@ import java.util.regex.Pattern;
  * @param name the listener's name, upper case
  * @param address host and port, unresolved; an empty host stands for all addresses of the machine
  */
-@Internal
 public record Listener(String name, InetSocketAddress address) {
   private static final Pattern FORM =
       Pattern.compile("([A-Za-z0-9_.-]+)://(\\[[\\w:.%-]*]|[\\w:.%-]*):([0-9]{1,5})");

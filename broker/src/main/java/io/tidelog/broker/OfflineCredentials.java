@@ -10,7 +10,6 @@ import io.tidelog.controller.Controller;
 import io.tidelog.controller.CredentialAlteration;
 import io.tidelog.controller.Outcome;
 import io.tidelog.disk.Disk;
-import io.tidelog.disk.Internal;
 import io.tidelog.metadata.BootstrapFile;
 import io.tidelog.metadata.IdentityFiles;
 import io.tidelog.metadata.MetadataLog;
@@ -44,7 +43,6 @@ import org.apache.kafka.image.MetadataImage;
  * <p>The caller may not know the broker's retention settings. So no background task runs, and no
  * partition is created or deleted.
  */
-@Internal
 public final class OfflineCredentials {
   private static final String CLEAN_SHUTDOWN = ".kafka_cleanshutdown";
 

@@ -1,6 +1,5 @@
 package io.tidelog.broker;
 
-import io.tidelog.disk.Internal;
 import io.tidelog.feature.NodeFeature.Phase;
 import java.io.Closeable;
 import java.io.IOException;
@@ -13,7 +12,6 @@ import java.util.Map;
  * The components that startup has opened. They are closed by phase, and in reverse order within a
  * phase.
  */
-@Internal
 public final class Parts implements Closeable {
   private final Map<Phase, Deque<Closeable>> phases = new EnumMap<>(Phase.class);
 

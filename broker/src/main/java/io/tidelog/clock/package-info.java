@@ -10,7 +10,4 @@
  * <p>Threads: the background threads ask, and a network thread records the responses. Any thread
  * may check a time.
  */
-@Internal
 package io.tidelog.clock;
-
-import io.tidelog.disk.Internal;

@@ -11,7 +11,4 @@
  * <p>Threads: one thread fills a {@link io.tidelog.config.GivenSettings}. Everything else may be
  * used on any thread.
  */
-@Internal
 package io.tidelog.config;
-
-import io.tidelog.disk.Internal;

@@ -13,7 +13,4 @@
  * <p>Threads: any thread may submit a change. One thread decides, writes and publishes all changes
  * in order and completes their futures, so no event loop waits for the disk.
  */
-@Internal
 package io.tidelog.controller;
-
-import io.tidelog.disk.Internal;

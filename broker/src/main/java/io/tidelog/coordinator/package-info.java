@@ -14,7 +14,4 @@
  * <p>Threads: the threads of Kafka's runtime own the state and append to the logs. Each coordinator
  * has one more thread that starts it and loads its logs.
  */
-@Internal
 package io.tidelog.coordinator;
-
-import io.tidelog.disk.Internal;

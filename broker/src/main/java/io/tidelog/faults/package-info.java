@@ -9,7 +9,4 @@
  *
  * <p>Threads: faults are applied on the event loops. Each broker has three background threads.
  */
-@Internal
 package io.tidelog.faults;
-
-import io.tidelog.disk.Internal;

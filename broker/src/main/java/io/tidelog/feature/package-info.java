@@ -10,7 +10,4 @@
  *
  * <p>Threads: the thread that starts the broker, and the disk workers for calls.
  */
-@Internal
 package io.tidelog.feature;
-
-import io.tidelog.disk.Internal;

@@ -11,7 +11,4 @@
  *
  * <p>Threads: all event loops call the one dispatcher, which is immutable.
  */
-@Internal
 package io.tidelog.handler;
-
-import io.tidelog.disk.Internal;

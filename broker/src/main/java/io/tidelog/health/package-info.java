@@ -14,7 +14,4 @@
  * when it is idle. Nothing runs until somebody asks, except a single node's look for stalled
  * directories.
  */
-@Internal
 package io.tidelog.health;
-
-import io.tidelog.disk.Internal;

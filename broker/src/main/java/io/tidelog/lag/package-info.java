@@ -14,7 +14,4 @@
  * <p>Threads: surveys block on {@code tidelog-lag-}, whose threads end when no group is followed. A
  * leader reports on a disk worker, and waits for no other node.
  */
-@Internal
 package io.tidelog.lag;
-
-import io.tidelog.disk.Internal;

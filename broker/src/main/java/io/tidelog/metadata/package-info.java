@@ -14,7 +14,4 @@
  * <p>Threads: startup reads on the caller's thread. Afterwards only the controller's thread uses
  * the log. Images and identities are immutable.
  */
-@Internal
 package io.tidelog.metadata;
-
-import io.tidelog.disk.Internal;

@@ -10,7 +10,4 @@
  * <p>Threads: each event loop is the only writer of its own counters, and takes no lock. All loops
  * share the counters of a topic. Any thread may read; a reading is not atomic across counters.
  */
-@Internal
 package io.tidelog.metrics;
-
-import io.tidelog.disk.Internal;

@@ -10,7 +10,4 @@
  * <p>Threads: none of its own. The controller's thread replaces the limits. Event loops, and
  * threads that complete a response, record usage under short locks.
  */
-@Internal
 package io.tidelog.quota;
-
-import io.tidelog.disk.Internal;

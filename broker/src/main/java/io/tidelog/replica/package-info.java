@@ -16,7 +16,4 @@
  * and calls its listeners. In a cluster the metadata thread does, under the replica manager's lock,
  * and a background thread drives the leaders' timers.
  */
-@Internal
 package io.tidelog.replica;
-
-import io.tidelog.disk.Internal;

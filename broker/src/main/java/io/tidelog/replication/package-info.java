@@ -13,7 +13,4 @@
  * <p>Threads: any thread may call a {@code Leader}. A {@code Follower} belongs to one thread at a
  * time, its fetcher or a job of its log, but any thread may close it.
  */
-@Internal
 package io.tidelog.replication;
-
-import io.tidelog.disk.Internal;

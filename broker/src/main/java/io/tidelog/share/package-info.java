@@ -14,7 +14,4 @@
  * <p>Threads: none of its own. Each share partition has a lock, and is called from event loops, the
  * share coordinator and the scheduler. Cold reads run on a disk worker.
  */
-@Internal
 package io.tidelog.share;
-
-import io.tidelog.disk.Internal;

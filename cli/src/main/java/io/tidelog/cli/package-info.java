@@ -13,7 +13,4 @@
  * <p>Threads: each command runs on the main thread. A signal is handled on a thread of the JVM.
  * {@code serve} also starts a short-lived thread, {@code ServeWarmUp}.
  */
-@Internal
 package io.tidelog.cli;
-
-import io.tidelog.disk.Internal;

@@ -13,7 +13,4 @@
  * <p>Threads: the thread that starts or closes the node. One timer thread serves all packages of
  * this module.
  */
-@Internal
 package io.tidelog.cluster;
-
-import io.tidelog.disk.Internal;

@@ -10,7 +10,4 @@
  *
  * <p>Threads: one thread starts and closes a console. Its servers have threads of their own.
  */
-@Internal
 package io.tidelog.console;
-
-import io.tidelog.disk.Internal;

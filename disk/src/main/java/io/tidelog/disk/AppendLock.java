@@ -6,7 +6,6 @@ import java.util.concurrent.locks.ReentrantLock;
 /**
  * The lock for which a log's producers wait. With assertions on, a thread knows if it holds one.
  */
-@Internal
 public final class AppendLock extends ReentrantLock {
   private static final ThreadLocal<int[]> HELD = new ThreadLocal<>();
   private static final boolean IS_COUNTED = AppendLock.class.desiredAssertionStatus();

@@ -40,7 +40,6 @@ public interface Disk {
   void setModifiedMs(Path file, long timeMs) throws IOException;
 
   /** Whether the file system keeps this name for a device. */
-  @Internal
   default boolean isReserved(String name) {
     return false;
   }
@@ -49,7 +48,6 @@ public interface Disk {
   void createDirectories(Path directory) throws IOException;
 
   /** Lets only the owner use a directory. Does nothing on a file system without such modes. */
-  @Internal
   default void makePrivate(Path directory) throws IOException {}
 
   /**
@@ -57,11 +55,9 @@ public interface Disk {
    *
    * @throws java.nio.file.FileSystemException if the copy stays more open than its source
    */
-  @Internal
   default void restrictLike(Path source, Path copy) throws IOException {}
 
   /** When a file was created, or last changed if the file system does not record that. */
-  @Internal
   default long createdMs(Path file) throws IOException {
     return modifiedMs(file);
   }
@@ -70,7 +66,6 @@ public interface Disk {
    * An id that stays the same when a file is written, renamed or remounted, and that differs for a
    * copy of the file. Empty if the file system has no such id.
    */
-  @Internal
   default String identityOf(Path file) throws IOException {
     return "";
   }
@@ -92,13 +87,11 @@ public interface Disk {
    * Like {@link #openReadOnly}, but {@link DiskFile#read} bypasses the page cache where the file
    * system allows that. It then shows what the device holds, and evicts nothing. For one thread.
    */
-  @Internal
   default DiskFile openUncached(Path file) throws IOException {
     return openReadOnly(file);
   }
 
   /** Reads a small file, or the start of a larger one, into a heap buffer. */
-  @Internal
   default ByteBuffer readFirst(Path file, int maxBytes) throws IOException {
     try (DiskFile opened = openReadOnly(file)) {
       ByteBuffer contents = ByteBuffer.allocate((int) Math.min(opened.sizeBytes(), maxBytes));
@@ -131,7 +124,6 @@ public interface Disk {
    * @param savedSyncs how many syncs of files and directories that would replace
    * @return empty if that is not supported, or if those syncs are likely to be faster
    */
-  @Internal
   default Optional<FileSystemSync> openFileSystem(Path directory, int savedSyncs) {
     return Optional.empty();
   }
@@ -144,11 +136,9 @@ public interface Disk {
   DiskLock lock(Path file) throws IOException;
 
   /** Announces that this thread will scan the segment of a file, so that tests see who waits. */
-  @Internal
   default void beforeScan(Path file) {}
 
   /** Whether all of this range of a file is known to be in the page cache. It reads none of it. */
-  @Internal
   default boolean isCached(Path file, long position, int sizeBytes) {
     return false;
   }
@@ -157,7 +147,6 @@ public interface Disk {
    * Counts the writes that a directory's device is known to have completed, for any process. The
    * count stays at 0 if the system does not report them. Reading it does not wait for the device.
    */
-  @Internal
   default LongSupplier completedWrites(Path directory) {
     return () -> 0;
   }
@@ -166,7 +155,6 @@ public interface Disk {
    * Whether the file system allocates space beyond the end of growing files, as XFS does. {@link
    * #usableBytes} does not include that space, although a write could use it.
    */
-  @Internal
   default boolean preallocates(Path directory) {
     return false;
   }
@@ -175,7 +163,6 @@ public interface Disk {
    * Frees the space beyond the end of a file, which may wait for its write-back. Until this
    * returns, <b>nobody may write, truncate, rename or delete the file</b>.
    */
-  @Internal
   default void releasePreallocated(Path file) throws IOException {}
 
   /** Bytes that may still be written on the file system that holds this path. */

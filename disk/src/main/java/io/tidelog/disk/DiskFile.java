@@ -60,7 +60,6 @@ public interface DiskFile extends Closeable {
    * Maps the first bytes of a file that was opened read-only. The map stays valid until it is
    * closed, also after the file is. Empty if this disk, system or Java cannot unmap safely.
    */
-  @Internal
   default Optional<FileMap> mapUntilClosed(int sizeBytes) throws IOException {
     return Optional.empty();
   }
@@ -69,7 +68,6 @@ public interface DiskFile extends Closeable {
    * Keeps reads from updating the file's access time, where the system allows that. Otherwise a
    * read of cached bytes can wait for a hung disk. The file's only writer calls it after a write.
    */
-  @Internal
   default void freezeAccessTime() {}
 
   /** Cuts the file to this length; no effect if it is shorter. */

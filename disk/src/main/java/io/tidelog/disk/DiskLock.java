@@ -5,7 +5,6 @@ import java.io.Closeable;
 /** An exclusive hold on a file, released by {@link #close}. */
 public interface DiskLock extends Closeable {
   /** Whether other code in this process drops the lock just by reading its file, as on POSIX. */
-  @Internal
   default boolean canBeDropped() {
     return false;
   }
@@ -15,7 +14,6 @@ public interface DiskLock extends Closeable {
    *
    * @return false if another process has taken the lock
    */
-  @Internal
   default boolean renew() {
     return true;
   }

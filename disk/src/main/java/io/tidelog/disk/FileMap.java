@@ -11,7 +11,6 @@ import org.jspecify.annotations.NullMarked;
  * InternalError} at some later point. So a reader calls {@link #throwPendingFault} before it uses a
  * value.
  */
-@Internal
 @NullMarked
 public interface FileMap extends AutoCloseable {
   /** The mapped bytes. Threads share the buffer, so they must use absolute positions. */

@@ -8,7 +8,6 @@ import java.nio.file.Path;
  * Makes a whole file system durable with one call. Open it before the writes, so that it reports
  * their errors.
  */
-@Internal
 public interface FileSystemSync extends Closeable {
 
   /** Whether a directory is on this file system. Behind a link or a mount it may not be. */

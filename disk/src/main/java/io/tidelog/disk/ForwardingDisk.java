@@ -8,7 +8,6 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /** Forwards every call to another disk. */
-@Internal
 public abstract class ForwardingDisk implements Disk {
   private final Disk disk;
 
@@ -52,31 +51,26 @@ public abstract class ForwardingDisk implements Disk {
   }
 
   @Override
-  @Internal
   public void makePrivate(Path directory) throws IOException {
     disk.makePrivate(directory);
   }
 
   @Override
-  @Internal
   public void restrictLike(Path source, Path copy) throws IOException {
     disk.restrictLike(source, copy);
   }
 
   @Override
-  @Internal
   public long createdMs(Path file) throws IOException {
     return disk.createdMs(file);
   }
 
   @Override
-  @Internal
   public String identityOf(Path file) throws IOException {
     return disk.identityOf(file);
   }
 
   @Override
-  @Internal
   public boolean isReserved(String name) {
     return disk.isReserved(name);
   }
@@ -97,13 +91,11 @@ public abstract class ForwardingDisk implements Disk {
   }
 
   @Override
-  @Internal
   public DiskFile openUncached(Path file) throws IOException {
     return disk.openUncached(file);
   }
 
   @Override
-  @Internal
   public ByteBuffer readFirst(Path file, int maxBytes) throws IOException {
     return disk.readFirst(file, maxBytes);
   }
@@ -124,7 +116,6 @@ public abstract class ForwardingDisk implements Disk {
   }
 
   @Override
-  @Internal
   public Optional<FileSystemSync> openFileSystem(Path directory, int savedSyncs) {
     return disk.openFileSystem(directory, savedSyncs);
   }
@@ -134,31 +125,26 @@ public abstract class ForwardingDisk implements Disk {
     return disk.lock(file);
   }
 
-  @Internal
   @Override
   public boolean isCached(Path file, long position, int sizeBytes) {
     return disk.isCached(file, position, sizeBytes);
   }
 
-  @Internal
   @Override
   public void beforeScan(Path file) {
     disk.beforeScan(file);
   }
 
-  @Internal
   @Override
   public LongSupplier completedWrites(Path directory) {
     return disk.completedWrites(directory);
   }
 
-  @Internal
   @Override
   public boolean preallocates(Path directory) {
     return disk.preallocates(directory);
   }
 
-  @Internal
   @Override
   public void releasePreallocated(Path file) throws IOException {
     disk.releasePreallocated(file);

@@ -7,7 +7,6 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /** Forwards every call to another file. Subclasses override the calls that they observe. */
-@Internal
 public abstract class ForwardingFile implements DiskFile {
   private final DiskFile file;
 

@@ -9,7 +9,6 @@ import java.lang.annotation.Target;
  * Names the lock that every use of a member must hold. {@code ./dev lint} replaces it with Error
  * Prone's annotation, which the jars cannot have: {@code javac -Xlint} would warn their users.
  */
-@Internal
 @Retention(RetentionPolicy.CLASS)
 @Target({ElementType.FIELD, ElementType.METHOD})
 public @interface GuardedBy {

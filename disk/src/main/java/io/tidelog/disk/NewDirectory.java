@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Creates directories that survive a power cut. A synced file is lost with an unsynced parent. */
-@Internal
 public final class NewDirectory {
   private NewDirectory() {}
 

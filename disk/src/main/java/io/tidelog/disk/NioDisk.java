@@ -56,7 +56,6 @@ public final class NioDisk implements Disk {
   }
 
   @Override
-  @Internal
   public boolean isReserved(String name) {
     return windows != null && windows.isReserved(name);
   }
@@ -112,14 +111,12 @@ public final class NioDisk implements Disk {
 
   /** Without the device, whose number can change at a reboot. */
   @Override
-  @Internal
   public String identityOf(Path file) throws IOException {
     boolean hasInodes = file.getFileSystem().supportedFileAttributeViews().contains("unix");
     return Files.getAttribute(file, hasInodes ? "unix:ino" : "basic:creationTime").toString();
   }
 
   @Override
-  @Internal
   public void makePrivate(Path directory) throws IOException {
     try {
       OperatingSystem.makePrivate(directory);
@@ -129,13 +126,11 @@ public final class NioDisk implements Disk {
   }
 
   @Override
-  @Internal
   public void restrictLike(Path source, Path copy) throws IOException {
     Readers.restrictLike(source, copy);
   }
 
   @Override
-  @Internal
   public long createdMs(Path file) throws IOException {
     return Files.readAttributes(file, BasicFileAttributes.class).creationTime().toMillis();
   }
@@ -160,7 +155,6 @@ public final class NioDisk implements Disk {
   }
 
   @Override
-  @Internal
   public DiskFile openUncached(Path file) throws IOException {
     return windows != null
         ? windows.openReadOnly(file)
@@ -171,7 +165,6 @@ public final class NioDisk implements Disk {
    * Startup reads five such files per partition, and a stream runs far less code than a channel.
    */
   @Override
-  @Internal
   public ByteBuffer readFirst(Path file, int maxBytes) throws IOException {
     if (windows != null) {
       return windows.readFirst(file, maxBytes);
@@ -252,7 +245,6 @@ public final class NioDisk implements Disk {
   }
 
   @Override
-  @Internal
   public Optional<FileSystemSync> openFileSystem(Path directory, int savedSyncs) {
     return savedSyncs < MIN_SAVED_SYNCS ? Optional.empty() : Syncfs.open(directory, savedSyncs);
   }
@@ -262,19 +254,16 @@ public final class NioDisk implements Disk {
     return Explained.call(file, () -> NioLock.take(file));
   }
 
-  @Internal
   @Override
   public boolean isCached(Path file, long position, int sizeBytes) {
     return PageCache.holds(file, position, sizeBytes);
   }
 
-  @Internal
   @Override
   public LongSupplier completedWrites(Path directory) {
     return DeviceCounters.completedWrites(directory);
   }
 
-  @Internal
   @Override
   public boolean preallocates(Path directory) {
     try {
@@ -285,7 +274,6 @@ public final class NioDisk implements Disk {
   }
 
   /** Truncates the file to its own length. A channel would skip that call. */
-  @Internal
   @Override
   public void releasePreallocated(Path file) throws IOException {
     FileTime modified = NioFile.requireFile(file).lastModifiedTime();

@@ -4,7 +4,6 @@ package io.tidelog.disk;
  * Marks the time in which a thread must not wait for the disk. Code that is about to do so calls
  * {@link #check} first, before it has changed anything.
  */
-@Internal
 public final class NonBlocking {
   private static final PerThread<NonBlocking> OF_THREAD = new PerThread<>(NonBlocking::new);
 

@@ -12,7 +12,6 @@ import java.nio.file.StandardOpenOption;
  * A channel that discards its bytes. A {@link DiskFile#transferTo} into it loads a range of a file
  * into the page cache.
  */
-@Internal
 public final class NullChannel {
   /** Other systems would pass a map of the file to the device, which never touches its pages. */
   private static final boolean HAS_SENDFILE = "Linux".equals(System.getProperty("os.name"));

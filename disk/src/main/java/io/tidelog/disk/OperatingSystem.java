@@ -23,7 +23,6 @@ import java.util.Set;
 /**
  * What differs between operating systems for commands: private files, and the user's directories.
  */
-@Internal
 public final class OperatingSystem {
   static final boolean IS_WINDOWS = File.separatorChar == '\\';
 

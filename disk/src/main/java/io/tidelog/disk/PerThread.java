@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
  * application in a container, so a thread's strong reference to a value would keep Tidelog's class
  * loader in memory. Here the values belong to this object instead.
  */
-@Internal
 @NullMarked
 public final class PerThread<T> {
   private final ThreadLocal<WeakReference<T>> ofThread = new ThreadLocal<>();

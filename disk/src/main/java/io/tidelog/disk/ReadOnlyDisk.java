@@ -21,13 +21,11 @@ public final class ReadOnlyDisk extends ForwardingDisk {
   }
 
   @Override
-  @Internal
   public void makePrivate(Path directory) {
     throw refusal(directory);
   }
 
   @Override
-  @Internal
   public void restrictLike(Path source, Path copy) {
     throw refusal(copy);
   }
@@ -58,13 +56,11 @@ public final class ReadOnlyDisk extends ForwardingDisk {
   }
 
   @Override
-  @Internal
   public Optional<FileSystemSync> openFileSystem(Path directory, int savedSyncs) {
     throw refusal(directory);
   }
 
   @Override
-  @Internal
   public void releasePreallocated(Path file) {
     throw refusal(file);
   }

@@ -10,7 +10,6 @@ import org.jspecify.annotations.NullMarked;
  * Who can read a directory besides its owner. The directories above it count too, because a private
  * home directory protects everything in it.
  */
-@Internal
 @NullMarked
 public final class Readers {
   private static final int GROUP = 0b111_000;

@@ -23,7 +23,6 @@ import java.util.regex.Pattern;
  * <p>So a reader of such a file gets an error where Linux would let it finish, and its client
  * fetches again.
  */
-@Internal
 public final class WindowsDisk extends ForwardingDisk {
   private static final Pattern DEVICE =
       Pattern.compile("(?is)(CON|PRN|AUX|NUL|COM[1-9]|LPT[1-9])(\\..*)?");

@@ -4,7 +4,6 @@ package io.tidelog.disk;
  * An attempt gave up because it could take long. It changed nothing, and its caller repeats it on a
  * thread that may wait. This is control flow, so it has no stack trace.
  */
-@Internal
 public final class WouldBlockException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

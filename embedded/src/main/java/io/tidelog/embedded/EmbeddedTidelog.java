@@ -1,6 +1,5 @@
 package io.tidelog.embedded;
 
-import io.tidelog.disk.Internal;
 import io.tidelog.embedded.bridge.AclSpec;
 import io.tidelog.embedded.bridge.Node;
 import io.tidelog.embedded.bridge.NodeSpec;
@@ -408,7 +407,6 @@ public final class EmbeddedTidelog implements AutoCloseable {
   }
 
   /** Adds an action that ends each {@link #reset}. */
-  @Internal
   public void afterReset(Runnable action) {
     afterReset.add(action);
   }
@@ -484,7 +482,6 @@ public final class EmbeddedTidelog implements AutoCloseable {
     }
 
     /** Starts one broker for each port, with ids from 0 as in Spring's tests. */
-    @Internal
     public Builder nodesFromZero(int... ports) {
       int[] checked = Arrays.stream(ports).map(Builder::checkPort).toArray();
       portByIndex = index -> checked[index];

@@ -10,7 +10,4 @@
  * <p>Threads: one thread registers the routes. A {@link io.tidelog.http.Call} belongs to the thread
  * that runs its handler.
  */
-@Internal
 package io.tidelog.http;
-
-import io.tidelog.disk.Internal;

@@ -8,7 +8,4 @@
  *
  * <p>Threads: the caller's. The broker's startup and request paths load nothing from here.
  */
-@Internal
 package io.tidelog.inspect;
-
-import io.tidelog.disk.Internal;

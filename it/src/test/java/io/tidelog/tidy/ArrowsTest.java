@@ -9,7 +9,6 @@ import com.tngtech.archunit.core.domain.Dependency;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import io.tidelog.disk.Internal;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -147,9 +146,6 @@ class ArrowsTest {
       Set<String> used =
           uses.computeIfAbsent(shortName(type.getPackageName()), p -> new TreeSet<>());
       for (Dependency dependency : type.getDirectDependenciesFromSelf()) {
-        if (dependency.getTargetClass().isEquivalentTo(Internal.class)) {
-          continue; // Every package may carry the annotation.
-        }
         String target = dependency.getTargetClass().getBaseComponentType().getPackageName();
         if (target.startsWith(ROOT) && !target.equals(type.getPackageName())) {
           used.add(shortName(target));

@@ -60,7 +60,4 @@
  * connection whose frame arrives too slowly is closed. The time in which the node does not read it
  * never counts.
  */
-@Internal
 package io.tidelog.net;
-
-import io.tidelog.disk.Internal;

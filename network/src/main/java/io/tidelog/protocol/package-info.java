@@ -14,7 +14,4 @@
  * io.tidelog.protocol.Request#releaseBuffer}. Work that would hold up a loop goes to the {@link
  * io.tidelog.protocol.Workers}. Everything else is immutable or stays on the loop.
  */
-@Internal
 package io.tidelog.protocol;
-
-import io.tidelog.disk.Internal;

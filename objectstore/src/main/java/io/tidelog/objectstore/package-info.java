@@ -9,7 +9,4 @@
  * <p>Threads: every call blocks its caller. A timer finds stalled uploads, and a temporary thread
  * aborts each. The AWS SDK has timer threads of its own.
  */
-@Internal
 package io.tidelog.objectstore;
-
-import io.tidelog.disk.Internal;

@@ -1,6 +1,5 @@
 package io.tidelog.record;
 
-import io.tidelog.disk.Internal;
 import io.tidelog.record.InvalidBatchException.Reason;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -180,7 +179,6 @@ public final class RecordCursor {
   }
 
   /** Copies the value, which is not null, to the start of an array that is large enough. */
-  @Internal
   public void copyValueTo(byte[] target) {
     bytes.get(valueStart, target, 0, valueSize);
   }
@@ -206,7 +204,6 @@ public final class RecordCursor {
   }
 
   /** The value of the last header with this key; null if there is none. */
-  @Internal
   public ByteBuffer lastHeader(ByteBuffer key) {
     ByteBuffer value = null;
     if (headerCount > 0) {

@@ -1,6 +1,5 @@
 package io.tidelog.record;
 
-import io.tidelog.disk.Internal;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -60,7 +59,6 @@ public final class RecordFields {
    *
    * @throws InvalidBatchException at the first malformed record, after the fields before the defect
    */
-  @Internal
   public static void forEach(RecordBatch batch, Consumer<Field> visitor) {
     new RecordFields(batch, Integer.MAX_VALUE, visitor).search();
   }

@@ -8,7 +8,4 @@
  *
  * <p>Threads: one thread starts and closes a server, which has threads of its own.
  */
-@Internal
 package io.tidelog.registry;
-
-import io.tidelog.disk.Internal;

@@ -1,7 +1,6 @@
 package io.tidelog.checkpoint;
 
 import io.tidelog.disk.Disk;
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -27,7 +26,6 @@ import org.jspecify.annotations.NullMarked;
  *
  * @param configs by topic
  */
-@Internal
 @NullMarked
 public record AppliedOptions(Map<String, Map<String, String>> configs) {
   public static final String FILE_NAME = "applied-options";

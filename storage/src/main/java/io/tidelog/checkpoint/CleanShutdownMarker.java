@@ -1,7 +1,6 @@
 package io.tidelog.checkpoint;
 
 import io.tidelog.disk.Disk;
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
@@ -26,7 +25,7 @@ public final class CleanShutdownMarker {
    * A file of the same format that a broker in fsync mode writes when it registers. It says that a
    * crash in that epoch lost nothing replicated.
    */
-  @Internal public static final String FSYNC_FILE_NAME = "fsync-broker-epoch";
+  public static final String FSYNC_FILE_NAME = "fsync-broker-epoch";
 
   private static final int MAX_BYTES = 4096;
   private static final Pattern BROKER_EPOCH =
@@ -43,7 +42,6 @@ public final class CleanShutdownMarker {
   }
 
   /** The file {@value #FSYNC_FILE_NAME}. */
-  @Internal
   public static CleanShutdownMarker ofFsyncMode(Disk disk, Path dataDirectory) {
     return new CleanShutdownMarker(disk, dataDirectory, FSYNC_FILE_NAME);
   }

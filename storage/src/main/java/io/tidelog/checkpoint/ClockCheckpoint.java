@@ -3,7 +3,6 @@ package io.tidelog.checkpoint;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidelog.disk.Disk;
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -19,7 +18,6 @@ import org.jspecify.annotations.NullMarked;
  * @param trustedMs the time by which records expired when the file was written
  * @param stepMs what the clock showed when a step began that is not accepted yet
  */
-@Internal
 @NullMarked
 public record ClockCheckpoint(long trustedMs, OptionalLong stepMs) {
   public static final String FILE_NAME = "clock-checkpoint";

@@ -1,7 +1,6 @@
 package io.tidelog.checkpoint;
 
 import io.tidelog.disk.Disk;
-import io.tidelog.disk.Internal;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.Optional;
@@ -11,7 +10,6 @@ import java.util.stream.Stream;
  * Finds the topic names that the file system of an open data directory cannot use as directory
  * names.
  */
-@Internal
 public record DirectoryNames(Disk disk, Collection<Path> dataDirectories) {
 
   /** Why a new topic cannot have this name beside the others. */

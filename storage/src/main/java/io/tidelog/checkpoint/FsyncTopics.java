@@ -6,7 +6,6 @@ import static java.util.stream.Collectors.toUnmodifiableSet;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFullException;
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Set;
@@ -20,7 +19,6 @@ import org.jspecify.annotations.NullMarked;
  * <p>A clean shutdown removes the file, because Kafka or an earlier release may run next. The
  * caller serializes the calls.
  */
-@Internal
 @NullMarked
 public final class FsyncTopics {
   public static final String FILE_NAME = "fsync-topics";

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -20,7 +19,6 @@ import org.jspecify.annotations.NullMarked;
  * @param hasTime whether a space and the file's creation time in ms follow. That also detects a
  *     copy that got the inode of its deleted original.
  */
-@Internal
 @NullMarked
 public record InodeFile(Disk disk, Path path, boolean hasTime) {
   private static final int MAX_BYTES = 256;

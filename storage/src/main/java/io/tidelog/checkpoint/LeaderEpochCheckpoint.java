@@ -1,7 +1,6 @@
 package io.tidelog.checkpoint;
 
 import io.tidelog.disk.Disk;
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -58,25 +57,21 @@ public final class LeaderEpochCheckpoint {
   }
 
   /** Like {@link #write}, but cheaper if only the digits of an offset have changed. */
-  @Internal
   public void update(Collection<EpochEntry> entries) throws IOException {
     file.update(lines.encode(entries));
   }
 
   /** Writes the temporary file, without a sync. */
-  @Internal
   public void writeTemporary(Collection<EpochEntry> entries) throws IOException {
     file.writeTemporary(lines.encode(entries));
   }
 
   /** Makes the contents of the temporary file durable. */
-  @Internal
   public void syncTemporary() throws IOException {
     file.syncTemporary();
   }
 
   /** Gives the synced temporary file its name. */
-  @Internal
   public void renameTemporary() throws IOException {
     file.renameTemporary();
   }

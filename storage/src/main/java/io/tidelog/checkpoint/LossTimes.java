@@ -1,7 +1,6 @@
 package io.tidelog.checkpoint;
 
 import io.tidelog.disk.Disk;
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -21,7 +20,6 @@ import java.util.Optional;
  *  3, 4, …  start end time  the range, end exclusive, and milliseconds since the epoch
  * </pre>
  */
-@Internal
 public final class LossTimes {
   public static final String FILE_NAME = "lost-offsets-times";
 

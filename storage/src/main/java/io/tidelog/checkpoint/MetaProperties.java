@@ -1,7 +1,6 @@
 package io.tidelog.checkpoint;
 
 import io.tidelog.disk.Disk;
-import io.tidelog.disk.Internal;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.StringReader;
@@ -46,10 +45,10 @@ public record MetaProperties(
   public static final String FILE_NAME = "meta.properties";
 
   /** Stands in for this file while a restore fills the directory. */
-  @Internal public static final String RESTORE_FILE_NAME = "restore-in-progress";
+  public static final String RESTORE_FILE_NAME = "restore-in-progress";
 
   /** Lets {@code tidelog clone} update the directory. A broker removes it before it serves. */
-  @Internal public static final String CLONE_FILE_NAME = "clone-checkpoint";
+  public static final String CLONE_FILE_NAME = "clone-checkpoint";
 
   private static final int MAX_BYTES = 1 << 20;
   private static final String VERSION = "version";
@@ -66,13 +65,11 @@ public record MetaProperties(
   }
 
   /** Whether the directory holds replicas of a cluster. */
-  @Internal
   public boolean isInCluster() {
     return Boolean.parseBoolean(others.get(IN_CLUSTER));
   }
 
   /** Returns a copy with or without the cluster mark. */
-  @Internal
   public MetaProperties withInCluster(boolean isInCluster) {
     Map<String, String> next = new TreeMap<>(others);
     next.compute(IN_CLUSTER, (key, old) -> isInCluster ? "true" : null);
@@ -80,7 +77,6 @@ public record MetaProperties(
   }
 
   /** Whether this directory has a readable file with the cluster mark. */
-  @Internal
   public static boolean isInCluster(Disk disk, Path dataDirectory) {
     try {
       return read(disk, dataDirectory).filter(MetaProperties::isInCluster).isPresent();
@@ -247,7 +243,6 @@ public record MetaProperties(
   }
 
   /** Whether a restore of this directory was interrupted. */
-  @Internal
   public static boolean isBeingRestored(Disk disk, Path directory) {
     return disk.exists(directory.resolve(RESTORE_FILE_NAME))
         && !disk.exists(directory.resolve(FILE_NAME));

@@ -1,7 +1,6 @@
 package io.tidelog.checkpoint;
 
 import io.tidelog.disk.Disk;
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -13,7 +12,6 @@ import org.jspecify.annotations.NullMarked;
  * Distinguishes the files of a log from those that a program or an operator keeps beside them. The
  * invariant: <b>startup and repair delete only files that have a log's names.</b>
  */
-@Internal
 @NullMarked
 public final class PartitionFiles {
   private static final Set<String> STATE_FILES =

@@ -1,7 +1,6 @@
 package io.tidelog.checkpoint;
 
 import io.tidelog.disk.Disk;
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -120,7 +119,6 @@ public record PartitionFolder(TopicPartition partition, State state) {
    * Creates a partition's directory if it is missing. That of the metadata log is private, because
    * it holds passwords and SCRAM keys. A directory that exists keeps its mode.
    */
-  @Internal
   public static void create(Disk disk, Path directory) throws IOException {
     boolean isNewMetadata =
         directory.endsWith(TopicPartition.METADATA.folderName()) && !disk.exists(directory);

@@ -1,7 +1,6 @@
 package io.tidelog.checkpoint;
 
 import io.tidelog.disk.Disk;
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -96,13 +95,11 @@ public final class PartitionMetadata {
   }
 
   /** Writes the temporary file, without a sync. */
-  @Internal
   public void writeTemporary(TopicId topicId) throws IOException {
     file.writeTemporary(encode(topicId));
   }
 
   /** Gives the synced temporary file its name. */
-  @Internal
   public void renameTemporary() throws IOException {
     file.renameTemporary();
   }

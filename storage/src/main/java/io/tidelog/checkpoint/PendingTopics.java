@@ -2,7 +2,6 @@ package io.tidelog.checkpoint;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -31,7 +30,6 @@ import java.util.function.Consumer;
  * <p>A long list ends with spare sectors. Each has three placeholders, whose names no log can have.
  * A new entry overwrites one sector and keeps the count, so a power cut leaves a valid file.
  */
-@Internal
 public final class PendingTopics {
   public static final String FILE_NAME = "pending-topics";
   public static final int MAX_TOPICS = 10_000;

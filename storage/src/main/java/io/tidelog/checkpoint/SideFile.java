@@ -1,7 +1,6 @@
 package io.tidelog.checkpoint;
 
 import io.tidelog.disk.Disk;
-import io.tidelog.disk.Internal;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Optional;
@@ -9,7 +8,6 @@ import java.util.Optional;
 /**
  * The files of offset ranges in a partition directory, all in the format of {@link LostOffsets}.
  */
-@Internal
 public enum SideFile {
   /** What an operator has accepted as lost, and {@link #SKIPPED}. */
   LOST(LostOffsets.FILE_NAME, "Losses that were accepted may be reported again"),

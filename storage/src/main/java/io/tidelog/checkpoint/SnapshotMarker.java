@@ -1,13 +1,11 @@
 package io.tidelog.checkpoint;
 
 import io.tidelog.disk.Disk;
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.NullMarked;
 
 /** The empty file that a data directory has for as long as it is an unfinished snapshot. */
-@Internal
 @NullMarked
 public record SnapshotMarker(Disk disk, Path dataDirectory) {
   public static final String FILE_NAME = "snapshot-in-progress";

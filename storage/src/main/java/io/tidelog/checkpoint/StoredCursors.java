@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.disk.GuardedBy;
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -34,7 +33,6 @@ import java.util.regex.Pattern;
  *  247     9  crc      CRC-32C of the line so far, in eight hexadecimal digits, and a line feed
  * </pre>
  */
-@Internal
 public final class StoredCursors {
   public static final String FILE_NAME = "log-cursors";
   public static final int MAX_CURSORS = 1000;

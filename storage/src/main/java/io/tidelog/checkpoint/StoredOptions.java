@@ -1,7 +1,6 @@
 package io.tidelog.checkpoint;
 
 import io.tidelog.disk.Disk;
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -29,7 +28,6 @@ import java.util.regex.Pattern;
  *
  * @param values the options that are set
  */
-@Internal
 public record StoredOptions(SortedMap<Option, String> values) {
   public static final String FILE_NAME = "log-options";
   public static final StoredOptions NONE = new StoredOptions(new TreeMap<>());

@@ -2,7 +2,6 @@ package io.tidelog.checkpoint;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFullException;
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -11,7 +10,6 @@ import java.nio.file.Path;
  * before it commits, so a crash has lost none. A clean shutdown removes the file, because Kafka or
  * an earlier release may run next.
  */
-@Internal
 public record SyncedDecisions(Disk disk, Path dataDirectory) {
   public static final String FILE_NAME = "synced-decisions";
 

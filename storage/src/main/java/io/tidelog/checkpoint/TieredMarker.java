@@ -2,7 +2,6 @@ package io.tidelog.checkpoint;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFullException;
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -11,7 +10,6 @@ import java.nio.file.Path;
  * store. Without it, a program that lacks the topic's configs would raise the log start offset to
  * the first local segment, and the broker would then delete the remote ones.
  */
-@Internal
 public record TieredMarker(Disk disk, Path partitionDirectory) {
   public static final String FILE_NAME = "tiered-offsets";
 

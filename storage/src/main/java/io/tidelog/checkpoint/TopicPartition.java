@@ -1,6 +1,5 @@
 package io.tidelog.checkpoint;
 
-import io.tidelog.disk.Internal;
 import java.util.Optional;
 
 /**
@@ -28,7 +27,6 @@ public record TopicPartition(String topic, int partition) implements Comparable<
   }
 
   /** Whether this is a log of the transaction coordinator. */
-  @Internal
   public boolean isTransactionState() {
     return topic.equals("__transaction_state");
   }

@@ -1,7 +1,6 @@
 package io.tidelog.compaction;
 
 import io.tidelog.disk.Disk;
-import io.tidelog.disk.Internal;
 import io.tidelog.log.ClockCheck;
 import io.tidelog.log.LogSettings;
 import io.tidelog.record.RecordBatch;
@@ -21,7 +20,6 @@ import java.util.Optional;
  * counts the result instead of writing it. It skips corrupt ranges, where the cleaner would stop.
  * For one thread.
  */
-@Internal
 public final class CompactionDryRun {
   private final Disk disk;
   private final Path directory;

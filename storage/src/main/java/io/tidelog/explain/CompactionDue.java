@@ -3,7 +3,6 @@ package io.tidelog.explain;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.compaction.CompactionPlan;
 import io.tidelog.compaction.CompactionPlan.Limit;
-import io.tidelog.disk.Internal;
 import io.tidelog.log.CompactionSettings;
 import io.tidelog.log.LogSettings;
 import io.tidelog.segment.TimedSegment;
@@ -13,7 +12,6 @@ import java.util.Locale;
 import java.util.OptionalLong;
 
 /** Puts a {@link CompactionPlan} into words without reading any record. */
-@Internal
 public final class CompactionDue {
   private final TopicPartition partition;
   private final List<? extends TimedSegment> segments;

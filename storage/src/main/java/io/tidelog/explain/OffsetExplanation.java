@@ -4,7 +4,6 @@ import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.checkpoint.LeaderEpochCheckpoint;
 import io.tidelog.checkpoint.MalformedFileException;
 import io.tidelog.disk.DiskFile;
-import io.tidelog.disk.Internal;
 import io.tidelog.readonly.ListedSegment;
 import io.tidelog.readonly.Lookup;
 import io.tidelog.readonly.Outcome;
@@ -96,7 +95,6 @@ public record OffsetExplanation(
   }
 
   /** Explains the offset at which a search has ended. */
-  @Internal
   public static OffsetExplanation of(PartitionOnDisk log, long offset, Lookup.Trace trace)
       throws IOException {
     ReadOnlyPartition reader = log.reader();
@@ -131,7 +129,6 @@ public record OffsetExplanation(
   }
 
   /** The explanation of the log end offset. */
-  @Internal
   public static OffsetExplanation pastEnd(PartitionOnDisk log) throws IOException {
     long stable = log.reader().lastStableOffsetUpTo(log.end());
     return outside(log.end(), Place.PAST_END, stable, Optional.empty());

@@ -3,7 +3,6 @@ package io.tidelog.explain;
 import io.tidelog.checkpoint.SnapshotMarker;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
-import io.tidelog.disk.Internal;
 import io.tidelog.readonly.ReadOnlyPartition;
 import io.tidelog.segment.SegmentFiles;
 import java.io.IOException;
@@ -54,7 +53,6 @@ public record PartitionOnDisk(
   }
 
   /** What the files are read with. */
-  @Internal
   public ReadOnlyPartition reader() {
     return active().reader();
   }

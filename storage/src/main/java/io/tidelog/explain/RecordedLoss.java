@@ -4,7 +4,6 @@ import io.tidelog.checkpoint.LossTimes;
 import io.tidelog.checkpoint.LostOffsets;
 import io.tidelog.checkpoint.LostRange;
 import io.tidelog.checkpoint.MalformedFileException;
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Optional;
@@ -17,7 +16,6 @@ import java.util.Optional;
  * @param isTimeExact false if the repair stored no time, so that {@code time} is only the last
  *     change of {@code lost-offsets-checkpoint}
  */
-@Internal
 public record RecordedLoss(LostRange range, Instant time, boolean isTimeExact) {
 
   /** The recorded loss that includes an offset. */

@@ -1,6 +1,5 @@
 package io.tidelog.explain;
 
-import io.tidelog.disk.Internal;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.LogView;
 import io.tidelog.log.RetentionClock;
@@ -54,7 +53,6 @@ public final class RetentionExplanation {
   }
 
   /** The same for any segments. Only a {@link SegmentOnDisk} is scanned for its newest record. */
-  @Internal
   public static List<Answer> of(
       List<? extends TimedSegment> segments,
       LogView.Offsets offsets,

@@ -8,7 +8,4 @@
  *
  * <p>Threads: any thread may use a limit. Only the shares of clients take a lock.
  */
-@Internal
 package io.tidelog.limit;
-
-import io.tidelog.disk.Internal;

@@ -1,10 +1,8 @@
 package io.tidelog.log;
 
-import io.tidelog.disk.Internal;
 import java.util.List;
 
 /** Appends offered batches to one log. Each offer has its own leader epoch and outcome. */
-@Internal
 public interface Appender {
   /** Appends in order, and may wait for the disk. */
   void appendAll(List<Offer> offers);

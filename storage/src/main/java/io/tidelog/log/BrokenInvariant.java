@@ -1,7 +1,5 @@
 package io.tidelog.log;
 
-import io.tidelog.disk.Internal;
-
 /** A bug in Tidelog: a change would violate an invariant of the log, and is not published. */
 public final class BrokenInvariant extends IllegalStateException {
   private static final long serialVersionUID = 1L;
@@ -10,7 +8,6 @@ public final class BrokenInvariant extends IllegalStateException {
     super(message);
   }
 
-  @Internal
   public static void check(boolean holds, String invariant, long found, long bound) {
     if (!holds) {
       throw new BrokenInvariant(

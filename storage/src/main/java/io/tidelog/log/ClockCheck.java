@@ -1,6 +1,5 @@
 package io.tidelog.log;
 
-import io.tidelog.disk.Internal;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -8,7 +7,6 @@ import org.jspecify.annotations.NullMarked;
  * that is not confirmed.</b> Each method takes the reading that its caller will use, so a step of
  * the clock cannot come between the check and the deletion. Thread-safe.
  */
-@Internal
 @NullMarked
 public interface ClockCheck {
   /** For a node that has no other clock to compare with. An AOT cache could not hold a lambda. */

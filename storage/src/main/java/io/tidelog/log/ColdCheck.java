@@ -1,6 +1,5 @@
 package io.tidelog.log;
 
-import io.tidelog.disk.Internal;
 import io.tidelog.segment.Extent;
 import io.tidelog.segment.Segment;
 import io.tidelog.segment.SegmentBatches;
@@ -28,7 +27,6 @@ public final class ColdCheck {
   }
 
   /** Whether some of those records are still in the log, and not checked yet. */
-  @Internal
   public boolean hasNext() {
     LogView view = log.view();
     return !log.isClosed() && Math.max(next, view.localStart()) < Math.min(end, view.end());

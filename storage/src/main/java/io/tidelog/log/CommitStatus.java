@@ -1,9 +1,6 @@
 package io.tidelog.log;
 
-import io.tidelog.disk.Internal;
-
 /** The commit status of records that a leader appended. */
-@Internal
 public enum CommitStatus {
   /** The high watermark passed them while the replica that wrote them still led. */
   COMMITTED,

@@ -1,6 +1,5 @@
 package io.tidelog.log;
 
-import io.tidelog.disk.Internal;
 import io.tidelog.disk.WouldBlockException;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.segment.Segment;
@@ -31,7 +30,6 @@ import java.util.OptionalLong;
  * rule out another history. That follower truncates its log or copies it again, and reports {@code
  * offsets-lost} although no record is lost.
  */
-@Internal
 public final class CompactedCopy {
   /** A copy that always takes longer than delete.retention.ms must end too. */
   private static final int MAX_RESTARTS = 4;

@@ -1,6 +1,5 @@
 package io.tidelog.log;
 
-import io.tidelog.disk.Internal;
 import io.tidelog.record.Codecs;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.record.RecordBatch;
@@ -14,7 +13,6 @@ import java.util.function.BiPredicate;
  * Which batches of a log are decisions. Another log or a client remembers a decision, so a power
  * cut must not take it back. The owner of a topic declares them.
  */
-@Internal
 @FunctionalInterface
 public interface Decisions {
   Decisions ALL = batch -> true;

@@ -1,13 +1,11 @@
 package io.tidelog.log;
 
-import io.tidelog.disk.Internal;
 import io.tidelog.record.InvalidBatchException;
 import java.util.function.Supplier;
 
 /**
  * The bytes that the offers of one request may decompress to together. For one thread at a time.
  */
-@Internal
 public final class DecompressionLimit {
   private final Supplier<String> rejection;
   private long bytesLeft;

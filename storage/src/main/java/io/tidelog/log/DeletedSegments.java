@@ -1,7 +1,6 @@
 package io.tidelog.log;
 
 import io.tidelog.disk.Disk;
-import io.tidelog.disk.Internal;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.segment.Segment;
 import io.tidelog.segment.SegmentFiles;
@@ -17,7 +16,6 @@ import org.jspecify.annotations.NullMarked;
  * <p>The invariant: <b>the loss is on record before a reader can pass the empty segment.</b> No
  * file is deleted: the transaction index may hold the only trace of an abort.
  */
-@Internal
 @NullMarked
 public final class DeletedSegments {
   private final PartitionLog log;

@@ -2,7 +2,6 @@ package io.tidelog.log;
 
 import io.tidelog.checkpoint.SideFile;
 import io.tidelog.checkpoint.TopicPartition;
-import io.tidelog.disk.Internal;
 import io.tidelog.producer.ActiveProducer;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
 import io.tidelog.producer.OffsetRange;
@@ -20,7 +19,6 @@ import java.util.List;
 import java.util.Optional;
 
 /** An open transaction that may have lost its marker, in a log that this broker leads. */
-@Internal
 public final class DoubtedTransaction {
   public static final long UNKNOWN_TIME = -1;
 

@@ -1,12 +1,9 @@
 package io.tidelog.log;
 
-import io.tidelog.disk.Internal;
-
 /**
  * The replica does not have the role or the leader epoch that an operation needs. Nothing was
  * changed.
  */
-@Internal
 public final class FencedLogException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

@@ -1,6 +1,5 @@
 package io.tidelog.log;
 
-import io.tidelog.disk.Internal;
 import io.tidelog.record.RecordBatch;
 import java.nio.ByteBuffer;
 
@@ -9,7 +8,6 @@ import java.nio.ByteBuffer;
  * timestamp. Unlike a gap, it is replicated like any batch, so every replica can tell it from a
  * loss.
  */
-@Internal
 public final class Filler {
   private Filler() {}
 

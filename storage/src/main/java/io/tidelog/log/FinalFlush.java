@@ -1,6 +1,5 @@
 package io.tidelog.log;
 
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -9,7 +8,6 @@ import java.nio.file.Path;
  * epochs. {@link PartitionLog#close} must follow. It does whatever is left, and always syncs the
  * records through their own descriptor.
  */
-@Internal
 public final class FinalFlush implements StagedWrite {
   /** The fsyncs that {@link PartitionLog#close} saves after all steps. */
   public static final int SAVED_SYNCS = 8;

@@ -2,7 +2,6 @@ package io.tidelog.log;
 
 import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.checkpoint.LeaderEpochCheckpoint;
-import io.tidelog.disk.Internal;
 import io.tidelog.record.RecordBatch;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -43,7 +42,6 @@ public final class LeaderEpochs {
   }
 
   /** Like {@link #open}, with entries that were just read from the file. */
-  @Internal
   public static LeaderEpochs of(LeaderEpochCheckpoint file, List<EpochEntry> read) {
     List<EpochEntry> entries = List.copyOf(read);
     return new LeaderEpochs(file, entries, entries);
@@ -75,7 +73,6 @@ public final class LeaderEpochs {
    * a corrupt epoch, so a lower epoch counts only if the next batch confirms it, and a higher one
    * is undone if the next batch contradicts it.
    */
-  @Internal
   public void learn(int epoch, long offset) {
     List<EpochEntry> undone = null;
     if (doubt != null && doubt.batch.startOffset() < offset && doubt.after.equals(entries)) {

@@ -1,7 +1,6 @@
 package io.tidelog.log;
 
 import io.tidelog.disk.GuardedBy;
-import io.tidelog.disk.Internal;
 import io.tidelog.log.ChangeMarker.Scope;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -16,7 +15,6 @@ import org.jspecify.annotations.NullMarked;
  * Passes the changes of a store's logs to the {@link LogSelection} of each periodic task, so that
  * no task visits an idle log. Thread-safe. Its lock is held only to fill and empty the sets.
  */
-@Internal
 @NullMarked
 public final class LogChanges {
   /** The logs that one selection has yet to test, in the order of their changes. */

@@ -1,6 +1,5 @@
 package io.tidelog.log;
 
-import io.tidelog.disk.Internal;
 import io.tidelog.segment.Segment;
 import java.util.List;
 
@@ -23,5 +22,5 @@ public record LogContents(
     long recoveryPoint,
     LeaderEpochs epochs,
     LogProducers producers,
-    @Internal long highWatermark,
-    @Internal LostRanges lost) {}
+    long highWatermark,
+    LostRanges lost) {}

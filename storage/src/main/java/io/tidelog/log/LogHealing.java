@@ -3,7 +3,6 @@ package io.tidelog.log;
 import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.checkpoint.SideFile;
 import io.tidelog.checkpoint.TopicPartition;
-import io.tidelog.disk.Internal;
 import io.tidelog.disk.NonBlocking;
 import io.tidelog.log.LossState.End;
 import io.tidelog.producer.OffsetRange;
@@ -35,7 +34,6 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>Its invariant: <b>no read passes a lost range until somebody has accepted the loss</b>,
  * however many replicas the partition has. The exception is {@link LogLosses#skipLostStart}.
  */
-@Internal
 public final class LogHealing implements Healing {
   /**
    * The result of asking the other replicas.

@@ -1,7 +1,6 @@
 package io.tidelog.log;
 
 import io.tidelog.checkpoint.TopicPartition;
-import io.tidelog.disk.Internal;
 import io.tidelog.producer.ActiveProducer;
 import io.tidelog.segment.FileCache;
 import java.io.IOException;
@@ -23,7 +22,6 @@ public interface LogHost {
   void saveRecoveryPoint(PartitionLog log) throws IOException;
 
   /** Makes the durable recovery point at least this offset, and at most the log's own. */
-  @Internal
   default void saveRecoveryPoint(PartitionLog log, long atLeast) throws IOException {
     saveRecoveryPoint(log);
   }
@@ -43,13 +41,11 @@ public interface LogHost {
   boolean takeKnownRoom(Path folder, int batchBytes);
 
   /** Marks the data directory of a log as blocked, until the result is run. */
-  @Internal
   default Runnable markBlocked(Path folder) {
     return () -> {};
   }
 
   /** Whether a write in the data directory of a log is known to be blocked. */
-  @Internal
   default boolean isBlocked(Path folder) {
     return false;
   }
@@ -61,13 +57,11 @@ public interface LogHost {
   void later(long delayMs, Runnable work);
 
   /** The time on which delays are measured. The default suits a test that drives the clock. */
-  @Internal
   default long elapsedMs(InstantSource wallClock) {
     return wallClock.millis();
   }
 
   /** Decides whether anything may expire by the wall clock. */
-  @Internal
   default ClockCheck clockCheck() {
     return ClockCheck.NONE;
   }
@@ -76,62 +70,52 @@ public interface LogHost {
   void repaired(String sentence);
 
   /** Reports segments that were deleted while a log was opened. */
-  @Internal
   default void deleted(String sentence) {}
 
   /** Reports a failure. */
   void noticed(String sentence);
 
   /** The cache that the segments of all logs share, or empty for small separate ones. */
-  @Internal
   default Optional<FileCache> fileCache() {
     return Optional.empty();
   }
 
   /** Empty unless the logs are replicas. */
-  @Internal
   default Optional<ReplicaHost> replicaHost() {
     return Optional.empty();
   }
 
   /** Whether a backup or a remote store may have a log's records, and is asked for lost ones. */
-  @Internal
   default boolean hasCopy(TopicPartition partition, LogSettings settings) {
     return false;
   }
 
   /** Whether a log may have been compacted, or may have copied one that was. */
-  @Internal
   default boolean allowsGaps(PartitionLog log) {
     return true;
   }
 
   /** The same for a log that is being opened: whether a cleaner checkpoint listed it at startup. */
-  @Internal
   default boolean hadAllowedGaps(TopicPartition partition) {
     return false;
   }
 
   /** Resolves a transaction that is in doubt. It runs under the log's lock, and must not wait. */
-  @Internal
   default Optional<BiConsumer<PartitionLog, ActiveProducer>> resolver() {
     return Optional.empty();
   }
 
   /** Whether the run that crashed in a log's directory had synced its ABORT markers. */
-  @Internal
   default boolean hadSyncedDecisions(Path folder) {
     return false;
   }
 
   /** Whether the run that crashed had synced this log up to its checkpointed high watermark. */
-  @Internal
   default boolean hadSyncedCommits(Path folder, TopicPartition partition) {
     return false;
   }
 
   /** Runs the syncs of the logs. The default uses the threads of {@link #later}. */
-  @Internal
   default SyncService syncService() {
     return new SyncService(work -> later(0, work), () -> 0, () -> 0);
   }

@@ -1,7 +1,6 @@
 package io.tidelog.log;
 
 import io.tidelog.checkpoint.SideFile;
-import io.tidelog.disk.Internal;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.producer.OffsetRanges;
 import io.tidelog.segment.Segment;
@@ -15,7 +14,6 @@ import java.util.OptionalLong;
  * Keeps the {@link LostRanges} of a log consistent with its segments, and tracks the losses that
  * consumers skip without an error. Thread-safe.
  */
-@Internal
 public final class LogLosses {
   private final PartitionLog log;
   private final LostRanges lost;

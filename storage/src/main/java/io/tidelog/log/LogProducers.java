@@ -1,7 +1,6 @@
 package io.tidelog.log;
 
 import io.tidelog.checkpoint.TopicPartition;
-import io.tidelog.disk.Internal;
 import io.tidelog.disk.NonBlocking;
 import io.tidelog.producer.CorruptSnapshotException;
 import io.tidelog.producer.OffsetRange;
@@ -73,7 +72,6 @@ public final class LogProducers {
   }
 
   /** Sets whether records before the first segment may still be read, from a remote store. */
-  @Internal
   public void setTiered(boolean tiered) {
     isTiered = tiered;
   }
@@ -82,7 +80,6 @@ public final class LogProducers {
    * Lets the replays of a recovery drop the producers last seen at or before this time, until
    * {@link #restore} has run.
    */
-  @Internal
   public void beginRecovery(long cutoffMs) {
     recoveryCutoffMs = cutoffMs;
   }
@@ -102,7 +99,6 @@ public final class LogProducers {
   }
 
   /** Like {@link #restore}, but reads no batch if recovery has replayed the right ones. */
-  @Internal
   public void restoreAfter(
       RecoveryReplay recovery,
       List<Segment> segments,
@@ -226,7 +222,6 @@ public final class LogProducers {
    * Sets the high watermark for {@link #restore}: a transaction whose marker is above it stays
    * unstable.
    */
-  @Internal
   public void commitTo(long highWatermark) {
     states.stableBelow(highWatermark);
   }
@@ -515,16 +510,6 @@ public final class LogProducers {
       throw new IllegalArgumentException("Use appendMarker to append a transaction marker");
     }
     return states.check(batch, origin(source), guard, client);
-  }
-
-  /**
-   * Whether a transaction is open.
-   *
-   * @deprecated Tidelog does not use it
-   */
-  @Deprecated
-  public boolean isAnyInTransaction() {
-    return !states.inTransaction().isEmpty();
   }
 
   private static Origin origin(AppendSource source) {

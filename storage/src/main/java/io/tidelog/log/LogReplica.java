@@ -1,7 +1,6 @@
 package io.tidelog.log;
 
 import io.tidelog.checkpoint.EpochEntry;
-import io.tidelog.disk.Internal;
 import io.tidelog.disk.WouldBlockException;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.record.RecordBatch;
@@ -20,7 +19,6 @@ import java.util.function.Predicate;
  * <p>The methods of a follower throw {@link FencedLogException} unless the replica follows in the
  * given epoch.
  */
-@Internal
 public final class LogReplica implements Replication {
   private final PartitionLog log;
   private final ReplicaHost host;

@@ -1,7 +1,6 @@
 package io.tidelog.log;
 
 import io.tidelog.checkpoint.SideFile;
-import io.tidelog.disk.Internal;
 import io.tidelog.segment.AbortedTransaction;
 import io.tidelog.segment.Segment;
 import io.tidelog.segment.SegmentDraft;
@@ -84,7 +83,6 @@ public final class LogRewrite {
   }
 
   /** About the bytes that {@link #aborted} has read from segments so far. */
-  @Internal
   public long scannedBytes() {
     return scannedBytes;
   }
@@ -95,7 +93,6 @@ public final class LogRewrite {
   }
 
   /** Call it before a new segment lacks expired tombstones or markers below an offset. */
-  @Internal
   public void willExpireBelow(long offset) throws IOException {
     if (log.isReplica()) {
       requireOpen();

@@ -1,7 +1,6 @@
 package io.tidelog.log;
 
 import io.tidelog.disk.GuardedBy;
-import io.tidelog.disk.Internal;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -17,7 +16,6 @@ import org.jspecify.annotations.NullMarked;
  * <p>Its invariant: <b>whatever gives a task work on a log marks that log.</b> A rare walk over all
  * logs makes up for a missing mark. In Tidelog's tests it is frequent, and fails.
  */
-@Internal
 @NullMarked
 public final class LogSelection {
   /** Also for the other sets that are filled by changes. */

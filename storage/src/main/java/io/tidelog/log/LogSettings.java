@@ -1,6 +1,5 @@
 package io.tidelog.log;
 
-import io.tidelog.disk.Internal;
 import io.tidelog.record.BatchRules;
 import io.tidelog.record.Compression;
 import io.tidelog.record.Packing;
@@ -148,13 +147,11 @@ public final class LogSettings {
    * Returns a copy for a log whose oldest records may be only in a remote store. Its start offset
    * may be below its first segment, and retention deletes only the segments below that offset.
    */
-  @Internal
   public LogSettings withTiering() {
     return new LogSettings(values, endsAtDamage, true);
   }
 
   /** See {@link #withTiering}. */
-  @Internal
   public boolean isTiered() {
     return isTiered;
   }

@@ -1,6 +1,5 @@
 package io.tidelog.log;
 
-import io.tidelog.disk.Internal;
 import io.tidelog.segment.AbortedTransaction;
 import io.tidelog.segment.PrefetchBuffer;
 import io.tidelog.segment.Segment;
@@ -50,7 +49,6 @@ public final class LogSlice {
    *
    * @param released runs when it and all its {@linkplain #share shares} are released
    */
-  @Internal
   public static LogSlice onHeap(
       ByteBuffer batches, List<AbortedTransaction> aborted, Runnable released) {
     LogSlice slice = new LogSlice(null, 0, batches.remaining(), aborted);
@@ -59,7 +57,6 @@ public final class LogSlice {
   }
 
   /** The same batches with a release of their own. Only for an empty slice or one on the heap. */
-  @Internal
   public LogSlice share() {
     if (sizeBytes == 0) {
       return EMPTY;
@@ -86,7 +83,6 @@ public final class LogSlice {
   }
 
   /** Whether the log had further readable records, beyond the size limit or in the next segment. */
-  @Internal
   public boolean hasMore() {
     return hasMore;
   }
@@ -159,13 +155,11 @@ public final class LogSlice {
    * The bytes if the lookup has read them, otherwise null. The view is valid until the next call
    * that reads, sends or releases.
    */
-  @Internal
   public ByteBuffer prefetched() {
     return prefetched == null ? null : prefetched.view(position, sizeBytes);
   }
 
   /** Later reads use the file. */
-  @Internal
   public void releasePrefetched() {
     if (prefetched != null) {
       prefetched.release();

@@ -4,7 +4,6 @@ import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.checkpoint.LeaderEpochCheckpoint;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
-import io.tidelog.disk.Internal;
 import io.tidelog.segment.Segment;
 import io.tidelog.segment.SegmentFiles;
 import java.io.IOException;
@@ -23,7 +22,6 @@ import org.jspecify.annotations.NullMarked;
  * <p>Its invariant: <b>the copy has exactly the segments of the view that was marked last.</b> The
  * log keeps their files for it, also if retention or compaction drops them.
  */
-@Internal
 @NullMarked
 public final class LogSnapshot {
   private final PartitionLog log;

@@ -1,7 +1,6 @@
 package io.tidelog.log;
 
 import io.tidelog.disk.Disk;
-import io.tidelog.disk.Internal;
 import io.tidelog.segment.FileCache;
 import io.tidelog.segment.Segment;
 import java.nio.file.Path;
@@ -27,7 +26,6 @@ public record LogSurroundings(
   }
 
   /** The same, with another receiver of the segment's reports. */
-  @Internal
   public Segment.Setting segmentSetting(
       Path directory, LogSettings settings, Consumer<String> repairs) {
     return new Segment.Setting(

@@ -1,7 +1,6 @@
 package io.tidelog.log;
 
 import io.tidelog.disk.GuardedBy;
-import io.tidelog.disk.Internal;
 import io.tidelog.log.SyncService.Urgency;
 import io.tidelog.pace.Backoff;
 import java.io.IOException;
@@ -34,7 +33,6 @@ import java.util.concurrent.locks.ReentrantLock;
  * unacknowledged after the previous one. It waits no longer than that flush took, and at most a
  * millisecond. A single such producer never waits.
  */
-@Internal
 public final class LogSyncs {
   private static final long MAX_PATIENCE_NS = 1_000_000;
   private static final long FIRST_RETRY_MS = 1000;

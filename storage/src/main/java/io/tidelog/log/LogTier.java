@@ -3,7 +3,6 @@ package io.tidelog.log;
 import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.checkpoint.TieredMarker;
 import io.tidelog.disk.DiskFullException;
-import io.tidelog.disk.Internal;
 import io.tidelog.log.Replication.Kind;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.segment.AbortedTransaction;
@@ -22,7 +21,6 @@ import java.util.function.BooleanSupplier;
  * except that its {@linkplain LogView#localStart local start} can be above its start offset.
  * Thread-safe.
  */
-@Internal
 public final class LogTier {
   private final PartitionLog log;
   private final LogHandle handle;

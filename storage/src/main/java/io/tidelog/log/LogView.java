@@ -1,6 +1,5 @@
 package io.tidelog.log;
 
-import io.tidelog.disk.Internal;
 import io.tidelog.segment.Extent;
 import io.tidelog.segment.Segment;
 import java.nio.file.Path;
@@ -69,7 +68,6 @@ public final class LogView {
   }
 
   /** The first offset in the segments. It is above the log start offset only in a tiered log. */
-  @Internal
   public long localStart() {
     return Math.max(start, segments.get(0).baseOffset());
   }
@@ -175,7 +173,6 @@ public final class LogView {
    * Whether the log has since truncated, replaced or deleted one of these segments. Takes linear
    * time.
    */
-  @Internal
   public boolean hasRetiredSegment() {
     return segments.stream().anyMatch(Segment::isRetired);
   }
@@ -196,13 +193,11 @@ public final class LogView {
   }
 
   /** The total size of the {@code .log} files. */
-  @Internal
   public long sizeBytes() {
     return segments.sealedBytes() + endPosition;
   }
 
   /** See {@link Segment#unconfirmedBytes}, for the active segment. */
-  @Internal
   public int unconfirmedBytes() {
     return active().unconfirmedBytes();
   }

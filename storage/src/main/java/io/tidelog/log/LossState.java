@@ -1,7 +1,6 @@
 package io.tidelog.log;
 
 import io.tidelog.checkpoint.SideFile;
-import io.tidelog.disk.Internal;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.producer.OffsetRanges;
 import java.util.EnumMap;
@@ -17,7 +16,6 @@ import java.util.OptionalLong;
  * @param restartedAt where the log continued after damage took an unknown number of last records
  * @param hasCopy whether a backup or a remote store may have the log's records
  */
-@Internal
 public record LossState(
     Map<SideFile, OffsetRanges> ranges,
     End end,

@@ -5,7 +5,6 @@ import io.tidelog.checkpoint.MalformedFileException;
 import io.tidelog.checkpoint.SideFile;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFullException;
-import io.tidelog.disk.Internal;
 import io.tidelog.log.LossState.End;
 import io.tidelog.log.LossState.Replicas;
 import io.tidelog.producer.OffsetRange;
@@ -32,7 +31,6 @@ import java.util.function.UnaryOperator;
  *
  * <p>Thread-safe; readers take no lock.
  */
-@Internal
 public final class LostRanges {
   /** Empty for {@link #inMemory}. */
   private final Optional<Disk> disk;

@@ -1,6 +1,5 @@
 package io.tidelog.log;
 
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -16,7 +15,6 @@ public class NoRoomException extends IOException {
   }
 
   /** For a subclass that words its own message. */
-  @Internal
   protected NoRoomException(String message) {
     super(message);
   }

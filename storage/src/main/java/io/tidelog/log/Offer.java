@@ -1,6 +1,5 @@
 package io.tidelog.log;
 
-import io.tidelog.disk.Internal;
 import io.tidelog.disk.WouldBlockException;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.TransactionGuard;
@@ -74,13 +73,11 @@ public final class Offer {
   /**
    * Defers the offer if its validation does not fit in the budget; null allows any amount of work.
    */
-  @Internal
   public void setBudget(WorkBudget budget) {
     this.budget = budget;
   }
 
   /** Whether the producer waits for an acknowledgement. If not, the batch's flush may wait. */
-  @Internal
   public void setAwaited(boolean isAwaited) {
     this.isAwaited = isAwaited;
   }
@@ -90,7 +87,6 @@ public final class Offer {
   }
 
   /** Names the client that the state of the batch's producer is charged to. */
-  @Internal
   public void setClient(String client) {
     this.client = client;
   }
@@ -101,13 +97,11 @@ public final class Offer {
   }
 
   /** Rejects the offer if a record breaks the rule; null for none. */
-  @Internal
   public void setRule(RecordRule rule) {
     this.rule = rule;
   }
 
   /** For an idempotent batch whose producer may have others in flight. */
-  @Internal
   public void setPipeline(Pipeline pipeline) {
     this.pipeline = pipeline;
   }
@@ -123,7 +117,6 @@ public final class Offer {
   }
 
   /** Rejects the offer if it exceeds the limit. */
-  @Internal
   public void setDecompressionLimit(DecompressionLimit limit) {
     this.decompressionLimit = limit;
   }
@@ -131,13 +124,11 @@ public final class Offer {
   /**
    * Whether the log has left it for a later call, because it or an earlier offer could take long.
    */
-  @Internal
   public boolean isDeferred() {
     return rejection instanceof WouldBlockException;
   }
 
   /** Whether its own budget deferred it. */
-  @Internal
   public boolean isOverBudget() {
     return isOverBudget;
   }

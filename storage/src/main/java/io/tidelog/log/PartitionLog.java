@@ -3,7 +3,6 @@ package io.tidelog.log;
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.DiskFullException;
-import io.tidelog.disk.Internal;
 import io.tidelog.disk.NonBlocking;
 import io.tidelog.disk.WouldBlockException;
 import io.tidelog.limit.Limit;
@@ -159,7 +158,6 @@ public final class PartitionLog implements Appender {
    * For a log without a replica's roles: once it has a batch of this leader epoch, it rejects the
    * appends that began in an earlier one.
    */
-  @Internal
   public void fenceEpochsBelow(int leaderEpoch) {
     admission.fenceEpochsBelow(leaderEpoch);
   }
@@ -177,19 +175,16 @@ public final class PartitionLog implements Appender {
   /**
    * @throws LogClosedException the log is closed or has failed
    */
-  @Internal
   public void requireOpen() {
     state.requireOpen();
   }
 
   /** Calls the listeners, for a change outside the log. */
-  @Internal
   public void notifyListeners() {
     state.notifyListeners();
   }
 
   /** Makes each {@link LogSelection} test this log, after a change that the log does not see. */
-  @Internal
   public void markChanged() {
     state.marker.conditionChanged();
   }
@@ -231,7 +226,6 @@ public final class PartitionLog implements Appender {
    * Appends a batch that this process has built, without validating it. It may be larger than a
    * segment. With fsync durability, the caller requests the flush from {@link #syncs}.
    */
-  @Internal
   public Appended appendOwn(RecordBatch batch, int leaderEpoch) throws IOException {
     return appender.appendOwn(batch, leaderEpoch);
   }
@@ -262,26 +256,22 @@ public final class PartitionLog implements Appender {
    * Like {@link #appendAll}, but never waits for the disk or long for the lock. It {@linkplain
    * Offer#isDeferred defers} the first offer that would have to, and all later ones.
    */
-  @Internal
   @Override
   public void tryAppendAll(List<Offer> offers) {
     appender.appendOffers(false, offers.toArray(Offer[]::new));
   }
 
   /** Whether it rejects clients, because a remote store or a backup may have later records. */
-  @Internal
   public boolean isHeld() {
     return admission.isHeld();
   }
 
   /** Counts the log's segments against a shared limit until it is closed; null ends that. */
-  @Internal
   public void limitSegments(Limit limit) {
     state.limitSegments(limit);
   }
 
   /** Rolls unless the active segment is empty. */
-  @Internal
   public void rollIfNotEmpty() throws IOException {
     appender.rollIfNotEmpty();
   }
@@ -305,7 +295,6 @@ public final class PartitionLog implements Appender {
   }
 
   /** Like {@link #read}, and checks each batch again that is not known to be in the page cache. */
-  @Internal
   public LogSlice readChecked(long offset, int maxBytes, ReadUpTo upTo) throws IOException {
     return query(
         now -> read(now, new LogReader.Request(offset, maxBytes, upTo, null).trusting(cached)));
@@ -316,7 +305,6 @@ public final class PartitionLog implements Appender {
    *
    * @throws WouldBlockException the read, or sending its result, could wait for the disk
    */
-  @Internal
   public LogSlice tryRead(long offset, int maxBytes, ReadUpTo upTo) throws IOException {
     if (appender.hasBlockedWrite() && offset < view().end()) {
       throw new WouldBlockException(); // On XFS, a read waits for the writes of its file.
@@ -335,19 +323,16 @@ public final class PartitionLog implements Appender {
    * @param offset the offset for which the slice was read
    * @return the number of bytes read ahead, about {@code maxAheadBytes} at most
    */
-  @Internal
   public int load(LogSlice slice, long offset, int maxAheadBytes) {
     return slice.sizeBytes() == 0 ? 0 : cached.load(view(), slice, offset, maxAheadBytes);
   }
 
   /** Whether a sequential reader with this slice will soon reach cold data. It never waits. */
-  @Internal
   public boolean needsReadAhead(LogSlice slice, long offset, int maxAheadBytes) {
     return slice.segment() != null && cached.needsReadAhead(view(), slice, offset, maxAheadBytes);
   }
 
   /** Loads the data after a slice for a sequential reader, which does not wait for it. */
-  @Internal
   public void readAhead(LogSlice slice, long offset, int maxAheadBytes, BooleanSupplier mustStop) {
     if (slice.segment() != null) {
       cached.readAhead(view(), slice, offset, maxAheadBytes, mustStop);
@@ -435,7 +420,6 @@ public final class PartitionLog implements Appender {
   // ---- Replica
 
   /** Whether the log belongs to a node of a cluster. */
-  @Internal
   public boolean isReplica() {
     return state.replication.isReplica();
   }
@@ -446,7 +430,6 @@ public final class PartitionLog implements Appender {
    *
    * @param endOffset the offset after the last of them
    */
-  @Internal
   public CommitStatus commitStatus(int leaderEpoch, long endOffset) {
     return state.replication.commitStatus(leaderEpoch, endOffset, view().highWatermark());
   }
@@ -489,7 +472,6 @@ public final class PartitionLog implements Appender {
    * Abandons a log that leaves this node, and frees its producers. No limit counts them any more,
    * and requests, sessions and periodic tasks may refer to the log for some minutes.
    */
-  @Internal
   public void discard() throws IOException {
     abandon();
     state.betweenAppends(state.producers::discard);

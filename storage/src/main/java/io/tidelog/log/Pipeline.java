@@ -1,12 +1,9 @@
 package io.tidelog.log;
 
-import io.tidelog.disk.Internal;
-
 /**
  * The place of one batch among those that its producer has in flight. Both methods may run under
  * the log's lock, and must not wait.
  */
-@Internal
 public interface Pipeline {
   /** For a writer that waits for each outcome. */
   Pipeline NONE = new Pipeline() {};

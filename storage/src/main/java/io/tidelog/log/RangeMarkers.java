@@ -1,6 +1,5 @@
 package io.tidelog.log;
 
-import io.tidelog.disk.Internal;
 import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
 import io.tidelog.producer.OffsetRange;
@@ -34,7 +33,6 @@ import java.util.stream.Collectors;
  * know. An abort is recorded, while a commit may be inferred from the lack of an abort. So an abort
  * wins.
  */
-@Internal
 public final class RangeMarkers {
   /**
    * Below 1 MiB. The first markers matter most, because their transactions may precede the range.

@@ -1,7 +1,6 @@
 package io.tidelog.log;
 
 import io.tidelog.checkpoint.EpochEntry;
-import io.tidelog.disk.Internal;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.producer.OffsetRanges;
 import io.tidelog.record.RecordBatch;
@@ -27,7 +26,6 @@ import java.util.Optional;
  *       Method#SPLICE}.
  * </ol>
  */
-@Internal
 public final class RangeRestore implements Closeable {
   /** What an attempt takes from the source. */
   public enum Method {

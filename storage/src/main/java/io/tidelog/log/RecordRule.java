@@ -1,10 +1,8 @@
 package io.tidelog.log;
 
-import io.tidelog.disk.Internal;
 import io.tidelog.record.RecordCursor;
 
 /** A rule for each record of one batch, besides those of the topic's settings. */
-@Internal
 @FunctionalInterface
 public interface RecordRule {
   /**

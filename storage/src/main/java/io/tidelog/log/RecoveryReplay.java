@@ -1,6 +1,5 @@
 package io.tidelog.log;
 
-import io.tidelog.disk.Internal;
 import io.tidelog.producer.ProducerStates;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.segment.AbortedTransaction;
@@ -24,7 +23,6 @@ import org.jspecify.annotations.Nullable;
  * offset.</b> Anything else is left to the replays of {@link LogProducers}, which read the log
  * again after recovery has decided about the damage.
  */
-@Internal
 @NullMarked
 public final class RecoveryReplay {
   /** Bounds the memory if recovery rereads many segments. */

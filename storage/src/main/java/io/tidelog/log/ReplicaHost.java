@@ -1,10 +1,8 @@
 package io.tidelog.log;
 
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 
 /** What a replica's log needs from its store, beyond {@link LogHost}. */
-@Internal
 public interface ReplicaHost {
 
   /** Whether every log uses fsync durability, whatever its own settings say. */

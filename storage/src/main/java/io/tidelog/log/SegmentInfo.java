@@ -1,6 +1,5 @@
 package io.tidelog.log;
 
-import io.tidelog.disk.Internal;
 import io.tidelog.segment.IndexView;
 import io.tidelog.segment.Segment;
 import io.tidelog.segment.TimedSegment;
@@ -35,7 +34,6 @@ public final class SegmentInfo implements TimedSegment {
     return segment.maxTimestamp();
   }
 
-  @Internal
   @Override
   public long indexedMaxTimestamp() throws IOException {
     return segment.indexedMaxTimestamp();
@@ -47,13 +45,11 @@ public final class SegmentInfo implements TimedSegment {
   }
 
   /** The number of corrupt ranges that reads have found since the segment was opened. */
-  @Internal
   public int knownCorruptRanges() {
     return segment.batches().damage().size();
   }
 
   /** Its indexes as the log searches them. */
-  @Internal
   public IndexView indexView() throws IOException {
     return segment.indexView();
   }

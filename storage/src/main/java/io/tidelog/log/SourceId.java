@@ -1,10 +1,8 @@
 package io.tidelog.log;
 
-import io.tidelog.disk.Internal;
 import java.util.List;
 
 /** Names a place that may have a log's lost batches. */
-@Internal
 public sealed interface SourceId {
   /** The replica on another broker. */
   record Replica(int brokerId) implements SourceId {}

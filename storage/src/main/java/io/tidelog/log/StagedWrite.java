@@ -1,6 +1,5 @@
 package io.tidelog.log;
 
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -8,7 +7,6 @@ import java.nio.file.Path;
  * Changes to one partition directory that leave their syncs to the caller, so that many partitions
  * can share them. The caller may stop after any step.
  */
-@Internal
 public interface StagedWrite {
   Path directory();
 

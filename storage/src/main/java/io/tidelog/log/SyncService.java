@@ -1,7 +1,6 @@
 package io.tidelog.log;
 
 import io.tidelog.disk.GuardedBy;
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.EnumMap;
@@ -21,7 +20,6 @@ import java.util.function.LongSupplier;
  *
  * <p>A data directory has a queue for each {@link Urgency}.
  */
-@Internal
 public final class SyncService {
   /** The jobs of one queue that run at once. Most volumes serve that many in the time of one. */
   public static final int PLACES = 32;

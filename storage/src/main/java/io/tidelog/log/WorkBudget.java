@@ -1,6 +1,5 @@
 package io.tidelog.log;
 
-import io.tidelog.disk.Internal;
 import io.tidelog.record.Compression;
 import io.tidelog.record.RecordBatch;
 
@@ -9,7 +8,6 @@ import io.tidelog.record.RecordBatch;
  * not fit is deferred. The budget counts bytes and records, not time, so that it decides the same
  * way on every run. For one thread at a time.
  */
-@Internal
 public final class WorkBudget {
   /** A unit is the time to check and write one uncompressed byte. */
   private static final long UNITS = 2 << 20;

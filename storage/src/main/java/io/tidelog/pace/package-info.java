@@ -7,7 +7,4 @@
  *
  * <p>Threads: the caller's. It reads no clock.
  */
-@Internal
 package io.tidelog.pace;
-
-import io.tidelog.disk.Internal;

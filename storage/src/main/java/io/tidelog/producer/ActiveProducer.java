@@ -22,16 +22,6 @@ public record ActiveProducer(
     OptionalLong transactionStart,
     boolean mayHaveEnded) {
 
-  /**
-   * Whether the open transaction is in doubt, and the given epoch is a later one.
-   *
-   * @deprecated a later epoch does not show the outcome; only a marker ends a transaction
-   */
-  @Deprecated
-  public boolean isCommittedByEpoch(short newEpoch) {
-    return mayHaveEnded && newEpoch > epoch;
-  }
-
   static ActiveProducer of(ProducerState state, boolean mayHaveEnded) {
     return new ActiveProducer(
         state.producerId(),

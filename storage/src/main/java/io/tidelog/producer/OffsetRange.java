@@ -1,7 +1,5 @@
 package io.tidelog.producer;
 
-import io.tidelog.disk.Internal;
-
 /**
  * A range of offsets.
  *
@@ -16,13 +14,11 @@ public record OffsetRange(long start, long end) {
   }
 
   /** All offsets from one on. */
-  @Internal
   public static OffsetRange from(long start) {
     return new OffsetRange(start, Long.MAX_VALUE);
   }
 
   /** Whether the range has no end. */
-  @Internal
   public boolean isOpen() {
     return end == Long.MAX_VALUE;
   }

@@ -1,12 +1,10 @@
 package io.tidelog.producer;
 
-import io.tidelog.disk.Internal;
 import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.List;
 
 /** An immutable set of offsets, listed as ascending ranges that are not empty and do not touch. */
-@Internal
 public final class OffsetRanges extends AbstractList<OffsetRange> {
   public static final OffsetRanges NONE = new OffsetRanges(List.of());
 

@@ -2,7 +2,6 @@ package io.tidelog.producer;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
-import io.tidelog.disk.Internal;
 import io.tidelog.record.Layout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -109,7 +108,6 @@ public final class ProducerSnapshot {
    *
    * @param name for the error
    */
-  @Internal
   public static void check(Path name, ByteBuffer contents) throws CorruptSnapshotException {
     if (contents.remaining() < HEADER_BYTES) {
       throw new CorruptSnapshotException(
@@ -161,7 +159,6 @@ public final class ProducerSnapshot {
   }
 
   /** The contents of a snapshot without producers. */
-  @Internal
   public static ByteBuffer empty() {
     return encode(List.of());
   }

@@ -2,7 +2,6 @@ package io.tidelog.producer;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.FileAlreadyExistsException;
@@ -83,13 +82,11 @@ public final class ProducerSnapshots {
   }
 
   /** Whether there is a snapshot at this offset. */
-  @Internal
   public boolean has(long offset) {
     return offsets.contains(offset);
   }
 
   /** The offsets above this one that have a snapshot. */
-  @Internal
   public List<Long> offsetsAfter(long offset) {
     return List.copyOf(offsets.tailSet(offset, false));
   }
@@ -106,7 +103,6 @@ public final class ProducerSnapshots {
   }
 
   /** Durably writes a snapshot that comes from another replica, in the place of any other. */
-  @Internal
   public void put(long offset, ByteBuffer contents) throws IOException {
     write(offset, contents.duplicate());
     sync(offset);
@@ -148,7 +144,6 @@ public final class ProducerSnapshots {
   }
 
   /** Like {@link #sync}, without the file's name. Returns whether the snapshot exists. */
-  @Internal
   public boolean syncContents(long offset) throws IOException {
     try (DiskFile file = disk.open(path(offset))) {
       file.sync();
@@ -229,22 +224,6 @@ public final class ProducerSnapshots {
       return Optional.of(ProducerSnapshot.read(disk, path(offset)));
     } catch (CorruptSnapshotException | NoSuchFileException none) {
       return Optional.empty();
-    }
-  }
-
-  /**
-   * When the snapshot at an offset was written; empty if there is none.
-   *
-   * @deprecated Tidelog does not use the time of a snapshot
-   */
-  @Deprecated
-  public OptionalLong writtenMs(long offset) throws IOException {
-    try {
-      return offsets.contains(offset)
-          ? OptionalLong.of(disk.modifiedMs(path(offset)))
-          : OptionalLong.empty();
-    } catch (NoSuchFileException gone) {
-      return OptionalLong.empty();
     }
   }
 

@@ -1,6 +1,5 @@
 package io.tidelog.producer;
 
-import io.tidelog.disk.Internal;
 import io.tidelog.record.RecordBatch;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -118,7 +117,6 @@ public final class ProducerState {
   }
 
   /** Whether a batch has sequence numbers that this producer has passed, and is not cached. */
-  @Internal
   public boolean hasPassed(RecordBatch batch) {
     int behind = (lastSequence - batch.lastSequence()) & Integer.MAX_VALUE;
     return size > 0
@@ -128,7 +126,6 @@ public final class ProducerState {
   }
 
   /** Caches an earlier batch that was found in the log. In a full cache it replaces the oldest. */
-  @Internal
   public void recall(RecordBatch header) {
     if (earlier == null) {
       earlier = new long[(REMEMBERED_BATCHES - 1) * FIELDS];

@@ -1,7 +1,5 @@
 package io.tidelog.producer;
 
-import io.tidelog.disk.Internal;
-
 /** A batch or marker conflicts with its producer's state. Nothing was changed. */
 public final class ProducerStateException extends RuntimeException {
   private static final long serialVersionUID = 1L;
@@ -22,7 +20,6 @@ public final class ProducerStateException extends RuntimeException {
     /** The producer is new to the partition, and the limit of producer states is reached. */
     TOO_MANY_PRODUCERS,
     /** The producer's open transaction may have lost its marker. The batch can be sent again. */
-    @Internal
     TRANSACTION_IN_DOUBT
   }
 

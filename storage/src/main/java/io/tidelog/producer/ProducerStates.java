@@ -1,7 +1,6 @@
 package io.tidelog.producer;
 
 import io.tidelog.checkpoint.TopicPartition;
-import io.tidelog.disk.Internal;
 import io.tidelog.limit.Limit;
 import io.tidelog.record.Origin;
 import io.tidelog.record.RecordBatch;
@@ -90,7 +89,6 @@ public final class ProducerStates {
    *
    * @param shared null to stop counting
    */
-  @Internal
   public void limitTo(Limit shared) {
     if (limit != null) {
       limit.add(-counted);
@@ -145,7 +143,6 @@ public final class ProducerStates {
    *
    * @throws ProducerStateException if the producer is new and the limit is reached
    */
-  @Internal
   public void claim(long producerId, String client, long nowMs) {
     if (limit != null && !knows(producerId)) {
       requireRoom(producerId, client);
@@ -162,7 +159,6 @@ public final class ProducerStates {
    *
    * @param cutoffMs as for {@link #removeExpired}; {@code Long.MIN_VALUE} ends the replay
    */
-  @Internal
   public void expireDuringReplay(long cutoffMs) {
     replayCutoffMs = cutoffMs;
     sweepAbove = SMALLEST_REPLAY_SWEEP;
@@ -192,7 +188,6 @@ public final class ProducerStates {
    * Sets whether the state is being loaded again. The batches and markers of that replay are older
    * than the issued guards, and end none of them.
    */
-  @Internal
   public void setReloading(boolean reloading) {
     isReloading = reloading;
     // A restored batch may have begun the transaction that a guard was waiting for.
@@ -212,7 +207,6 @@ public final class ProducerStates {
   }
 
   /** The state of a producer; one without an epoch if it is unknown. */
-  @Internal
   public ProducerState stateOf(long producerId) {
     return producers.getOrDefault(producerId, NOBODY);
   }
@@ -229,7 +223,6 @@ public final class ProducerStates {
   }
 
   /** Like {@link #guard(FirstBatch, long)}, and charges a new producer to a client. */
-  @Internal
   public Optional<TransactionGuard> guard(FirstBatch batch, String client, long nowMs) {
     ProducerState state = stateOf(batch.producerId());
     rules.requireEpoch(state, batch.producerId(), batch.epoch());
@@ -262,7 +255,6 @@ public final class ProducerStates {
   }
 
   /** Like {@link #check(RecordBatch, Origin, TransactionGuard)}, within a client's share. */
-  @Internal
   public Optional<WrittenBatch> check(
       RecordBatch batch, Origin origin, TransactionGuard guard, String client) {
     if (!batch.hasProducerId()) {
@@ -318,7 +310,6 @@ public final class ProducerStates {
   }
 
   /** Like {@link #apply(RecordBatch)}, and charges a state that has no holder to a client. */
-  @Internal
   public void apply(RecordBatch batch, String client) {
     if (!batch.hasProducerId()) {
       return;
@@ -406,7 +397,6 @@ public final class ProducerStates {
   }
 
   /** Ends the doubt about a transaction that is known to be still open. */
-  @Internal
   public void confirmOpen(long producerId, long start) {
     ProducerState state = stateOf(producerId);
     if (state.transactionStart().equals(OptionalLong.of(start))) {
@@ -475,7 +465,6 @@ public final class ProducerStates {
   }
 
   /** Frees all producers and guards. Open transactions still hold the last stable offset. */
-  @Internal
   public void discard() {
     limitTo(null);
     producers = new HashMap<>();
@@ -486,7 +475,6 @@ public final class ProducerStates {
    * Replaces the producers and transactions with those of a replay, which must not be used
    * afterwards. The high watermark stays. Call it before {@link #limitTo}.
    */
-  @Internal
   public void takeOver(ProducerStates replayed) {
     replayed.unstable.commitTo(unstable.committedTo());
     unstable = replayed.unstable;

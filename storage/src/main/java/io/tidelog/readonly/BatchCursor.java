@@ -1,7 +1,6 @@
 package io.tidelog.readonly;
 
 import io.tidelog.disk.DiskFile;
-import io.tidelog.disk.Internal;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.segment.DamagedStretch;
 import io.tidelog.segment.LogPart;
@@ -15,7 +14,6 @@ import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /** A position among the batches of a partition. It holds no file between calls. For one thread. */
-@Internal
 @NullMarked
 public final class BatchCursor {
   private final ReadOnlyPartition partition;

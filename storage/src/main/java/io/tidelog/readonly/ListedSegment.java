@@ -2,7 +2,6 @@ package io.tidelog.readonly;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
-import io.tidelog.disk.Internal;
 import io.tidelog.disk.NotAFileException;
 import io.tidelog.record.ControlType;
 import io.tidelog.record.RecordBatch;
@@ -29,7 +28,6 @@ import org.jspecify.annotations.NullMarked;
  * @param isSame whether a file of this name still has the listed batches
  * @param sizeBytes leaves out a torn tail and preallocated space, unlike {@code fileBytes}
  */
-@Internal
 @NullMarked
 public record ListedSegment(
     Disk disk,

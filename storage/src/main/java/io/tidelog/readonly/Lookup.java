@@ -1,6 +1,5 @@
 package io.tidelog.readonly;
 
-import io.tidelog.disk.Internal;
 import io.tidelog.log.OffsetAtTime;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.record.RecordBatch;
@@ -28,7 +27,6 @@ import org.jspecify.annotations.NullMarked;
  * Looks up an offset or a time and records each step: the segment, the entries that the broker's
  * index search compares, and the batches that the scan passes. One object per lookup.
  */
-@Internal
 @NullMarked
 public final class Lookup {
   /** A longer scan lists only its last batches. */

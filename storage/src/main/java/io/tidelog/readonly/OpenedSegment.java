@@ -1,7 +1,6 @@
 package io.tidelog.readonly;
 
 import io.tidelog.disk.DiskFile;
-import io.tidelog.disk.Internal;
 import io.tidelog.segment.CorruptLogException;
 import io.tidelog.segment.IndexView;
 import io.tidelog.segment.LogPart;
@@ -19,7 +18,6 @@ import org.jspecify.annotations.NullMarked;
  * @param whole its bytes, and the offsets that they may have
  * @param indexProblem a sentence that says why there is no index
  */
-@Internal
 @NullMarked
 public record OpenedSegment(
     DiskFile file, LogPart whole, Optional<IndexView> index, Optional<String> indexProblem)

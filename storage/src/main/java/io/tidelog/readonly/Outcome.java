@@ -1,12 +1,10 @@
 package io.tidelog.readonly;
 
-import io.tidelog.disk.Internal;
 import io.tidelog.segment.AbortedTransaction;
 import io.tidelog.segment.DamagedStretch;
 import org.jspecify.annotations.NullMarked;
 
 /** What the files show about the transaction of a batch. */
-@Internal
 @NullMarked
 public sealed interface Outcome {
   /** Whether a broker gives the batch to a {@code read_committed} consumer, once it is stable. */

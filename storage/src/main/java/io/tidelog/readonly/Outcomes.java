@@ -1,6 +1,5 @@
 package io.tidelog.readonly;
 
-import io.tidelog.disk.Internal;
 import io.tidelog.producer.ProducerStates;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.segment.AbortedTransaction;
@@ -18,7 +17,6 @@ import org.jspecify.annotations.NullMarked;
  * aborted record: an index counts only if its summary confirms it, and otherwise a {@link Replay}
  * runs ahead to the marker. The producer snapshots show in which segment that is. For one thread.
  */
-@Internal
 @NullMarked
 public final class Outcomes {
   /** A replay with more aborts is dropped when its reader has passed half of it. */

@@ -4,7 +4,6 @@ import io.tidelog.checkpoint.LostOffsets;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.GuardedBy;
-import io.tidelog.disk.Internal;
 import io.tidelog.producer.ProducerSnapshots;
 import io.tidelog.producer.ProducerState;
 import io.tidelog.producer.ProducerStates;
@@ -40,7 +39,6 @@ import org.jspecify.annotations.NullMarked;
  * <p>Its invariant: <b>a read returns the batches of that moment, or throws.</b> It never continues
  * in a file that has replaced a listed one.
  */
-@Internal
 @NullMarked
 public final class ReadOnlyPartition {
   private static final int MAX_LISTINGS = 100;

@@ -1,14 +1,12 @@
 package io.tidelog.readonly;
 
 import io.tidelog.disk.DiskFile;
-import io.tidelog.disk.Internal;
 import io.tidelog.segment.IndexView;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.NullMarked;
 
 /** A segment for a {@link Lookup}: one of a read-only partition, or of a running broker. */
-@Internal
 @NullMarked
 public interface SearchedSegment {
   Path file();

@@ -4,7 +4,6 @@ import io.tidelog.checkpoint.EpochEntry;
 import io.tidelog.checkpoint.LeaderEpochCheckpoint;
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
 import io.tidelog.checkpoint.TopicPartition;
-import io.tidelog.disk.Internal;
 import io.tidelog.log.LostRanges;
 import io.tidelog.recovery.HeardStart.Ruling;
 import io.tidelog.segment.CorruptLogException;
@@ -24,7 +23,6 @@ import java.util.function.Consumer;
  * because Kafka writes the other checkpoint up to a minute later. Batches are read only if the
  * sources disagree.
  */
-@Internal
 public final class LogStartOffsetResolver {
   private static final String STARTS = Kind.LOG_START.fileName();
 

@@ -8,7 +8,6 @@ import io.tidelog.checkpoint.SideFile;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
-import io.tidelog.disk.Internal;
 import io.tidelog.disk.NotAFileException;
 import io.tidelog.log.TransactionReplay;
 import io.tidelog.producer.ProducerSnapshots;
@@ -38,7 +37,6 @@ import java.util.TreeMap;
  * {@code explain}. It lists the files once and reads their contents on demand. List the directory
  * again after changing it.
  */
-@Internal
 public final class PartitionDirectory {
   private static final int EMPTY_EPOCH_CHECKPOINT_BYTES = "0\n0\n".length();
 

@@ -1,7 +1,6 @@
 package io.tidelog.recovery;
 
 import io.tidelog.checkpoint.TopicPartition;
-import io.tidelog.disk.Internal;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.segment.DamagedStretch;
 import io.tidelog.segment.LogPart;
@@ -20,7 +19,6 @@ import java.util.Optional;
  * @param intactTo the offset below which the crash lost nothing: the recovery point, or the end of
  *     the last corrupt range that stays in place beyond it
  */
-@Internal
 public record RecoveryPlan(Optional<Truncation> truncation, long intactTo) {
 
   /**

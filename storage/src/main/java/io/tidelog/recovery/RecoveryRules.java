@@ -2,7 +2,6 @@ package io.tidelog.recovery;
 
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
-import io.tidelog.disk.Internal;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.segment.DamagedStretch;
 import io.tidelog.segment.TornWrite;
@@ -14,7 +13,6 @@ import java.util.Set;
  * The rules of recovery after an unclean shutdown. They change no file. {@link RecoveryPlan}
  * applies them to a whole log; the tools also use them on a single finding or a planned gap.
  */
-@Internal
 public final class RecoveryRules {
   private static final Set<String> ALWAYS_COMPACTED =
       Set.of("__consumer_offsets", "__transaction_state", "__share_group_state");

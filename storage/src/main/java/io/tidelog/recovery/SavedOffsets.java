@@ -5,7 +5,6 @@ import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
-import io.tidelog.disk.Internal;
 import io.tidelog.segment.SegmentFiles;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -104,7 +103,6 @@ public final class SavedOffsets {
    *
    * @param nextOffset the offset after the last batch, according to its header
    */
-  @Internal
   public static long endAtShutdown(Disk disk, Path folder, long recoveryPoint, long nextOffset) {
     return disk.exists(SegmentFiles.path(folder, nextOffset, SegmentFiles.SNAPSHOT))
         ? Math.max(recoveryPoint, nextOffset)

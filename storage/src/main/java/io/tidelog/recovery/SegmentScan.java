@@ -2,7 +2,6 @@ package io.tidelog.recovery;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
-import io.tidelog.disk.Internal;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.segment.BaseOffsetRule;
 import io.tidelog.segment.DamagedStretch;
@@ -25,7 +24,6 @@ import java.util.List;
  * @param runs the valid ranges, in file order
  * @param damage the corrupt ranges, in file order
  */
-@Internal
 public record SegmentScan(
     Path file, long baseOffset, int sizeBytes, List<Run> runs, List<DamagedStretch> damage) {
 

@@ -1,9 +1,6 @@
 package io.tidelog.recovery;
 
-import io.tidelog.disk.Internal;
-
 /** The log start offset of a tiered log, which may be below its first segment. */
-@Internal
 public final class TieredStart {
   private TieredStart() {}
 

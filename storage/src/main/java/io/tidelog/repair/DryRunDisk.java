@@ -3,7 +3,6 @@ package io.tidelog.repair;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.disk.DiskLock;
-import io.tidelog.disk.Internal;
 import io.tidelog.disk.ReadOnlyDisk;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
@@ -20,7 +19,6 @@ import java.util.TreeSet;
  * A copy-on-write view of a disk: it reads the real files and keeps every change in memory. A plan
  * runs the real repair steps on it, so the plan cannot differ from what they do.
  */
-@Internal
 public final class DryRunDisk implements Disk {
   private final Disk real;
 

@@ -4,7 +4,6 @@ import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskLock;
 import io.tidelog.disk.DiskLockedException;
-import io.tidelog.disk.Internal;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.segment.SegmentFiles;
 import io.tidelog.verify.Finding;
@@ -105,7 +104,6 @@ public final class Repair {
     }
 
     /** The partition directories that lose records, also at unknown offsets, in step order. */
-    @Internal
     public List<Path> partitionsWithLoss() {
       return steps.stream()
           .filter(step -> !step.lost().isEmpty() || step.hasUnknownLoss())
@@ -119,7 +117,6 @@ public final class Repair {
    * The partition directories whose topic is or was compacted, or has an unknown cleanup policy.
    * Call it before {@link #apply}, because a rebuilt metadata log can have other policies.
    */
-  @Internal
   public Set<Path> possiblyCompacted() throws IOException {
     return planner(disk).possiblyCompacted();
   }

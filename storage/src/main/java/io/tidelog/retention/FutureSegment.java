@@ -1,6 +1,5 @@
 package io.tidelog.retention;
 
-import io.tidelog.disk.Internal;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.RetentionClock;
 import io.tidelog.segment.TimedSegment;
@@ -12,7 +11,6 @@ import org.jspecify.annotations.NullMarked;
  * A segment whose largest timestamp is so far ahead that retention by time stops there. Nearer
  * timestamps, such as those of scheduled events, at most double the time for which records stay.
  */
-@Internal
 @NullMarked
 public record FutureSegment(long baseOffset, long timestampMs) {
   /** The default of message.timestamp.after.max.ms, which allows for the clocks of producers. */

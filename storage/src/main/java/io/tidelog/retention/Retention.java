@@ -1,6 +1,5 @@
 package io.tidelog.retention;
 
-import io.tidelog.disk.Internal;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.LogView;
 import io.tidelog.log.RetentionClock;
@@ -60,7 +59,6 @@ public final class Retention {
   /**
    * The same for a log whose size is known, in time that does not depend on the segments that stay.
    */
-  @Internal
   public static List<Verdict> deletable(
       List<? extends TimedSegment> segments,
       long sizeBytes,

@@ -1,7 +1,5 @@
 package io.tidelog.segment;
 
-import io.tidelog.disk.Internal;
-
 /**
  * An aborted transaction, whose records read_committed consumers must skip.
  *
@@ -17,13 +15,11 @@ public record AbortedTransaction(
    * All transactions that began below this offset had ended with this marker. A follower of Kafka
    * can record a last stable offset beyond the marker, from a later batch of the same fetch.
    */
-  @Internal
   public long decidedBelow() {
     return Math.min(lastStableOffset, lastOffset + 1);
   }
 
   /** The entry as a leader writes it. */
-  @Internal
   public AbortedTransaction asOfItsMarker() {
     return new AbortedTransaction(producerId, firstOffset, lastOffset, decidedBelow());
   }

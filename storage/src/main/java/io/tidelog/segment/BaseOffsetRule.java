@@ -1,6 +1,5 @@
 package io.tidelog.segment;
 
-import io.tidelog.disk.Internal;
 import io.tidelog.record.RecordBatch;
 import java.util.OptionalLong;
 
@@ -17,7 +16,6 @@ import java.util.OptionalLong;
  * takes a compaction gap before its last batch for a wrong base offset, unless a checkpoint shows
  * that the log reached the batch's end.
  */
-@Internal
 public final class BaseOffsetRule {
   private BaseOffsetRule() {}
 

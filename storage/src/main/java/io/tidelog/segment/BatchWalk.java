@@ -1,7 +1,6 @@
 package io.tidelog.segment;
 
 import io.tidelog.disk.DiskFile;
-import io.tidelog.disk.Internal;
 import io.tidelog.record.RecordBatch;
 import java.io.IOException;
 import java.util.zip.CRC32C;
@@ -47,7 +46,6 @@ public final class BatchWalk {
    * @param value what the file has
    * @param expected what a valid batch would have
    */
-  @Internal
   public record Defect(String subject, String value, String expected) {
     /** The subject and its value. */
     public String found() {
@@ -134,7 +132,6 @@ public final class BatchWalk {
    * Moves to the next batch if it is valid, which includes its CRC. Otherwise the walk stays there
    * and {@link #defect} says why.
    */
-  @Internal
   public boolean nextValid() throws IOException {
     position = next;
     if (!readHeader() || !matchesCrc()) {
@@ -145,7 +142,6 @@ public final class BatchWalk {
   }
 
   /** Why {@link #nextValid} returned false. */
-  @Internal
   public Defect defect() {
     return defect;
   }
@@ -221,7 +217,6 @@ public final class BatchWalk {
   }
 
   /** The current batch with all its bytes, without a CRC check. */
-  @Internal
   public RecordBatch wholeBatch() throws IOException {
     hold(lastSizeBytes);
     return batch;
@@ -267,7 +262,6 @@ public final class BatchWalk {
   }
 
   /** Makes the walk continue at a position. */
-  @Internal
   public void seek(int at) {
     position = at;
     next = at;

@@ -1,6 +1,5 @@
 package io.tidelog.segment;
 
-import io.tidelog.disk.Internal;
 import io.tidelog.record.ControlType;
 import io.tidelog.record.RecordBatch;
 import java.io.IOException;
@@ -42,7 +41,6 @@ public final class DamagedMarker {
   }
 
   /** Like {@link #aborted}, for a marker of either type. */
-  @Internal
   public static Optional<Long> ended(
       Segment segment, LogPart part, List<Long> open, ControlType type) throws IOException {
     if (!fits(part)) {
@@ -54,7 +52,6 @@ public final class DamagedMarker {
   }
 
   /** The same for corrupt bytes in memory. */
-  @Internal
   public static Optional<Long> ended(ByteBuffer remains, List<Long> open, ControlType type) {
     if (remains.remaining() != SIZE_BYTES) {
       return Optional.empty();

@@ -2,7 +2,6 @@ package io.tidelog.segment;
 
 import io.tidelog.disk.DiskFile;
 import io.tidelog.disk.FileMap;
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -17,7 +16,6 @@ import java.util.function.IntSupplier;
  * heap, and maps of index files. An index gets only descriptors that no {@code .log} file needs.
  * Thread-safe.
  */
-@Internal
 public final class FileCache {
   /** Leaves most of the usual {@code ulimit -n} of 1,024 to the application. */
   public static final int DEFAULT_OPEN_SEGMENTS = 256;

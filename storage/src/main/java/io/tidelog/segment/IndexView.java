@@ -1,7 +1,6 @@
 package io.tidelog.segment;
 
 import io.tidelog.disk.Disk;
-import io.tidelog.disk.Internal;
 import io.tidelog.segment.IndexFile.Width;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -11,7 +10,6 @@ import java.util.function.IntConsumer;
  * Read-only access to the two indexes of a segment, for tools that show a search step by step. The
  * searches are the ones that a fetch uses. Entries are not checked against the log.
  */
-@Internal
 public final class IndexView {
   private final OffsetIndex offsets;
   private final TimeIndex times;

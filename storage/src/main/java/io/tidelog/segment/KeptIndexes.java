@@ -2,7 +2,6 @@ package io.tidelog.segment;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.GuardedBy;
-import io.tidelog.disk.Internal;
 import io.tidelog.segment.IndexHandles.Keep;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -15,7 +14,6 @@ import org.jspecify.annotations.NullMarked;
  * The indexes of sealed segments, for a reader outside a store that searches them repeatedly. They
  * share a cache and a budget of maps, and keep no descriptor. Thread-safe.
  */
-@Internal
 @NullMarked
 public final class KeptIndexes implements IndexView.Opener, AutoCloseable {
   private final Map<Path, IndexView> views = new ConcurrentHashMap<>();

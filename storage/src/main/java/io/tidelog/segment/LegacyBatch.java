@@ -1,7 +1,6 @@
 package io.tidelog.segment;
 
 import io.tidelog.disk.DiskFile;
-import io.tidelog.disk.Internal;
 import io.tidelog.record.Layout;
 import io.tidelog.record.RecordBatch;
 import java.io.IOException;
@@ -27,7 +26,6 @@ import java.util.zip.CRC32;
  * @param magic its format version
  * @param isCompressed whether it wraps other messages, which may have lower offsets
  */
-@Internal
 public record LegacyBatch(int sizeBytes, long offset, int magic, boolean isCompressed) {
   /** The fields that both formats start with. */
   public static final Layout HEADER =

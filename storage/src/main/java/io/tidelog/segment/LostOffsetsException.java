@@ -1,7 +1,5 @@
 package io.tidelog.segment;
 
-import io.tidelog.disk.Internal;
-
 /** The requested offset is in a corrupt or missing range of the log. */
 public final class LostOffsetsException extends CorruptLogException {
   private static final long serialVersionUID = 1L;
@@ -15,7 +13,6 @@ public final class LostOffsetsException extends CorruptLogException {
   /**
    * @param advice which offsets cannot be read, and what to do about it
    */
-  @Internal
   public LostOffsetsException(DamagedStretch stretch, String advice) {
     super(stretch.file(), stretch.part().from(), advice);
     this.stretch = stretch;

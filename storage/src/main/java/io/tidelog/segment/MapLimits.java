@@ -1,6 +1,5 @@
 package io.tidelog.segment;
 
-import io.tidelog.disk.Internal;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -9,7 +8,6 @@ import org.jspecify.annotations.NullMarked;
  * @param maxMaps the most index files that are mapped at a time
  * @param readsBeforeMap an index is mapped after this many of its searches have had to read a page
  */
-@Internal
 @NullMarked
 public record MapLimits(int maxMaps, int readsBeforeMap) {
   /** A map costs about as much as this many reads. */

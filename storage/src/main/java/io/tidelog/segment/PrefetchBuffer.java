@@ -1,7 +1,6 @@
 package io.tidelog.segment;
 
 import io.tidelog.disk.DiskFile;
-import io.tidelog.disk.Internal;
 import io.tidelog.disk.PerThread;
 import io.tidelog.record.RecordBatch;
 import java.io.IOException;
@@ -12,7 +11,6 @@ import java.nio.ByteBuffer;
  * search for the last whole batch and the response. Each thread that asks has a few of these
  * buffers, and any thread may release one.
  */
-@Internal
 public final class PrefetchBuffer {
   /**
    * A slice up to this size is copied to the socket anyway. A longer one leaves by sendfile, which

@@ -1,6 +1,5 @@
 package io.tidelog.segment;
 
-import io.tidelog.disk.Internal;
 import java.util.List;
 import java.util.Optional;
 
@@ -21,7 +20,6 @@ public record Rescanned(
     Optional<DamagedStretch> tail) {
 
   /** The result after the segment was truncated to {@link #goodBytes}. */
-  @Internal
   public Rescanned withoutTail() {
     return new Rescanned(goodBytes, nextOffset, last, damage, Optional.empty());
   }

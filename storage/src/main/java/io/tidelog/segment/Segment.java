@@ -2,7 +2,6 @@ package io.tidelog.segment;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
-import io.tidelog.disk.Internal;
 import io.tidelog.disk.NonBlocking;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.segment.IndexHandles.Keep;
@@ -26,7 +25,7 @@ public final class Segment implements TimedSegment {
   private static final long UNKNOWN = Long.MIN_VALUE;
 
   /** Appends may wait while a rebuild reads this much. */
-  @Internal public static final int CATCH_UP_BYTES = 1 << 20;
+  public static final int CATCH_UP_BYTES = 1 << 20;
 
   /** Held to open, confirm or rebuild the indexes. Taken before the monitor, which appends need. */
   private final Object indexLock = new Object();
@@ -64,7 +63,7 @@ public final class Segment implements TimedSegment {
       int indexIntervalBytes,
       long nowMs,
       Consumer<String> repairs,
-      @Internal FileCache cache) {
+      FileCache cache) {
 
     /** With a small cache of its own. */
     public Setting(
@@ -192,7 +191,6 @@ public final class Segment implements TimedSegment {
   }
 
   /** For recovery, which rebuilds the transaction index after it has sealed the segment. */
-  @Internal
   public void writeSummaryIfSealed() {
     if (!isActive && indexes != null) {
       writeSummary();
@@ -206,18 +204,15 @@ public final class Segment implements TimedSegment {
   }
 
   /** The last offset of the first batch that has the {@link #maxTimestamp}. */
-  @Internal
   public long offsetOfMaxTimestamp() throws IOException {
     return indexes().offsetOfMaxTimestamp();
   }
 
   /** The largest timestamp that the time index has below an offset, or -1. */
-  @Internal
   public long indexedTimestampBelow(long offset) throws IOException {
     return indexes().timestampBelow(offset);
   }
 
-  @Internal
   @Override
   public long indexedMaxTimestamp() throws IOException {
     return indexes().maxTimestamp();
@@ -266,7 +261,6 @@ public final class Segment implements TimedSegment {
   }
 
   /** The same for batches that are adjacent in a buffer. */
-  @Internal
   public void writeAhead(ByteBuffer batches) throws IOException {
     cutFailedWrite();
     file().write(batches, sizeBytes);
@@ -295,7 +289,6 @@ public final class Segment implements TimedSegment {
   }
 
   /** Whether the file has grown since {@link #releasePreallocated}. */
-  @Internal
   public boolean mayHavePreallocated() {
     return releasedAtBytes != sizeBytes;
   }
@@ -304,7 +297,6 @@ public final class Segment implements TimedSegment {
    * Frees the space that the file system keeps beyond the file's end. The caller must exclude
    * appends and truncations. The monitor excludes {@link #retire}, so the file keeps its name.
    */
-  @Internal
   public synchronized void releasePreallocated() {
     try {
       if (mayHavePreallocated() && !isRetired) {
@@ -369,7 +361,6 @@ public final class Segment implements TimedSegment {
   }
 
   /** The indexes, with the entries that are only in memory. */
-  @Internal
   public IndexView indexView() throws IOException {
     return indexes().view();
   }
@@ -387,7 +378,6 @@ public final class Segment implements TimedSegment {
   /**
    * Whether a range can be served without waiting: it is in the page cache, and needs no CRC check.
    */
-  @Internal
   public boolean isCached(int from, int to, int marginBytes) {
     int start = Math.max(0, from - marginBytes);
     long end = Math.min((long) to + marginBytes, sizeBytes);
@@ -415,7 +405,6 @@ public final class Segment implements TimedSegment {
    *
    * @throws IOException if another program has deleted, replaced or truncated the {@code .log}
    */
-  @Internal
   public void requireFile() throws IOException {
     log.requireAtPath(sizeBytes);
   }
@@ -427,7 +416,6 @@ public final class Segment implements TimedSegment {
    * @param validTo the end of a valid batch at that position, which the sync checks again; or the
    *     position itself
    */
-  @Internal
   public void inheritUnsynced(int position, int validTo) {
     log.inheritUnsynced(position, validTo);
   }
@@ -436,7 +424,6 @@ public final class Segment implements TimedSegment {
    * How many bytes the next {@link #syncLog} has to read back, because the descriptor was evicted
    * before they were synced.
    */
-  @Internal
   public int unconfirmedBytes() {
     return log.unconfirmedBytes();
   }
@@ -447,13 +434,11 @@ public final class Segment implements TimedSegment {
   }
 
   /** Whether it is scanned so quickly that it gets no summary. */
-  @Internal
   public boolean isSmall() {
     return sizeBytes <= IndexCheck.LONG_GAP_BYTES;
   }
 
   /** Marks the transaction index as checked if it matches the summary. Reads all of that index. */
-  @Internal
   public void checkAbortedBySummary() throws IOException {
     indexes();
     aborted.checkBySum();
@@ -471,7 +456,6 @@ public final class Segment implements TimedSegment {
   }
 
   /** Whether the index files have all entries. */
-  @Internal
   public boolean areIndexesWritten() throws IOException {
     return indexes().areWritten() && aborted.isWritten();
   }
@@ -484,7 +468,6 @@ public final class Segment implements TimedSegment {
   }
 
   /** Whether it is the last segment of its log. */
-  @Internal
   public boolean isActive() {
     return isActive;
   }
@@ -519,14 +502,12 @@ public final class Segment implements TimedSegment {
   }
 
   /** May read the current batch of a walk, but does not advance it. */
-  @Internal
   @FunctionalInterface
   public interface Visitor {
     void visit(SoundWalk walk) throws IOException;
   }
 
   /** Like {@link #recover}, for a visitor that needs more than headers. */
-  @Internal
   public synchronized Rescanned recoverWith(long endOffset, long durableTo, Visitor visitor)
       throws IOException {
     closeIndexHandles();
@@ -559,7 +540,6 @@ public final class Segment implements TimedSegment {
    * Call it before a successor truncates the same file. For this segment's readers the file then
    * ends there for good, so that they do not get the bytes of later appends.
    */
-  @Internal
   public void handOverFrom(int position, Segment successor) {
     log.handOverFrom(position, successor.log);
   }
@@ -686,7 +666,6 @@ public final class Segment implements TimedSegment {
   }
 
   /** The highest offset in the index files of a segment that is not open yet, or -1. */
-  @Internal
   public static long lastIndexedOffset(Setting setting, long baseOffset) {
     return LostTail.lastIndexed(setting, baseOffset);
   }
@@ -767,7 +746,6 @@ public final class Segment implements TimedSegment {
    * The offset from which the indexes show that this segment lacks records. It is returned only
    * once; otherwise -1.
    */
-  @Internal
   public long takeLostTail() {
     return lostFrom.getAndSet(-1);
   }

@@ -1,7 +1,6 @@
 package io.tidelog.segment;
 
 import io.tidelog.disk.DiskFile;
-import io.tidelog.disk.Internal;
 import io.tidelog.record.RecordBatch;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -19,7 +18,6 @@ public final class SegmentBatches {
   private volatile EpochCheck epochCheck;
 
   /** Knows the leader epochs of the segment's log. */
-  @Internal
   @FunctionalInterface
   public interface EpochCheck {
     /** The batch's own epoch, unless that is impossible and the right one is known. */
@@ -51,7 +49,6 @@ public final class SegmentBatches {
    * @param maxBytes how much the caller will read from that batch on
    * @param cachedTo where the data ends that can be read without waiting
    */
-  @Internal
   public int positionOf(
       long offset, Extent extent, PrefetchBuffer buffer, int maxBytes, int cachedTo)
       throws IOException {
@@ -158,7 +155,6 @@ public final class SegmentBatches {
   }
 
   /** False if no batch that has been read or written so far belongs to a transaction. */
-  @Internal
   public boolean hasSeenTransactions() {
     return checked.hasSeenTransactions();
   }
@@ -170,7 +166,6 @@ public final class SegmentBatches {
   }
 
   /** Forgets that the batches below a position were written or checked by this process. */
-  @Internal
   public void distrust(int position) {
     checked.distrust(position);
   }
@@ -178,7 +173,6 @@ public final class SegmentBatches {
   /**
    * The same for the batches that begin in a range, if it is not empty. One begins at its start.
    */
-  @Internal
   public void distrust(int from, int to) {
     if (from < to) {
       checked.distrust(from, to);
@@ -191,7 +185,6 @@ public final class SegmentBatches {
    * @param maxBytes the approximate limit, which the last batch may exceed
    * @return where the check has ended
    */
-  @Internal
   public Boundary checkOnDisk(Boundary from, int maxBytes, Extent extent) throws IOException {
     segment.beforeScan();
     LogPart part = new LogPart(from.position, extent.bytes(), from.nextOffset, extent.endOffset());
@@ -220,7 +213,6 @@ public final class SegmentBatches {
   }
 
   /** Makes the check of a batch's CRC also correct its leader epoch. */
-  @Internal
   public void checkEpochsWith(EpochCheck check) {
     if (epochCheck == null) {
       checked.distrust(0); // Recovery has checked bytes without their epochs.
@@ -238,7 +230,6 @@ public final class SegmentBatches {
   }
 
   /** A walk that checks only headers, from an indexed batch at or before an offset. */
-  @Internal
   public SoundWalk headersFrom(long offset, Extent extent) throws IOException {
     try (WalkWindow window = WalkWindow.borrow()) {
       int start = segment.search(SegmentIndexes::startFor, offset, window);
@@ -320,7 +311,6 @@ public final class SegmentBatches {
   /**
    * The same without the index: reads the whole range into the buffer and walks over its batches.
    */
-  @Internal
   public Boundary boundary(int from, int at, int to, PrefetchBuffer buffer) throws IOException {
     try {
       WalkWindow window = buffer.fill(segment.file(), from, at, to);
@@ -392,7 +382,6 @@ public final class SegmentBatches {
   }
 
   /** Like {@link #walkFrom}, but reads only the header of a large batch. */
-  @Internal
   public SoundWalk scanHeadersFrom(long offset, Extent extent, Consumer<DamagedStretch> damage)
       throws IOException {
     segment.beforeScan();
@@ -413,7 +402,6 @@ public final class SegmentBatches {
   }
 
   /** Where {@link #checkOnDisk} begins for the batches from an offset on. */
-  @Internal
   public Boundary boundaryAt(long offset, Extent extent) throws IOException {
     int position = start(offset, extent, damage -> {});
     return new Boundary(position, part(position, extent).firstOffset());

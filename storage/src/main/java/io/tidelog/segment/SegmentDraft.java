@@ -2,7 +2,6 @@ package io.tidelog.segment;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
-import io.tidelog.disk.Internal;
 import io.tidelog.record.RecordBatch;
 import java.io.Closeable;
 import java.io.IOException;
@@ -93,7 +92,6 @@ public final class SegmentDraft implements Closeable {
   }
 
   /** Opens the new segment, once the swap has given the files their names. */
-  @Internal
   public Segment open(Segment.Setting inService) throws IOException {
     indexes.writeSummary(sizeBytes, aborted.rightSum());
     Segment segment = Segment.open(inService, baseOffset);

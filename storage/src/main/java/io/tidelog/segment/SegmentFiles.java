@@ -1,6 +1,5 @@
 package io.tidelog.segment;
 
-import io.tidelog.disk.Internal;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
@@ -30,7 +29,7 @@ public final class SegmentFiles {
   public static final String TIME_INDEX = ".timeindex";
   public static final String TXN_INDEX = ".txnindex";
   public static final String SNAPSHOT = ".snapshot";
-  @Internal public static final String SUMMARY = ".summary";
+  public static final String SUMMARY = ".summary";
   public static final String DELETED = ".deleted";
   public static final String CLEANED = ".cleaned";
   public static final String SWAP = ".swap";
@@ -40,7 +39,6 @@ public final class SegmentFiles {
       List.of(LOG, OFFSET_INDEX, TIME_INDEX, TXN_INDEX);
 
   /** The same with the summary, which no swap or repair needs. */
-  @Internal
   public static final List<String> OWN_SUFFIXES =
       List.of(LOG, OFFSET_INDEX, TIME_INDEX, TXN_INDEX, SUMMARY);
 

@@ -1,7 +1,6 @@
 package io.tidelog.segment;
 
 import io.tidelog.disk.DiskFile;
-import io.tidelog.disk.Internal;
 import io.tidelog.record.RecordBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -12,7 +11,6 @@ import java.util.function.Consumer;
  * ranges. A batch is valid by the rules of {@link SoundWalk}, as for a broker: its CRC matches and
  * its offsets are in order. The index is only a hint. For one thread.
  */
-@Internal
 public final class SegmentInspector {
   /** A longer corrupt range is reported in pieces of this size. */
   private static final int MAX_CORRUPT_BYTES = 16 << 20;

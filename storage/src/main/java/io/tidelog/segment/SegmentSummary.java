@@ -2,7 +2,6 @@ package io.tidelog.segment;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -25,7 +24,6 @@ import java.util.OptionalLong;
  *
  * <p>Big-endian. It is a cache that is never synced, and it counts only while its fields match.
  */
-@Internal
 public record SegmentSummary(
     int logBytes,
     int lastCrc,

@@ -1,7 +1,6 @@
 package io.tidelog.segment;
 
 import io.tidelog.disk.DiskFile;
-import io.tidelog.disk.Internal;
 import io.tidelog.record.RecordBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -59,7 +58,6 @@ public final class SoundBatches {
    *
    * @return the end of the range if there is none
    */
-  @Internal
   public static int after(DiskFile log, LogPart part) throws IOException {
     int found = next(log, part.rest(part.from() + 1, part.firstOffset()));
     for (int at = part.from(); at < found && found < part.to(); ) {
@@ -70,7 +68,6 @@ public final class SoundBatches {
   }
 
   /** Like {@link #after}, but also stops at a valid message in format 0 or 1. */
-  @Internal
   public static int afterOrLegacy(DiskFile log, LogPart part) throws IOException {
     return LegacyBatch.after(
         log, new LogPart(part.from(), after(log, part), part.firstOffset(), part.endOffset()));

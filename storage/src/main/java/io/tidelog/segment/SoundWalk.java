@@ -1,7 +1,6 @@
 package io.tidelog.segment;
 
 import io.tidelog.disk.DiskFile;
-import io.tidelog.disk.Internal;
 import io.tidelog.record.RecordBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -59,7 +58,6 @@ public final class SoundWalk {
     }
 
     /** May correct the leader epoch of an otherwise valid batch, in the file and in the header. */
-    @Internal
     default void checkEpoch(int position, RecordBatch header) throws IOException {}
 
     /** A batch matched its CRC, and its offsets are in order. */
@@ -105,7 +103,6 @@ public final class SoundWalk {
   }
 
   /** Creates a walk in a borrowed window, which starts with small reads. */
-  @Internal
   public static SoundWalk in(WalkWindow window, DiskFile file, Reading reading) {
     LogPart part = reading.part;
     return new SoundWalk(BatchWalk.in(window, file, part.from(), part.to()), file, reading);
@@ -188,7 +185,6 @@ public final class SoundWalk {
    *
    * @throws CorruptLogException if the CRC does not match
    */
-  @Internal
   public void checkCrc() throws IOException {
     if (lastChecked != position) {
       readsWholeBatches = true;

@@ -2,14 +2,12 @@ package io.tidelog.segment;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /** What a {@link SegmentSummary} confirms for a reader that changes no file. */
-@Internal
 @NullMarked
 public final class SummaryCheck {
   /** A shorter range is scanned, which costs less than the check. */

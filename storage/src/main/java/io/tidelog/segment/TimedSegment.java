@@ -1,6 +1,5 @@
 package io.tidelog.segment;
 
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 
 /**
@@ -21,7 +20,6 @@ public interface TimedSegment {
   long maxTimestamp() throws IOException;
 
   /** Like {@link #maxTimestamp}, but never scans. It is too low if the time index is truncated. */
-  @Internal
   default long indexedMaxTimestamp() throws IOException {
     return maxTimestamp();
   }
@@ -30,7 +28,6 @@ public interface TimedSegment {
   long modifiedMs() throws IOException;
 
   /** The largest timestamp or, if its records have none, the time of its last write. */
-  @Internal
   default long newestMs() throws IOException {
     long timestamp = maxTimestamp();
     return timestamp >= 0 ? timestamp : modifiedMs();

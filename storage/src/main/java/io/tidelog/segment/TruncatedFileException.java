@@ -1,13 +1,11 @@
 package io.tidelog.segment;
 
 import io.tidelog.disk.DiskFile;
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /** A file became shorter while it was being read. */
-@Internal
 public final class TruncatedFileException extends IOException {
   private static final long serialVersionUID = 1L;
 

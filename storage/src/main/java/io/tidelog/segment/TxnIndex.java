@@ -2,7 +2,6 @@ package io.tidelog.segment;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFullException;
-import io.tidelog.disk.Internal;
 import io.tidelog.segment.IndexFile.Width;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -66,7 +65,6 @@ public final class TxnIndex {
   }
 
   /** Like {@link #checked()}, and lets the segment's summary confirm these entries. */
-  @Internal
   public synchronized void checked(List<AbortedTransaction> entries) {
     rightSum = OptionalLong.of(entries.stream().mapToLong(TxnIndex::hash).sum());
     isChecked = true;
@@ -116,17 +114,6 @@ public final class TxnIndex {
     long offsets =
         SegmentSummary.hash(entry.firstOffset(), entry.lastOffset(), entry.lastStableOffset());
     return SegmentSummary.hash(offsets, entry.producerId(), 0);
-  }
-
-  /**
-   * Drops all entries and requires a new check, because the file was changed externally.
-   *
-   * @deprecated the log rebuilds a damaged index by itself
-   */
-  @Deprecated
-  public synchronized void lose() {
-    file = IndexFile.absent(location, TxnIndexWalk.ENTRY_BYTES);
-    isChecked = false;
   }
 
   private IndexFile file() throws IOException {
@@ -190,7 +177,6 @@ public final class TxnIndex {
   }
 
   /** The first entry whose marker is at or after an offset. */
-  @Internal
   public Optional<AbortedTransaction> next(long offset) throws IOException {
     IndexFile entries = file();
     int count = entries.entries();
@@ -261,7 +247,6 @@ public final class TxnIndex {
   }
 
   /** Like {@link #check}, for a bounded number of last entries. Reads check the others. */
-  @Internal
   public void checkLast(long baseOffset, long end) throws IOException {
     check(file(), entries() - CHECKED_AT_STARTUP, Integer.MAX_VALUE, baseOffset, end);
   }

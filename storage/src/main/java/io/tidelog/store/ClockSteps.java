@@ -2,7 +2,6 @@ package io.tidelog.store;
 
 import io.tidelog.checkpoint.ClockCheckpoint;
 import io.tidelog.disk.GuardedBy;
-import io.tidelog.disk.Internal;
 import io.tidelog.log.ClockCheck;
 import io.tidelog.text.Span;
 import java.io.IOException;
@@ -23,7 +22,6 @@ import org.jspecify.annotations.Nullable;
  * <p>The wait is bounded, because the monotonic clock stands still while a machine sleeps, so
  * waking up is a step too. So is downtime: a startup continues from the {@link ClockCheckpoint}.
  */
-@Internal
 @NullMarked
 public final class ClockSteps implements ClockCheck {
   public static final long TOLERANCE_MS = TimeUnit.MINUTES.toMillis(5);

@@ -3,7 +3,6 @@ package io.tidelog.store;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.compaction.CompactionPlan;
 import io.tidelog.compaction.Workspace;
-import io.tidelog.disk.Internal;
 import io.tidelog.disk.NotAFileException;
 import io.tidelog.log.ChangeMarker.Scope;
 import io.tidelog.log.CompactionSettings;
@@ -166,7 +165,6 @@ public final class Compactor implements Closeable {
    *
    * @throws IOException if the log cannot be compacted, or the attempt has failed
    */
-  @Internal
   public synchronized void compactAndWait(PartitionLog log)
       throws IOException, InterruptedException {
     TopicPartition partition = log.topicPartition();
@@ -213,7 +211,6 @@ public final class Compactor implements Closeable {
   }
 
   /** The offset below which a log is known to have been compacted, or 0. */
-  @Internal
   public long compactedBelow(TopicPartition partition) {
     return offsets.of(partition).orElse(0);
   }

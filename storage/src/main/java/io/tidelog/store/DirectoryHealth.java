@@ -1,6 +1,5 @@
 package io.tidelog.store;
 
-import io.tidelog.disk.Internal;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +14,6 @@ import java.util.function.Consumer;
  * probes} on the scheduler. If all of them fail, the directory is offline until the store is opened
  * again. Its files are left as they are. Thread-safe.
  */
-@Internal
 public final class DirectoryHealth {
   private static final String REPLACE = "Repair or replace it, and restart the node";
   private static final int PROBES = 3;

@@ -3,7 +3,6 @@ package io.tidelog.store;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.disk.DiskFullException;
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.AccessDeniedException;
@@ -13,7 +12,6 @@ import java.util.Locale;
 import java.util.Optional;
 
 /** Tests a data directory by writing, syncing and deleting a small file in it. */
-@Internal
 public final class DirectoryProbe {
   private static final String FILE_NAME = ".probe";
 

@@ -1,7 +1,6 @@
 package io.tidelog.store;
 
 import io.tidelog.disk.DiskFullException;
-import io.tidelog.disk.Internal;
 import io.tidelog.log.LogChanges;
 import io.tidelog.log.NoRoomException;
 import java.io.IOException;
@@ -68,7 +67,6 @@ public final class DiskSpace {
   }
 
   /** Whether produce to a data directory is rejected for lack of space. */
-  @Internal
   public boolean isFull(Path dataDirectory) {
     return !debts.isEmpty()
         || reserves.stream().anyMatch(reserve -> reserve.isShortIn(dataDirectory));

@@ -1,11 +1,9 @@
 package io.tidelog.store;
 
-import io.tidelog.disk.Internal;
 import io.tidelog.log.PartitionLog;
 import org.jspecify.annotations.NullMarked;
 
 /** Lets a backup delay retention by time and by size. DeleteRecords does not ask it. */
-@Internal
 @NullMarked
 public interface ExpiryGuard {
   /**

@@ -1,6 +1,5 @@
 package io.tidelog.store;
 
-import io.tidelog.disk.Internal;
 import io.tidelog.segment.FileCache;
 import io.tidelog.segment.MapLimits;
 
@@ -12,7 +11,6 @@ import io.tidelog.segment.MapLimits;
  * @param maxIndexBytes heap for pages of index files, taken on demand
  * @param maps the memory maps of index files
  */
-@Internal
 public record FileLimits(int maxOpenSegments, long maxIndexBytes, MapLimits maps) {
   public static final FileLimits DEFAULTS =
       new FileLimits(FileCache.DEFAULT_OPEN_SEGMENTS, FileCache.DEFAULT_INDEX_BYTES);

@@ -1,7 +1,5 @@
 package io.tidelog.store;
 
-import io.tidelog.disk.Internal;
-
 /**
  * The use of a store's {@link FileLimits}. Counters count from startup.
  *
@@ -17,7 +15,6 @@ import io.tidelog.disk.Internal;
  * @param lookupsByCache searches that found their entries on the heap
  * @param lookupsByRead searches that read the file
  */
-@Internal
 public record FileUsage(
     int openSegments,
     int maxOpenSegments,

@@ -4,7 +4,6 @@ import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFullException;
-import io.tidelog.disk.Internal;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.log.ClockCheck;
 import io.tidelog.log.Decisions;
@@ -176,49 +175,41 @@ public final class LogStore implements Closeable {
   }
 
   /** Decides whether anything of this node may expire by the wall clock. */
-  @Internal
   public ClockCheck clockCheck() {
     return logSurroundings.host().clockCheck();
   }
 
   /** The settings by which retention deletes from a log. They may keep more than its own. */
-  @Internal
   public LogSettings retentionOf(PartitionLog log) {
     return retention.apply(log);
   }
 
   /** Replaces {@link #retentionOf}. */
-  @Internal
   public void retainBy(Function<PartitionLog, LogSettings> settingsOfLog) {
     retention = settingsOfLog;
   }
 
   /** The time by which records and other state of this node expire now. */
-  @Internal
   public long expiryMs() {
     return clockCheck().expiryMs(around.clock().millis());
   }
 
   /** Makes retention ask a guard before it deletes records. */
-  @Internal
   public void guardExpiry(ExpiryGuard guard) {
     expiryGuard = Optional.of(guard);
   }
 
   /** See {@link ExpiryGuard#mayExpire}. */
-  @Internal
   public boolean mayExpire(PartitionLog log, long endOffset) {
     return expiryGuard.map(guard -> guard.mayExpire(log, endOffset)).orElse(true);
   }
 
   /** Keeps the directories locked even if other code in this process copies them. */
-  @Internal
   public void keepLocked() {
     locks.keep(directories, around.scheduler());
   }
 
   /** Throws if another process has entered a directory in spite of {@link #keepLocked}. */
-  @Internal
   public void requireNoIntrusion() throws IOException {
     locks.requireNoIntrusion();
   }
@@ -240,7 +231,6 @@ public final class LogStore implements Closeable {
   }
 
   /** The same, with the check of the wall clock by which records and producers expire. */
-  @Internal
   public static LogStore open(
       List<Path> paths, StoreSettings settings, Surroundings around, ClockCheck clock)
       throws IOException {
@@ -377,7 +367,6 @@ public final class LogStore implements Closeable {
   }
 
   /** Knows which directories are offline. */
-  @Internal
   public DirectoryHealth health() {
     return health;
   }
@@ -393,7 +382,6 @@ public final class LogStore implements Closeable {
   }
 
   /** How much of its {@link FileLimits} the store uses. */
-  @Internal
   public FileUsage fileUsage() {
     return new FileUsage(
         fileCache.openSegments(),
@@ -410,7 +398,6 @@ public final class LogStore implements Closeable {
   }
 
   /** The background tasks that wait for a retry. */
-  @Internal
   public Collection<TaskFailure> taskFailures() {
     return failures.all();
   }
@@ -442,7 +429,6 @@ public final class LogStore implements Closeable {
    * records that they had in it. That is so after a clean shutdown, and after a crash in fsync
    * mode, unless recovery found a corrupt or missing range. Otherwise it is -1.
    */
-  @Internal
   public long previousBrokerEpoch() {
     return previousBrokerEpoch;
   }
@@ -465,7 +451,6 @@ public final class LogStore implements Closeable {
   }
 
   /** Creates logs that start at these offsets, which are durable after {@link #saveCheckpoints}. */
-  @Internal
   public synchronized void createAll(
       Collection<NewPartition> wanted, ToLongFunction<TopicPartition> starts) throws IOException {
     requireOpen();
@@ -511,7 +496,6 @@ public final class LogStore implements Closeable {
   }
 
   /** Lets a periodic task visit only the logs on which it has work. */
-  @Internal
   public LogChanges changes() {
     return changes;
   }
@@ -520,7 +504,6 @@ public final class LogStore implements Closeable {
    * Puts every open transaction in doubt, now and whenever a log may have lost a marker, and passes
    * it to a resolver; see {@link PartitionLog#doubtTransactions}.
    */
-  @Internal
   public void resolveTransactionsWith(Consumer<DoubtedTransaction> resolver) {
     ((StoreHost) logSurroundings.host()).setResolver(resolver);
     partitions().forEach(one -> one.transactions().doubtTransactions());
@@ -533,7 +516,6 @@ public final class LogStore implements Closeable {
    * @param ofTopic the decisions in a topic of this name; empty to sync none
    * @param coversTransactions whether they include all decisions of transactions
    */
-  @Internal
   public synchronized void syncDecisions(
       Function<String, Optional<Decisions>> ofTopic, boolean coversTransactions)
       throws IOException {
@@ -556,13 +538,11 @@ public final class LogStore implements Closeable {
   }
 
   /** How long a sync usually takes in each data directory where clients wait for syncs. */
-  @Internal
   public Map<Path, Long> usualSyncMs() {
     return logSurroundings.host().syncService().usualMs();
   }
 
   /** How long the oldest pending sync of each data directory has waited, if it has one. */
-  @Internal
   public Map<Path, Long> pendingSyncsMs() {
     return logSurroundings.host().syncService().pendingMs();
   }
@@ -573,7 +553,6 @@ public final class LogStore implements Closeable {
   }
 
   /** Looks for idle producers more often than the default, which is every ten minutes. */
-  @Internal
   public void expireProducersEvery(long intervalMs) {
     if (intervalMs < BackgroundTasks.PRODUCER_EXPIRY_INTERVAL_MS) {
       backgroundTasks.expireProducersEvery(intervalMs);
@@ -604,7 +583,6 @@ public final class LogStore implements Closeable {
   /**
    * Passes each move that the last shutdown or crash interrupted, with its target, to an action.
    */
-  @Internal
   public void forEachInterruptedMove(BiConsumer<TopicPartition, Path> action) {
     for (DataDirectory target : online()) {
       target.interruptedMoves.forEach(partition -> action.accept(partition, target.path()));
@@ -617,7 +595,6 @@ public final class LogStore implements Closeable {
   }
 
   /** Limits all moves together to a positive rate. */
-  @Internal
   public void throttleMoves(long bytesPerSecond) {
     moves.throttle.limitTo((double) bytesPerSecond);
   }
@@ -633,7 +610,6 @@ public final class LogStore implements Closeable {
   }
 
   /** Keeps new partitions out of the directories that pass this test, while another is online. */
-  @Internal
   public void cordon(Predicate<Path> isCordoned) {
     placing.cordon(isCordoned);
   }
@@ -665,7 +641,6 @@ public final class LogStore implements Closeable {
   }
 
   /** As {@link #setAside} for several logs of this store. */
-  @Internal
   public synchronized Map<PartitionLog, Path> setAsideAll(List<PartitionLog> strays)
       throws IOException {
     requireOpen();
@@ -674,7 +649,6 @@ public final class LogStore implements Closeable {
   }
 
   /** Deletes a directory that {@link #setAside} has returned, if it still exists. */
-  @Internal
   public void deleteAside(Path aside) throws IOException {
     if (around.disk().exists(aside)) {
       DeletedFolder.remove(around.disk(), aside);
@@ -692,7 +666,6 @@ public final class LogStore implements Closeable {
   }
 
   /** The disk and the clock that the store was opened with. */
-  @Internal
   public Surroundings surroundings() {
     return around;
   }
@@ -703,13 +676,11 @@ public final class LogStore implements Closeable {
   }
 
   /** Runs retention now on one log, unless it is being compacted. */
-  @Internal
   public void enforceRetention(PartitionLog log) {
     enforceRetentionOf(List.of(log));
   }
 
   /** The segment at which the last run of retention has stopped because of a future timestamp. */
-  @Internal
   public Optional<FutureSegment> futureSegmentOf(PartitionLog log) {
     return retentionPass.futureSegmentOf(log);
   }
@@ -735,7 +706,6 @@ public final class LogStore implements Closeable {
   }
 
   /** Makes the recovery point of one log durable. */
-  @Internal
   public void saveRecoveryPoint(PartitionLog log) throws IOException {
     placing.of(log).saveOnlyRecoveryPointOf(log);
   }

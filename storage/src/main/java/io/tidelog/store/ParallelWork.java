@@ -1,6 +1,5 @@
 package io.tidelog.store;
 
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,7 +11,6 @@ import java.util.concurrent.Future;
  * Runs tasks on a few threads. Closing waits for all tasks and rethrows the first failure. With one
  * thread, tasks run on the caller's thread.
  */
-@Internal
 public final class ParallelWork implements AutoCloseable {
   private final ExecutorService pool;
   private final List<Future<?>> pieces = new ArrayList<>();

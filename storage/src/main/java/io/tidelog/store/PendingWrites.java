@@ -1,7 +1,6 @@
 package io.tidelog.store;
 
 import io.tidelog.disk.GuardedBy;
-import io.tidelog.disk.Internal;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -16,7 +15,6 @@ import org.jspecify.annotations.NullMarked;
  * Finds a write or sync of a store that takes long, without reading a clock for each of them.
  * Thread-safe.
  */
-@Internal
 @NullMarked
 public final class PendingWrites {
   private final LongSupplier elapsedMs;
@@ -28,7 +26,6 @@ public final class PendingWrites {
   private final List<Mark> blocked = new CopyOnWriteArrayList<>();
 
   /** The calls to one data directory. */
-  @Internal
   public static final class Calls {
     private volatile AtomicInteger newer = new AtomicInteger();
 

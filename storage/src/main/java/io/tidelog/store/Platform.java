@@ -1,6 +1,5 @@
 package io.tidelog.store;
 
-import io.tidelog.disk.Internal;
 import java.util.Queue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -12,7 +11,6 @@ import java.util.concurrent.TimeoutException;
  * The monotonic clock and the threads of a node. A simulation passes one that runs everything on a
  * single thread. A name that ends in "-" gets each thread's number appended. Thread-safe.
  */
-@Internal
 public interface Platform {
   /** The real clock and real threads. */
   Platform SYSTEM = new SystemPlatform();

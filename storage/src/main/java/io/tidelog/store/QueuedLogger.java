@@ -1,7 +1,6 @@
 package io.tidelog.store;
 
 import io.tidelog.disk.GuardedBy;
-import io.tidelog.disk.Internal;
 import java.lang.System.Logger.Level;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
@@ -14,7 +13,6 @@ import org.jspecify.annotations.NullMarked;
  * Calls a program's logger in order, on a thread that holds no lock. The engine reports events
  * under its locks, and a logging handler may append to a log under a lock of its own. Thread-safe.
  */
-@Internal
 @NullMarked
 public final class QueuedLogger {
   /** Further messages are dropped while the handler is that far behind. */

@@ -1,6 +1,5 @@
 package io.tidelog.store;
 
-import io.tidelog.disk.Internal;
 import io.tidelog.log.ClockCheck;
 import java.nio.file.Path;
 import java.util.Map;
@@ -14,7 +13,6 @@ import java.util.Map;
  * @param unusable the data directories that stay offline and unread, each with the reason
  * @param clockCheck compares the wall clock with those of the other brokers
  */
-@Internal
 public record ReplicaSettings(
     long checkpointIntervalMs, boolean isFsync, Map<Path, String> unusable, ClockCheck clockCheck) {
   public static final ReplicaSettings DEFAULTS = new ReplicaSettings(5_000, false);

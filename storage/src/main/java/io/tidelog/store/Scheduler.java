@@ -1,6 +1,5 @@
 package io.tidelog.store;
 
-import io.tidelog.disk.Internal;
 import java.io.Closeable;
 import java.time.InstantSource;
 
@@ -11,7 +10,6 @@ import java.time.InstantSource;
 public interface Scheduler extends Closeable {
 
   /** Work that must not wait behind retention, checkpoints and other slow work on the disk. */
-  @Internal
   enum Lane {
     /** Compaction, of log.cleaner.threads logs at once. It uses other lanes, so it closes first. */
     CLEANER("tidelog-cleaner-", Integer.MAX_VALUE),
@@ -39,7 +37,6 @@ public interface Scheduler extends Closeable {
    * A scheduler with threads of its own, which start on first use. It is closed with this one. The
    * default suits a scheduler that a test drives.
    */
-  @Internal
   default Scheduler lane(Lane lane) {
     return this;
   }
@@ -48,7 +45,6 @@ public interface Scheduler extends Closeable {
    * Lets this many tasks run at once, but never fewer than at the start. It has no effect on a
    * scheduler whose size its creator has chosen.
    */
-  @Internal
   default void allowThreads(int threads) {}
 
   /** Runs soon, on a background thread. */
@@ -70,13 +66,11 @@ public interface Scheduler extends Closeable {
   }
 
   /** Whether a test moves the clock, also while the node is stopped, and expects no wait. */
-  @Internal
   default boolean hasTestClock() {
     return false;
   }
 
   /** The source of all other threads of this scheduler's node, and of its monotonic clock. */
-  @Internal
   default Platform platform() {
     return Platform.SYSTEM;
   }

@@ -1,6 +1,5 @@
 package io.tidelog.store;
 
-import io.tidelog.disk.Internal;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.concurrent.TimeUnit;
@@ -11,7 +10,6 @@ import java.util.function.LongSupplier;
  * The wall clock, except that it runs on when that clock is set back. It is for code that measures
  * delays with a wall clock, as Kafka's Raft client does. Thread-safe.
  */
-@Internal
 public final class SteadyClock implements InstantSource {
   private final InstantSource wall;
   private final LongSupplier nanoTime;

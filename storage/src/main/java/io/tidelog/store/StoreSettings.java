@@ -2,7 +2,6 @@ package io.tidelog.store;
 
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
-import io.tidelog.disk.Internal;
 import io.tidelog.log.LogSettings;
 import java.util.Optional;
 import java.util.function.BiPredicate;
@@ -37,9 +36,9 @@ public record StoreSettings(
     long reservedBytes,
     Function<TopicPartition, TopicId> topicIds,
     CleanerSettings cleaner,
-    @Internal FileLimits files,
-    @Internal Optional<ReplicaSettings> replicas,
-    @Internal BiPredicate<TopicPartition, LogSettings> hasCopy) {
+    FileLimits files,
+    Optional<ReplicaSettings> replicas,
+    BiPredicate<TopicPartition, LogSettings> hasCopy) {
   public static final StoreSettings DEFAULTS =
       new StoreSettings(partition -> LogSettings.DEFAULTS, 3_000, 300_000, 60_000, 2);
 
@@ -134,7 +133,6 @@ public record StoreSettings(
   }
 
   /** Returns a copy with other file limits. */
-  @Internal
   public StoreSettings withFileLimits(FileLimits limits) {
     return new StoreSettings(
         logSettings,
@@ -151,13 +149,11 @@ public record StoreSettings(
   }
 
   /** Returns a copy for a node of a cluster. */
-  @Internal
   public StoreSettings inCluster() {
     return inCluster(ReplicaSettings.DEFAULTS);
   }
 
   /** Returns a copy for a node of a cluster. */
-  @Internal
   public StoreSettings inCluster(ReplicaSettings settings) {
     return new StoreSettings(
         logSettings,
@@ -174,7 +170,6 @@ public record StoreSettings(
   }
 
   /** Returns settings for logs that a backup or a remote store may have. */
-  @Internal
   public StoreSettings withCopies(BiPredicate<TopicPartition, LogSettings> isCopied) {
     return new StoreSettings(
         logSettings,
@@ -191,7 +186,6 @@ public record StoreSettings(
   }
 
   /** Whether the logs are replicas. */
-  @Internal
   public boolean isInCluster() {
     return replicas.isPresent();
   }

@@ -1,7 +1,6 @@
 package io.tidelog.store;
 
 import io.tidelog.disk.Disk;
-import io.tidelog.disk.Internal;
 import java.time.InstantSource;
 import java.util.random.RandomGenerator;
 
@@ -21,13 +20,11 @@ public record Surroundings(
     Scheduler scheduler,
     StoreEvents events) {
   /** The monotonic clock and the threads. */
-  @Internal
   public Platform platform() {
     return scheduler.platform();
   }
 
   /** The time on which delays are measured. A step of the wall clock does not change it. */
-  @Internal
   public long elapsedMs() {
     return scheduler.elapsedMs(clock);
   }

@@ -1,7 +1,6 @@
 package io.tidelog.store;
 
 import io.tidelog.checkpoint.TopicPartition;
-import io.tidelog.disk.Internal;
 
 /**
  * A background task that has failed on a partition and is being retried.
@@ -12,6 +11,5 @@ import io.tidelog.disk.Internal;
  * @param attempts how many attempts in a row have failed
  * @param sinceMs when the first of them failed
  */
-@Internal
 public record TaskFailure(
     TopicPartition partition, String task, String reason, int attempts, long sinceMs) {}

@@ -1,7 +1,6 @@
 package io.tidelog.store;
 
 import io.tidelog.disk.GuardedBy;
-import io.tidelog.disk.Internal;
 import java.time.InstantSource;
 import java.util.EnumMap;
 import java.util.Map;
@@ -62,7 +61,6 @@ public final class ThreadScheduler implements Scheduler {
   }
 
   /** Starts a pool whose size follows {@link #allowThreads}. */
-  @Internal
   public static ThreadScheduler startResizable(BiConsumer<String, Throwable> failures) {
     return start(LEAST_NODE_THREADS, true, failures);
   }
@@ -113,13 +111,11 @@ public final class ThreadScheduler implements Scheduler {
     return pool;
   }
 
-  @Internal
   @Override
   public Scheduler lane(Lane lane) {
     return lanes.getOrDefault(lane, this);
   }
 
-  @Internal
   @Override
   public synchronized void allowThreads(int threads) {
     if (isResizable) {

@@ -1,10 +1,8 @@
 package io.tidelog.store;
 
-import io.tidelog.disk.Internal;
 import java.util.function.LongSupplier;
 
 /** Keeps work within a byte rate: the work is done first, and paid for by a pause. Thread-safe. */
-@Internal
 public final class Throttle {
   private static final double MS_PER_SECOND = 1000;
 

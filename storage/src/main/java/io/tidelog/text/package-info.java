@@ -8,7 +8,4 @@
  *
  * <p>Threads: any. It has no state.
  */
-@Internal
 package io.tidelog.text;
-
-import io.tidelog.disk.Internal;

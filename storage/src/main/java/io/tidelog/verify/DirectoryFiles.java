@@ -9,12 +9,10 @@ import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
 import io.tidelog.checkpoint.PendingTopics;
 import io.tidelog.checkpoint.SnapshotMarker;
 import io.tidelog.checkpoint.SyncedDecisions;
-import io.tidelog.disk.Internal;
 import java.util.Arrays;
 import java.util.Set;
 
 /** The names that a broker gives the entries of a data directory, apart from partitions. */
-@Internal
 public final class DirectoryFiles {
   private static final Set<String> NAMES =
       Set.of(

@@ -11,7 +11,6 @@ import io.tidelog.checkpoint.TopicId;
 import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
-import io.tidelog.disk.Internal;
 import io.tidelog.log.Filler;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.recovery.PartitionDirectory;
@@ -41,7 +40,6 @@ import java.util.TreeMap;
  * @param partitions how many partitions have more than one replica in the directories
  * @param batches how many pairs of batches were compared
  */
-@Internal
 public record ReplicaComparison(List<Finding> findings, int partitions, long batches) {
 
   /**

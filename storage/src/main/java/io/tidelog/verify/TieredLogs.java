@@ -2,7 +2,6 @@ package io.tidelog.verify;
 
 import io.tidelog.checkpoint.TieredMarker;
 import io.tidelog.disk.Disk;
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -10,7 +9,6 @@ import java.util.Optional;
 /**
  * Recognizes a log whose first offsets may be in a remote store, so that their absence is no loss.
  */
-@Internal
 public final class TieredLogs {
   /** A broker with tiered storage keeps a cache under this name in a data directory. */
   static final String CACHE_DIRECTORY = "remote-log-index-cache";

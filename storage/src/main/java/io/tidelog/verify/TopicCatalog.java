@@ -2,7 +2,6 @@ package io.tidelog.verify;
 
 import io.tidelog.checkpoint.TopicId;
 import io.tidelog.disk.Disk;
-import io.tidelog.disk.Internal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -17,7 +16,6 @@ public interface TopicCatalog {
   Optional<TopicFacts> find(String topic);
 
   /** Whether the first offsets of a topic may be in a remote store. */
-  @Internal
   default boolean isTiered(String topic) {
     return false;
   }

@@ -2,13 +2,11 @@ package io.tidelog.verify;
 
 import io.tidelog.checkpoint.SnapshotMarker;
 import io.tidelog.disk.Disk;
-import io.tidelog.disk.Internal;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /** The finding for a snapshot whose files may all be valid, but are not complete. */
-@Internal
 @NullMarked
 public final class UnfinishedSnapshot {
   private UnfinishedSnapshot() {}

@@ -11,7 +11,4 @@
  *
  * <p>Threads: the thread that starts the broker.
  */
-@Internal
 package io.tidelog.tiered;
-
-import io.tidelog.disk.Internal;

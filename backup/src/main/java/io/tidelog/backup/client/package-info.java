@@ -19,7 +19,4 @@
  *
  * <p>Threads: the caller's. The transport receives the next fetch meanwhile.
  */
-@Internal
 package io.tidelog.backup.client;
-
-import io.tidelog.disk.Internal;

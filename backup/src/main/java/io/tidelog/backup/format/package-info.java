@@ -8,7 +8,4 @@
  *
  * <p>Threads: none.
  */
-@Internal
 package io.tidelog.backup.format;
-
-import io.tidelog.disk.Internal;

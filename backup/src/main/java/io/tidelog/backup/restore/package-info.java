@@ -10,7 +10,4 @@
  *
  * <p>Threads: the caller's, a pool that downloads ahead of it, and one that flushes behind it.
  */
-@Internal
 package io.tidelog.backup.restore;
-
-import io.tidelog.disk.Internal;

@@ -27,7 +27,4 @@
  * tidelog-backup-read-0} the downloads for healing. The steps of the barrier also run on the
  * broker's workers.
  */
-@Internal
 package io.tidelog.backup.write;
-
-import io.tidelog.disk.Internal;

@@ -14,7 +14,4 @@
  * partition to one thread at a time: one of its pool, the caller of a small offset commit, a
  * classic heartbeat or a reading of the lag, or the thread that raises the high watermark.
  */
-@Internal
 package io.tidelog.coordinator.group;
-
-import io.tidelog.disk.Internal;

@@ -14,7 +14,4 @@
  * <p>Threads: every call returns a future at once. {@code EventQueues} gives the state of a
  * partition to one thread at a time: one of its pool, or the caller of a small write.
  */
-@Internal
 package io.tidelog.coordinator.share;
-
-import io.tidelog.disk.Internal;

@@ -16,7 +16,4 @@
  * raises the high watermark. That thread completes the futures. What the shards share is
  * thread-safe.
  */
-@Internal
 package io.tidelog.coordinator.txn;
-
-import io.tidelog.disk.Internal;

@@ -12,7 +12,4 @@
  * <p>Threads: handlers are stateless and run on the event loops. The controller's thread completes
  * the response to a change. Work that waits for a disk runs on a background thread.
  */
-@Internal
 package io.tidelog.handler.admin;
-
-import io.tidelog.disk.Internal;

@@ -11,7 +11,4 @@
  *
  * <p>Threads: every class may be used from any thread.
  */
-@Internal
 package io.tidelog.handler.common;
-
-import io.tidelog.disk.Internal;

@@ -12,7 +12,4 @@
  * the response to a change. Quota entities, and configs in a cluster, are validated on a background
  * thread.
  */
-@Internal
 package io.tidelog.handler.config;
-
-import io.tidelog.disk.Internal;

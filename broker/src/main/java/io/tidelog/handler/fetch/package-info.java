@@ -18,7 +18,4 @@
  * does without touching the session. A session outlives connections and may move between loops, so
  * sessions and their partitions have locks. Timestamp lookups run on a background thread.
  */
-@Internal
 package io.tidelog.handler.fetch;
-
-import io.tidelog.disk.Internal;

@@ -12,7 +12,4 @@
  * <p>Threads: handlers are stateless and run on the event loops, or on a worker for a pattern. The
  * thread that runs the coordinator's event completes the response.
  */
-@Internal
 package io.tidelog.handler.group;
-
-import io.tidelog.disk.Internal;

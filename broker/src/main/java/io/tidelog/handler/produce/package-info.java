@@ -15,7 +15,4 @@
  * {@link io.tidelog.handler.produce.AppendJob}. Workers, the transaction coordinator and the log
  * report back by queueing a task on the loop.
  */
-@Internal
 package io.tidelog.handler.produce;
-
-import io.tidelog.disk.Internal;

@@ -13,7 +13,4 @@
  * <p>Threads: a request runs on its event loop. A session may move between loops, so the sessions
  * have a lock.
  */
-@Internal
 package io.tidelog.handler.share;
-
-import io.tidelog.disk.Internal;

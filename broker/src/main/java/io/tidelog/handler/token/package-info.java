@@ -9,7 +9,4 @@
  * <p>Threads: changes complete on the controller's thread. Listing tokens and the periodic removal
  * of expired ones run on a background thread.
  */
-@Internal
 package io.tidelog.handler.token;
-
-import io.tidelog.disk.Internal;

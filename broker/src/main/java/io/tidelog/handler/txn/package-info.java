@@ -10,7 +10,4 @@
  * <p>Threads: handlers are stateless and run on the event loops. The thread that finishes the
  * coordinator's work completes the response.
  */
-@Internal
 package io.tidelog.handler.txn;
-
-import io.tidelog.disk.Internal;

@@ -13,7 +13,4 @@
  *
  * <p>Threads: everything runs on the caller's thread. Catalogs are immutable and may be shared.
  */
-@Internal
 package io.tidelog.metadata.repair;
-
-import io.tidelog.disk.Internal;

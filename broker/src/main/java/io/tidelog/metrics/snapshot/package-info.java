@@ -11,7 +11,4 @@
  * <p>Threads: it runs none. Any thread except an event loop may call it. It takes no lock that an
  * append or a fetch needs, and gives a coordinator only a few reads at a time.
  */
-@Internal
 package io.tidelog.metrics.snapshot;
-
-import io.tidelog.disk.Internal;

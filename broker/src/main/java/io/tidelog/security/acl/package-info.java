@@ -11,7 +11,4 @@
  * applies changes of the ACLs. For a plugin, {@code PluginHost} runs handlers on threads of its
  * own.
  */
-@Internal
 package io.tidelog.security.acl;
-
-import io.tidelog.disk.Internal;

@@ -13,7 +13,4 @@
  * reloads changed certificates; {@code tidelog-login-N} runs SASL steps and principal builders.
  * Dynamic configs are validated and applied on the controller's thread.
  */
-@Internal
 package io.tidelog.security.auth;
-
-import io.tidelog.disk.Internal;

@@ -9,7 +9,4 @@
  *
  * <p>Threads: the caller's, those of the downloads, and those of Kafka's clients.
  */
-@Internal
 package io.tidelog.cli.backup;
-
-import io.tidelog.disk.Internal;

@@ -11,7 +11,4 @@
  * <p>Threads: the main thread. A survey, the probe of several addresses and a producer's timeout
  * have their own.
  */
-@Internal
 package io.tidelog.cli.client;
-
-import io.tidelog.disk.Internal;

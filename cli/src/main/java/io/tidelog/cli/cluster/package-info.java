@@ -11,7 +11,4 @@
  *
  * <p>Threads: the main thread.
  */
-@Internal
 package io.tidelog.cli.cluster;
-
-import io.tidelog.disk.Internal;

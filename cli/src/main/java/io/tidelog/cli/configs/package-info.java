@@ -7,7 +7,4 @@
  *
  * <p>Threads: the main thread.
  */
-@Internal
 package io.tidelog.cli.configs;
-
-import io.tidelog.disk.Internal;

@@ -8,7 +8,4 @@
  *
  * <p>Threads: one.
  */
-@Internal
 package io.tidelog.cli.decode;
-
-import io.tidelog.disk.Internal;

@@ -9,7 +9,4 @@
  *
  * <p>Threads: one.
  */
-@Internal
 package io.tidelog.cli.dump;
-
-import io.tidelog.disk.Internal;

@@ -10,7 +10,4 @@
  *
  * <p>Threads: one.
  */
-@Internal
 package io.tidelog.cli.explain;
-
-import io.tidelog.disk.Internal;

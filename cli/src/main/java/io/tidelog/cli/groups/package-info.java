@@ -9,7 +9,4 @@
  *
  * <p>Threads: the main thread.
  */
-@Internal
 package io.tidelog.cli.groups;
-
-import io.tidelog.disk.Internal;

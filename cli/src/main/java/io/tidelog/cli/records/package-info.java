@@ -9,7 +9,4 @@
  * <p>Threads: the main thread. The producer's thread reports acknowledgements, and a virtual thread
  * looks for open transactions.
  */
-@Internal
 package io.tidelog.cli.records;
-
-import io.tidelog.disk.Internal;

@@ -7,7 +7,4 @@
  *
  * <p>Threads: none.
  */
-@Internal
 package io.tidelog.cli.remote;
-
-import io.tidelog.disk.Internal;

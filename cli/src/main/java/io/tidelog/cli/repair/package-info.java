@@ -8,7 +8,4 @@
  *
  * <p>Threads: one; a check uses threads of its own.
  */
-@Internal
 package io.tidelog.cli.repair;
-
-import io.tidelog.disk.Internal;

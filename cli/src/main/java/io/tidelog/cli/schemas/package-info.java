@@ -8,7 +8,4 @@
  *
  * <p>Threads: the caller's.
  */
-@Internal
 package io.tidelog.cli.schemas;
-
-import io.tidelog.disk.Internal;

@@ -10,7 +10,4 @@
  *
  * <p>Threads: each command runs on the main thread. The admin client has one of its own.
  */
-@Internal
 package io.tidelog.cli.security;
-
-import io.tidelog.disk.Internal;

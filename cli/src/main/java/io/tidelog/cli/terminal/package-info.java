@@ -9,7 +9,4 @@
  *
  * <p>Threads: one, and one that writes a broker's log.
  */
-@Internal
 package io.tidelog.cli.terminal;
-
-import io.tidelog.disk.Internal;

@@ -8,7 +8,4 @@
  *
  * <p>Threads: the main thread.
  */
-@Internal
 package io.tidelog.cli.transactions;
-
-import io.tidelog.disk.Internal;

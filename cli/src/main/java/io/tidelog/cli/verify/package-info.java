@@ -8,7 +8,4 @@
  *
  * <p>Threads: the main thread; the verifier threads report their progress.
  */
-@Internal
 package io.tidelog.cli.verify;
-
-import io.tidelog.disk.Internal;

@@ -1,7 +1,6 @@
 package io.tidelog.cluster.broker;
 
 import io.tidelog.config.ConfigLookup;
-import io.tidelog.disk.Internal;
 import io.tidelog.log.ChangeMarker.Scope;
 import io.tidelog.log.LogHealing;
 import io.tidelog.log.LogSelection;
@@ -48,7 +47,6 @@ import org.slf4j.LoggerFactory;
  * differences. So a lost or late request is corrected by a later one. All state belongs to the
  * host's timer.
  */
-@Internal
 public final class DirectoryAssignments {
   private static final Logger LOG = LoggerFactory.getLogger(DirectoryAssignments.class);
   private static final long SCAN_MS = 500;

@@ -1,12 +1,10 @@
 package io.tidelog.cluster.broker;
 
-import io.tidelog.disk.Internal;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
 
 /** What {@link DirectoryAssignments} needs from its node. No method blocks. */
-@Internal
 public interface DirectoryHost {
   long brokerEpoch();
 

@@ -13,7 +13,4 @@
  * <p>Threads: metadata is applied on the loader's thread. Responses arrive on the threads of the
  * senders, and retries start on the timer. The threads for syncs probe the voters' ports.
  */
-@Internal
 package io.tidelog.cluster.broker;
-
-import io.tidelog.disk.Internal;

@@ -13,7 +13,4 @@
  * <p>Threads: handlers run on the listener's event loop. The controller's thread decides every
  * change. The loader's thread publishes images. Short-lived threads probe brokers.
  */
-@Internal
 package io.tidelog.cluster.controller;
-
-import io.tidelog.disk.Internal;

@@ -13,7 +13,4 @@
  * changes through a queue. None is ever interrupted, because that would close the file that it
  * writes.
  */
-@Internal
 package io.tidelog.cluster.fetch;
-
-import io.tidelog.disk.Internal;

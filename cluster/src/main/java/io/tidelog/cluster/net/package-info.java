@@ -11,7 +11,4 @@
  *
  * <p>Threads: each sender has one thread, from its first request on. Any thread may send.
  */
-@Internal
 package io.tidelog.cluster.net;
-
-import io.tidelog.disk.Internal;

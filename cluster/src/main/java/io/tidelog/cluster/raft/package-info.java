@@ -11,7 +11,4 @@
  * <p>Threads: one thread each for the Raft client, its requests, its log's background work, the
  * loader and snapshots.
  */
-@Internal
 package io.tidelog.cluster.raft;
-
-import io.tidelog.disk.Internal;

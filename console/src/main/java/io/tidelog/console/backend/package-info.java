@@ -13,7 +13,4 @@
  * <p>Threads: the console's request threads. Request handlers of the broker run on {@code
  * tidelog-console-client}, which starts on first use, and never on a listener's event loop.
  */
-@Internal
 package io.tidelog.console.backend;
-
-import io.tidelog.disk.Internal;

@@ -14,7 +14,4 @@
  * <p>Threads: a request runs on a console thread and opens segment files for itself. At most one
  * verification and one replay of producer state run, each on a thread of its own.
  */
-@Internal
 package io.tidelog.console.bytes;
-
-import io.tidelog.disk.Internal;

@@ -11,7 +11,4 @@
  * <p>Threads: {@code MBeans} samples on a thread of its own. A scrape runs on the console's thread
  * that serves the request, and starts a survey of the other nodes.
  */
-@Internal
 package io.tidelog.console.metrics;
-
-import io.tidelog.disk.Internal;

@@ -12,7 +12,4 @@
  * <p>Threads: the console's request threads. One of the broker's background threads samples the
  * traffic.
  */
-@Internal
 package io.tidelog.console.pages;
-
-import io.tidelog.disk.Internal;

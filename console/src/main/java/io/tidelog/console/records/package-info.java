@@ -11,7 +11,4 @@
  *
  * <p>Threads: the console's request threads; at most two read records at a time.
  */
-@Internal
 package io.tidelog.console.records;
-
-import io.tidelog.disk.Internal;

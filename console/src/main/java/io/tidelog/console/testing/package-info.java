@@ -9,7 +9,4 @@
  *
  * <p>Threads: a call waits on its caller's thread, and reads and writes on a thread of the broker.
  */
-@Internal
 package io.tidelog.console.testing;
-
-import io.tidelog.disk.Internal;

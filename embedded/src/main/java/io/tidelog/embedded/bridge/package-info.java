@@ -7,7 +7,4 @@
  *
  * <p>Threads: a node is thread-safe, and the records are immutable.
  */
-@Internal
 package io.tidelog.embedded.bridge;
-
-import io.tidelog.disk.Internal;

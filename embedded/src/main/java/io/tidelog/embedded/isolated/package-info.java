@@ -11,7 +11,4 @@
  * <p>Threads: calls that change a broker's state hold its node's lock. Faults are applied on the
  * event loops. Each broker has three background threads, and one that sends and reads for a test.
  */
-@Internal
 package io.tidelog.embedded.isolated;
-
-import io.tidelog.disk.Internal;

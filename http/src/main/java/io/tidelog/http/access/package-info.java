@@ -9,7 +9,4 @@
  *
  * <p>Threads: it starts none. Any console thread may call any class, and a login blocks it.
  */
-@Internal
 package io.tidelog.http.access;
-
-import io.tidelog.disk.Internal;

@@ -11,7 +11,4 @@
  * <p>Threads: each address has a selector thread, and up to 144 {@code tidelog-http-N} threads that
  * end when idle. One thread serves a request from its first byte to its last.
  */
-@Internal
 package io.tidelog.http.server;
-
-import io.tidelog.disk.Internal;

@@ -8,7 +8,4 @@
  *
  * <p>Threads: everything is immutable.
  */
-@Internal
 package io.tidelog.security.certificate;
-
-import io.tidelog.disk.Internal;

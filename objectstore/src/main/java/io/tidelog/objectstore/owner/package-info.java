@@ -9,7 +9,4 @@
  *
  * <p>Threads: those that call the store.
  */
-@Internal
 package io.tidelog.objectstore.owner;
-
-import io.tidelog.disk.Internal;

@@ -11,7 +11,4 @@
  * <p>Threads: the request threads of its address, one that follows the topic, and one that decides
  * the writes of other nodes.
  */
-@Internal
 package io.tidelog.registry.node;
-
-import io.tidelog.disk.Internal;

@@ -11,7 +11,4 @@
  *
  * <p>Threads: the caller's.
  */
-@Internal
 package io.tidelog.tiered.inspect;
-
-import io.tidelog.disk.Internal;

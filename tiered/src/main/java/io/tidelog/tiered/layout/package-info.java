@@ -10,7 +10,4 @@
  *
  * <p>Threads: none of its own. Every call blocks its caller, and any number may run at once.
  */
-@Internal
 package io.tidelog.tiered.layout;
-
-import io.tidelog.disk.Internal;

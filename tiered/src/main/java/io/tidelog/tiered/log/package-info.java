@@ -34,7 +34,4 @@
  * store is called on {@code tidelog-remote-copy-N}, {@code tidelog-remote-delete-N} and the
  * reader's threads.
  */
-@Internal
 package io.tidelog.tiered.log;
-
-import io.tidelog.disk.Internal;

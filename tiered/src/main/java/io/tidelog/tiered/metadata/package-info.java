@@ -11,7 +11,4 @@
  * <p>Threads: {@code tidelog-remote-metadata} reads and writes the topic. Any thread may look up
  * segments.
  */
-@Internal
 package io.tidelog.tiered.metadata;
-
-import io.tidelog.disk.Internal;

@@ -9,7 +9,4 @@
  * <p>Threads: {@code tidelog-remote-read-N} run the reads, and {@code tidelog-remote-ahead-N}
  * download ahead of them. A read waits only for a download that is running.
  */
-@Internal
 package io.tidelog.tiered.read;
-
-import io.tidelog.disk.Internal;
