@@ -19,7 +19,7 @@ import java.util.function.Consumer;
  * Compares a segment's whole {@code .txnindex} with its markers, and rebuilds it if it is wrong. It
  * reads the segment while appends continue. They wait only for the last batches and the new file.
  */
-final class AbortedCheck {
+public final class AbortedCheck {
   private final PartitionLog log;
   private final LogProducers producers;
   private final Consumer<String> repairs;
@@ -51,7 +51,7 @@ final class AbortedCheck {
   }
 
   /** Afterwards the segment's index is checked, unless the segment has left the log. */
-  void checkByScanning(Segment segment) throws IOException {
+  public void checkByScanning(Segment segment) throws IOException {
     scanUntil(segment, () -> segment.aborted().isChecked());
   }
 

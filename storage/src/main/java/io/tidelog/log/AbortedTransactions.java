@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * transaction, the segments' summaries confirm the indexes instead. If a scan raises a suspicion,
  * {@link AbortedCheck} reads whole segments. Thread-safe, and without the log's lock.
  */
-final class AbortedTransactions {
+public final class AbortedTransactions {
   private static final int MAX_SCANS = 8;
 
   /** A marker that is farther from the read belongs to a long transaction. */
@@ -57,12 +57,12 @@ final class AbortedTransactions {
   }
 
   /** Call it before a view is published whose indexes were read from their files again. */
-  void reopened(long end) {
+  public void reopened(long end) {
     known.updateAndGet(old -> new Known(old.changes + 1, end, List.of()));
   }
 
   /** Call it before compaction's output is published. It lacks records that a scan has seen. */
-  void compacted(LogView next) {
+  public void compacted(LogView next) {
     known.updateAndGet(
         old -> new Known(old.changes + 1, checkedFrom(next, old.trustedFrom), List.of()));
   }

@@ -21,7 +21,7 @@ public record Appended(
     boolean duplicate) {
 
   /** The result for a newly written batch. */
-  static Appended now(RecordBatch batch, long logStartOffset) {
+  public static Appended now(RecordBatch batch, long logStartOffset) {
     long appendTimeMs =
         switch (batch.timestampType()) {
           case CREATE_TIME -> RecordBatch.NO_TIMESTAMP;
@@ -32,7 +32,7 @@ public record Appended(
   }
 
   /** The result for a duplicate batch: the offsets of the original. */
-  static Appended again(WrittenBatch there, long logStartOffset) {
+  public static Appended again(WrittenBatch there, long logStartOffset) {
     return new Appended(
         there.baseOffset(), there.lastOffset(), there.timestampMs(), logStartOffset, true);
   }

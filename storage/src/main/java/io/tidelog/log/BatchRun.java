@@ -7,18 +7,18 @@ import java.util.List;
 import java.util.Map;
 
 /** Batches with consecutive offsets that share one write. */
-final class BatchRun {
+public final class BatchRun {
   private final List<RecordBatch> batches = new ArrayList<>();
   private final Map<Long, RecordBatch> lastOfProducer = new HashMap<>();
   private long nextOffset;
   private int sizeBytes;
 
-  BatchRun(RecordBatch first) {
+  public BatchRun(RecordBatch first) {
     add(first);
   }
 
   /** Adds a batch whose base offset is {@link #nextOffset}. */
-  void add(RecordBatch batch) {
+  public void add(RecordBatch batch) {
     batches.add(batch);
     nextOffset = batch.nextOffset();
     sizeBytes += batch.sizeBytes();
@@ -27,20 +27,20 @@ final class BatchRun {
     }
   }
 
-  List<RecordBatch> batches() {
+  public List<RecordBatch> batches() {
     return batches;
   }
 
   /** The last batch in this run from the same producer; null if there is none. */
-  RecordBatch lastOfProducerOf(RecordBatch batch) {
+  public RecordBatch lastOfProducerOf(RecordBatch batch) {
     return batch.hasProducerId() ? lastOfProducer.get(batch.producerId()) : null;
   }
 
-  long nextOffset() {
+  public long nextOffset() {
     return nextOffset;
   }
 
-  int sizeBytes() {
+  public int sizeBytes() {
     return sizeBytes;
   }
 }

@@ -14,7 +14,7 @@ import java.nio.ByteBuffer;
  * Reads the timestamps of a batch's records. A topic that validates only headers may hold
  * unreadable records; the batch header's values are used for those. Not thread-safe.
  */
-final class BatchTimes {
+public final class BatchTimes {
   /** A batch header plus the maximum size of a record's length, attributes and two deltas. */
   private static final int HEAD_BYTES = RecordBatch.HEADER_BYTES + 5 + 1 + 10 + 5;
 
@@ -28,7 +28,7 @@ final class BatchTimes {
    * Finds the first record at or after both an offset and a timestamp, or returns {@code NONE}. If
    * the records are unreadable, returns the first offset that the header allows.
    */
-  OffsetAtTime first(RecordBatch batch, long timestampMs, long from) {
+  public OffsetAtTime first(RecordBatch batch, long timestampMs, long from) {
     try {
       records.open(batch, LogSettings.MOST_UNPACKED);
       while (next(batch)) {
@@ -48,7 +48,7 @@ final class BatchTimes {
    *
    * @param head a buffer that starts with the header, possibly followed by more bytes
    */
-  static OffsetAtTime firstByHead(RecordBatch head, long timestampMs, long from) {
+  public static OffsetAtTime firstByHead(RecordBatch head, long timestampMs, long from) {
     if (head.baseOffset() < from || head.recordCount() != head.lastOffsetDelta() + 1) {
       return null;
     }
@@ -75,13 +75,13 @@ final class BatchTimes {
   }
 
   /** Estimates the result from the header: the first allowed offset and the largest timestamp. */
-  static OffsetAtTime ofHeader(RecordBatch batch, long from) {
+  public static OffsetAtTime ofHeader(RecordBatch batch, long from) {
     return new OffsetAtTime(
         Math.max(from, batch.baseOffset()), batch.maxTimestamp(), batch.leaderEpoch());
   }
 
   /** The largest timestamp of the records at or after an offset, ms, or -1. */
-  long largest(RecordBatch batch, long from) {
+  public long largest(RecordBatch batch, long from) {
     long largest = RecordBatch.NO_TIMESTAMP;
     try {
       records.open(batch, LogSettings.MOST_UNPACKED);

@@ -15,7 +15,7 @@ public final class BrokenInvariant extends IllegalStateException {
     }
   }
 
-  static void check(boolean holds, String invariant) {
+  public static void check(boolean holds, String invariant) {
     if (!holds) {
       throw new BrokenInvariant("Invariant violated: " + invariant);
     }

@@ -21,7 +21,7 @@ import java.util.function.BooleanSupplier;
  *
  * <p>What it loads may come from the disk, so it checks those batches whatever is known of them.
  */
-final class CachedData {
+public final class CachedData {
   private static final long TRUSTED_MS = 2000;
   private static final long APPEND_STEP_MS = TRUSTED_MS / 4;
 
@@ -102,12 +102,12 @@ final class CachedData {
     }
   }
 
-  CachedData(InstantSource clock) {
+  public CachedData(InstantSource clock) {
     this.clock = clock;
   }
 
   /** Call this under the log's lock, before an append at this offset. */
-  void appending(long offset, long nowMs) {
+  public void appending(long offset, long nowMs) {
     Appends last = appends;
     if (last == null || !isWithin(TRUSTED_MS / 2, last.nextSinceMs, nowMs)) {
       appends = new Appends(offset, nowMs, offset, nowMs);
@@ -120,7 +120,7 @@ final class CachedData {
    * The position up to which a segment is cached, starting at the batch with this offset; 0 if that
    * batch is cold.
    */
-  int cachedTo(Segment segment, long offset) {
+  public int cachedTo(Segment segment, long offset) {
     long nowMs = clock.millis();
     Appends last = appends;
     if (last != null && offset >= last.from && isWithin(TRUSTED_MS, last.sinceMs, nowMs)) {
@@ -151,7 +151,7 @@ final class CachedData {
    * @param offset the offset for which the slice was read
    * @return the number of bytes read ahead
    */
-  synchronized int load(LogView view, LogSlice slice, long offset, int maxAheadBytes) {
+  public synchronized int load(LogView view, LogSlice slice, long offset, int maxAheadBytes) {
     long nowMs = clock.millis();
     int start = slice.position();
     int end = start + slice.sizeBytes();
@@ -189,7 +189,7 @@ final class CachedData {
   }
 
   /** Whether the reader of a slice has used up half of what {@link #readAhead} would load. */
-  boolean needsReadAhead(LogView view, LogSlice slice, long offset, int maxAheadBytes) {
+  public boolean needsReadAhead(LogView view, LogSlice slice, long offset, int maxAheadBytes) {
     Range range = loadedBefore(slice, offset);
     if (range == null) {
       return false;
@@ -204,7 +204,7 @@ final class CachedData {
    * Loads the data after a slice while its reader goes on. Each step is readable at once, and a
    * reader that overtakes it waits only for its own pages.
    */
-  void readAhead(
+  public void readAhead(
       LogView view, LogSlice slice, long offset, int maxAheadBytes, BooleanSupplier mustStop) {
     Range range = loadedBefore(slice, offset);
     if (range == null) {
@@ -247,7 +247,7 @@ final class CachedData {
    * @param from where the batch with this offset begins
    * @return whether the read finds all that it needs
    */
-  boolean probe(Segment segment, long offset, int from, int least, Extent extent) {
+  public boolean probe(Segment segment, long offset, int from, int least, Extent extent) {
     long nowMs = clock.millis();
     Range continued = continuedBy(segment, offset, from, nowMs);
     Range range =
@@ -283,7 +283,8 @@ final class CachedData {
    *
    * @return the same as {@link #cachedTo}
    */
-  int probeToward(Segment segment, long offset, int maxBytes, Extent extent) throws IOException {
+  public int probeToward(Segment segment, long offset, int maxBytes, Extent extent)
+      throws IOException {
     for (Range range : ranges) {
       if (range.segment == segment
           && isWithin(TRUSTED_MS, range.sinceMs, clock.millis())

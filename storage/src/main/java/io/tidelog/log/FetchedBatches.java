@@ -10,7 +10,7 @@ import java.util.List;
  * Splits the records of a fetch response into batches. The leader has validated their records, so
  * only the framing, the order of the offsets and the CRCs are checked.
  */
-final class FetchedBatches {
+public final class FetchedBatches {
   private FetchedBatches() {}
 
   /**
@@ -20,7 +20,7 @@ final class FetchedBatches {
    *     sends a response can send what it has meanwhile copied from its successor.
    * @throws InvalidBatchException the first batch is invalid
    */
-  static List<RecordBatch> of(ByteBuffer records, int maxEpoch) {
+  public static List<RecordBatch> of(ByteBuffer records, int maxEpoch) {
     requireCurrentFormat(records);
     List<RecordBatch> batches = new ArrayList<>();
     long next = 0;
@@ -80,14 +80,14 @@ final class FetchedBatches {
     return null;
   }
 
-  static InvalidBatchException invalid(RecordBatch batch, String problem) {
+  public static InvalidBatchException invalid(RecordBatch batch, String problem) {
     return new InvalidBatchException(
         InvalidBatchException.Reason.CORRUPT,
         "The fetched batch at offset %d is invalid: %s".formatted(batch.baseOffset(), problem));
   }
 
   /** The bytes of adjacent batches. */
-  static ByteBuffer bytes(RecordBatch first, RecordBatch last) {
+  public static ByteBuffer bytes(RecordBatch first, RecordBatch last) {
     return first
         .buffer()
         .slice(first.position(), last.position() + last.sizeBytes() - first.position());

@@ -40,7 +40,7 @@ public final class Filler {
   }
 
   /** Whether compaction has removed no record from a batch. */
-  static boolean isComplete(RecordBatch batch) {
+  public static boolean isComplete(RecordBatch batch) {
     return batch.recordCount() == batch.lastOffsetDelta() + 1L || is(batch);
   }
 }

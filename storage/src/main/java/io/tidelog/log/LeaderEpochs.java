@@ -96,7 +96,7 @@ public final class LeaderEpochs {
   }
 
   /** Whether a batch cannot have an epoch between batches with two others. */
-  static boolean isImpossible(int epoch, int before, int after) {
+  public static boolean isImpossible(int epoch, int before, int after) {
     int lowest = Math.max(0, before);
     return epoch != RecordBatch.NO_LEADER_EPOCH
         && lowest <= after
@@ -108,7 +108,7 @@ public final class LeaderEpochs {
    * lowest possible epoch that differs in one bit, or else that of the preceding batch. A follower
    * then compares it with its leader's, and fetches the batch again if they have diverged.
    */
-  void noteLikeliest(EpochEntry batch, int highest) {
+  public void noteLikeliest(EpochEntry batch, int highest) {
     int known = at(batch.startOffset());
     int lowest = Math.max(0, known);
     int epoch =
@@ -168,12 +168,12 @@ public final class LeaderEpochs {
   }
 
   /** The epochs of the offsets in {@code [from, to)}. The first entry begins at {@code from}. */
-  List<EpochEntry> between(long from, long to) {
+  public List<EpochEntry> between(long from, long to) {
     return from(from).stream().filter(entry -> entry.startOffset() < to).toList();
   }
 
   /** Sets the epochs from the first entry up to an offset, and keeps those around them. */
-  void replace(List<EpochEntry> within, long to) {
+  public void replace(List<EpochEntry> within, long to) {
     List<EpochEntry> later = from(to);
     List<EpochEntry> all = new ArrayList<>(entries);
     all.removeIf(entry -> entry.startOffset() >= within.get(0).startOffset());
@@ -225,12 +225,12 @@ public final class LeaderEpochs {
   }
 
   /** Durably writes the entries to another file. */
-  void copyTo(LeaderEpochCheckpoint other) throws IOException {
+  public void copyTo(LeaderEpochCheckpoint other) throws IOException {
     other.write(entries);
   }
 
   /** Switches to another file, which {@link #copyTo} has written. */
-  synchronized void moveTo(LeaderEpochCheckpoint other) {
+  public synchronized void moveTo(LeaderEpochCheckpoint other) {
     file = other;
   }
 
@@ -244,7 +244,7 @@ public final class LeaderEpochs {
   }
 
   /** Adds the epochs of another replica for the offsets before the earliest one. */
-  void prepend(List<EpochEntry> earlier) {
+  public void prepend(List<EpochEntry> earlier) {
     List<EpochEntry> now = entries;
     List<EpochEntry> all = new ArrayList<>(earlier);
     if (!now.isEmpty()) {
@@ -256,7 +256,7 @@ public final class LeaderEpochs {
   }
 
   /** Whether the file matches the entries in memory. */
-  synchronized boolean isSaved() {
+  public synchronized boolean isSaved() {
     return entries.equals(saved);
   }
 
@@ -266,7 +266,7 @@ public final class LeaderEpochs {
   }
 
   /** The first step of a staged {@link #save}. The caller syncs between the steps. */
-  synchronized void writeTemporary() throws IOException {
+  public synchronized void writeTemporary() throws IOException {
     List<EpochEntry> now = entries;
     if (!now.equals(saved)) {
       file.writeTemporary(now);
@@ -275,14 +275,14 @@ public final class LeaderEpochs {
   }
 
   /** The sync after the first step, for a caller that cannot sync the file system. */
-  synchronized void syncTemporary() throws IOException {
+  public synchronized void syncTemporary() throws IOException {
     if (temporary != null) {
       file.syncTemporary();
     }
   }
 
   /** The second step. */
-  synchronized void renameTemporary() throws IOException {
+  public synchronized void renameTemporary() throws IOException {
     if (temporary != null) {
       saved = null;
       file.renameTemporary();
@@ -290,7 +290,7 @@ public final class LeaderEpochs {
   }
 
   /** The last step. */
-  synchronized void temporaryIsDurable() {
+  public synchronized void temporaryIsDurable() {
     if (temporary != null) {
       saved = temporary;
       temporary = null;
@@ -298,7 +298,7 @@ public final class LeaderEpochs {
   }
 
   /** Durably writes the entries that {@link #advanceTo} will leave, before any reader sees them. */
-  synchronized void saveFrom(long start) throws IOException {
+  public synchronized void saveFrom(long start) throws IOException {
     save(from(start));
   }
 

@@ -351,7 +351,7 @@ public final class LogHealing implements Healing {
    * A lost range may hold a batch that its producer sends again, which the log could not recognize.
    * So a new leader rejects idempotent producers until it has tried to restore its ranges.
    */
-  void beginLeading() {
+  public void beginLeading() {
     lost.setTailLost(false);
     long offsets = awaited().stream().mapToLong(range -> range.end() - range.start()).sum();
     long mostToCopy =
@@ -580,7 +580,7 @@ public final class LogHealing implements Healing {
   /**
    * Sets the leader epochs from the first entry on, and records the offsets up to one as missing.
    */
-  void extend(List<EpochEntry> history, long to) throws IOException {
+  public void extend(List<EpochEntry> history, long to) throws IOException {
     if (to > log.view().end()) {
       lost.willMiss(log.view().end(), to);
     }

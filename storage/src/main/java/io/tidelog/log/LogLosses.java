@@ -225,16 +225,16 @@ public final class LogLosses {
   }
 
   /** See {@code CompactedCopy.expiredBelow}. */
-  long expiredBelow() {
+  public long expiredBelow() {
     OffsetRanges expired = lost.state().get(SideFile.EXPIRED);
     return expired.isEmpty() ? 0 : expired.get(expired.size() - 1).end();
   }
 
-  void raiseExpiredBelow(long offset) throws IOException {
+  public void raiseExpiredBelow(long offset) throws IOException {
     lost.change(SideFile.EXPIRED, known -> known.plus(OffsetRanges.of(0, offset)));
   }
 
-  void lowerExpiredBelow(long offset) throws IOException {
+  public void lowerExpiredBelow(long offset) throws IOException {
     lost.change(SideFile.EXPIRED, known -> known.below(offset));
   }
 

@@ -119,7 +119,7 @@ public final class LogProducers {
   }
 
   /** Like {@link #restore}, after a truncation. It reads only the headers of large batches. */
-  void restoreFromHeaders(
+  public void restoreFromHeaders(
       List<Segment> segments, OffsetRange log, long cutoffMs, Consumer<String> repairs)
       throws IOException {
     restore(segments, log, cutoffMs, repairs, from -> replay(segments, from, log.end(), true));
@@ -175,12 +175,12 @@ public final class LogProducers {
   }
 
   /** Whether a batch is an earlier one of its producer that the cache lacks. */
-  boolean hasPassed(RecordBatch batch) {
+  public boolean hasPassed(RecordBatch batch) {
     return states.stateOf(batch.producerId()).hasPassed(batch);
   }
 
   /** Whether the log has yet to be searched for the first copy of such a batch. */
-  boolean needsRecall(RecordBatch batch) {
+  public boolean needsRecall(RecordBatch batch) {
     return !notFound.contains(new Retry(batch));
   }
 
@@ -190,7 +190,7 @@ public final class LogProducers {
    *
    * @param held the log's lock, which is released meanwhile
    */
-  void recallByScanning(RecordBatch retry, LogView view, Lock held) throws IOException {
+  public void recallByScanning(RecordBatch retry, LogView view, Lock held) throws IOException {
     NonBlocking.check();
     ProducerState state = states.stateOf(retry.producerId());
     long lastOffset = state.lastOffset();
@@ -227,7 +227,7 @@ public final class LogProducers {
   }
 
   /** Durably forgets all producers, for a log that restarts at another offset. */
-  void clear() throws IOException {
+  public void clear() throws IOException {
     snapshots.deleteBelow(Long.MAX_VALUE);
     snapshots.restore(states, new OffsetRange(0, 0), Long.MIN_VALUE);
     syncedTo = 0;
@@ -240,7 +240,7 @@ public final class LogProducers {
    * @param restoredTo the offset after the restored batches
    * @param lost the ranges that the log still lacks
    */
-  void rebuildFrom(
+  public void rebuildFrom(
       LogView view,
       int first,
       long restoredTo,
@@ -310,7 +310,7 @@ public final class LogProducers {
    *
    * @param isMissing whether this log may never have had the range
    */
-  boolean hasMissed(ProducerState producer, long snapshotOffset, boolean isMissing)
+  public boolean hasMissed(ProducerState producer, long snapshotOffset, boolean isMissing)
       throws IOException {
     Optional<List<ProducerState>> snapshot = snapshots.at(snapshotOffset);
     return (snapshot.isEmpty() && isMissing)
@@ -327,7 +327,7 @@ public final class LogProducers {
   }
 
   /** Ends the transactions that have no record from an offset on. */
-  void endTransactionsBelow(long offset) {
+  public void endTransactionsBelow(long offset) {
     for (ProducerState producer : states.inTransaction()) {
       if (producer.lastOffset() < offset) {
         states.endWithoutMarker(producer.producerId(), offset - 1);
@@ -443,7 +443,7 @@ public final class LogProducers {
   }
 
   /** The same for a part of a segment that may still grow. */
-  void replay(Segment segment, long from, Extent to, Consumer<AbortedTransaction> sink)
+  public void replay(Segment segment, long from, Extent to, Consumer<AbortedTransaction> sink)
       throws IOException {
     transactions.replay(segment, from, to, to.endOffset(), true, snapshots, sink);
   }
@@ -501,7 +501,7 @@ public final class LogProducers {
    * @return the original batch if this one is a duplicate
    * @throws io.tidelog.producer.ProducerStateException if the batch is rejected
    */
-  Optional<WrittenBatch> check(
+  public Optional<WrittenBatch> check(
       RecordBatch batch, AppendSource source, TransactionGuard guard, String client) {
     if (!batch.hasProducerId()) {
       return Optional.empty();
@@ -524,12 +524,12 @@ public final class LogProducers {
    *
    * @return the transaction that the batch aborted, if any
    */
-  Optional<AbortedTransaction> apply(RecordBatch batch) {
+  public Optional<AbortedTransaction> apply(RecordBatch batch) {
     return apply(batch, null);
   }
 
   /** Like {@link #apply(RecordBatch)}, for a batch of this client. */
-  Optional<AbortedTransaction> apply(RecordBatch batch, String client) {
+  public Optional<AbortedTransaction> apply(RecordBatch batch, String client) {
     if (batch.hasProducerId() && batch.isControl()) {
       return TransactionReplay.apply(states, batch);
     }
@@ -547,23 +547,23 @@ public final class LogProducers {
   }
 
   /** Whether the full state before an offset is known: it is 0 or has a snapshot. */
-  boolean knowsBefore(long offset) {
+  public boolean knowsBefore(long offset) {
     return offset == 0 || snapshots.has(offset);
   }
 
   /** The state. */
-  ProducerStates states() {
+  public ProducerStates states() {
     return states;
   }
 
   /** Frees the state of a closed log, which takes no more snapshots. */
-  void discard() {
+  public void discard() {
     states.discard();
     transactions = new TransactionReplay(states, 0, 0);
   }
 
   /** Writes a snapshot of the state before an offset; durable after {@link #syncSnapshots}. */
-  void takeSnapshot(long offset) throws IOException {
+  public void takeSnapshot(long offset) throws IOException {
     snapshots.write(offset, states);
     syncedTo = Math.min(syncedTo, offset - 1);
   }
@@ -575,17 +575,17 @@ public final class LogProducers {
   }
 
   /** Durably stores the snapshot of another replica. */
-  void putSnapshot(long offset, ByteBuffer contents) throws IOException {
+  public void putSnapshot(long offset, ByteBuffer contents) throws IOException {
     snapshots.put(offset, contents);
   }
 
   /** Whether the snapshot at an offset exists and is valid. */
-  boolean hasValidSnapshot(long offset) throws IOException {
+  public boolean hasValidSnapshot(long offset) throws IOException {
     return snapshots.at(offset).isPresent();
   }
 
   /** Syncs the snapshots written since the last call. */
-  void syncSnapshots() throws IOException {
+  public void syncSnapshots() throws IOException {
     for (long offset : snapshots.offsetsAfter(syncedTo)) {
       snapshots.sync(offset);
       syncedTo = offset;
@@ -593,28 +593,28 @@ public final class LogProducers {
   }
 
   /** Like {@link #syncSnapshots}, for a caller that syncs the directory afterwards. */
-  void syncSnapshotContents() throws IOException {
+  public void syncSnapshotContents() throws IOException {
     for (long offset : snapshots.offsetsAfter(syncedTo)) {
       snapshots.syncContents(offset);
     }
   }
 
   /** The caller has made all snapshots up to this offset durable. */
-  void snapshotsAreDurable(long offset) {
+  public void snapshotsAreDurable(long offset) {
     syncedTo = offset;
   }
 
   /** Switches to the snapshots in another directory, which are all durable. */
-  void moveTo(ProducerSnapshots others) {
+  public void moveTo(ProducerSnapshots others) {
     snapshots = others;
   }
 
   /** Deletes the snapshots of segments that compaction merged away. */
-  void dropSnapshotsAt(Collection<Long> offsets) throws IOException {
+  public void dropSnapshotsAt(Collection<Long> offsets) throws IOException {
     snapshots.deleteAt(offsets);
   }
 
-  void dropSnapshotsBelow(long offset) throws IOException {
+  public void dropSnapshotsBelow(long offset) throws IOException {
     snapshots.deleteBelow(offset);
   }
 }

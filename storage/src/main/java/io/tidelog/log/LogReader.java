@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
  * Finds batches by offset in a view. Remembers where recent reads ended, so that a sequential
  * reader needs no lookup. Any number of threads, no lock.
  */
-final class LogReader {
+public final class LogReader {
   private static final int MARK_BITS = 4;
 
   private final String name;
@@ -43,7 +43,7 @@ final class LogReader {
    * @param trusted null, or the data outside of which the read relies on no earlier CRC check
    * @param limit an offset at which the read stops too
    */
-  record Request(
+  public record Request(
       long offset, int maxBytes, ReadUpTo upTo, CachedData only, CachedData trusted, long limit) {
     Request(long offset, int maxBytes, ReadUpTo upTo, CachedData only) {
       this(offset, maxBytes, upTo, only, null, Long.MAX_VALUE);
@@ -53,7 +53,7 @@ final class LogReader {
       return new Request(later, maxBytes, upTo, only, trusted, limit);
     }
 
-    Request below(long lower) {
+    public Request below(long lower) {
       return new Request(offset, maxBytes, upTo, only, trusted, lower);
     }
 
@@ -78,7 +78,7 @@ final class LogReader {
    * Reads whole batches within {@code maxBytes}, or only the first if it is larger. Returns null if
    * the segment was retired meanwhile.
    */
-  LogSlice read(LogView view, Request request) throws IOException {
+  public LogSlice read(LogView view, Request request) throws IOException {
     if (request.offset < view.localStart() || request.offset > view.end()) {
       throw new OffsetOutOfRangeException(name, request.offset, view.localStart(), view.end());
     }

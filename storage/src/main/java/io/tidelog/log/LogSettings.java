@@ -26,7 +26,7 @@ public final class LogSettings {
    * Limits the memory for decompressing one record, regardless of settings, so that a decompression
    * bomb cannot crash the process.
    */
-  static final UnpackLimits MOST_UNPACKED =
+  public static final UnpackLimits MOST_UNPACKED =
       new UnpackLimits(
           (int) Math.min(UnpackLimits.DEFAULT.memoryBytes(), Runtime.getRuntime().maxMemory() / 8),
           UnpackLimits.DEFAULT.batchBytes());
@@ -279,7 +279,7 @@ public final class LogSettings {
   }
 
   /** The same settings with fsync durability. */
-  LogSettings withFsync() {
+  public LogSettings withFsync() {
     if (durability == Durability.FSYNC) {
       return this;
     }
@@ -315,12 +315,12 @@ public final class LogSettings {
   }
 
   /** The validation rules for a client's batch. */
-  BatchRules clientRules() {
+  public BatchRules clientRules() {
     return clientRules;
   }
 
   /** The validation rules for a coordinator's batch. */
-  BatchRules coordinatorRules() {
+  public BatchRules coordinatorRules() {
     return coordinatorRules;
   }
 

@@ -68,7 +68,7 @@ public final class LogSlice {
   }
 
   /** Creates a slice that takes over the caller's pin on the segment. */
-  static LogSlice pinned(
+  public static LogSlice pinned(
       Segment segment, int position, int sizeBytes, List<AbortedTransaction> aborted) {
     return new LogSlice(segment, position, sizeBytes, aborted);
   }
@@ -87,18 +87,18 @@ public final class LogSlice {
     return hasMore;
   }
 
-  void setHasMore(boolean hasMore) {
+  public void setHasMore(boolean hasMore) {
     this.hasMore = hasMore;
   }
 
   /** Takes ownership of a buffer if it holds the whole slice; returns whether it does. */
-  boolean adopt(PrefetchBuffer buffer) {
+  public boolean adopt(PrefetchBuffer buffer) {
     prefetched = sizeBytes > 0 && buffer.holds(segment, position, sizeBytes) ? buffer : null;
     return prefetched != null;
   }
 
   /** Null if the slice is empty or released. */
-  Segment segment() {
+  public Segment segment() {
     return segment;
   }
 

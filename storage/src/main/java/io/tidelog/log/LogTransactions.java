@@ -127,13 +127,13 @@ public final class LogTransactions {
   }
 
   /** This elected replica now ends where another one did after a crash. */
-  void inheritTail() {
+  public void inheritTail() {
     inheritedEnd = state.view().end();
     hasInheritedTail = true;
   }
 
   /** Whether the log continues after a crash of brokers that synced their decisions. */
-  boolean followsSyncedCrash() {
+  public boolean followsSyncedCrash() {
     return state.host().hadSyncedDecisions(state.directory())
         || (hasInheritedTail && log.appender().decisions().isPresent());
   }
@@ -145,7 +145,7 @@ public final class LogTransactions {
   }
 
   /** Whether a known producer has ended a transaction here. */
-  boolean hasMarkers() {
+  public boolean hasMarkers() {
     return state.withProducers(
         states -> states.all().stream().anyMatch(one -> one.coordinatorEpoch() >= 0));
   }
@@ -189,23 +189,23 @@ public final class LogTransactions {
   }
 
   /** The aborted transactions that have records in a range of offsets, and perhaps others. */
-  List<AbortedTransaction> abortedBetween(long from, long upTo) throws IOException {
+  public List<AbortedTransaction> abortedBetween(long from, long upTo) throws IOException {
     return abortedBetween(from, upTo, bytes -> {});
   }
 
   /** The same, and reports about the bytes that it reads from segments. */
-  List<AbortedTransaction> abortedBetween(long from, long upTo, LongConsumer scanned)
+  public List<AbortedTransaction> abortedBetween(long from, long upTo, LongConsumer scanned)
       throws IOException {
     return log.query(now -> aborts.between(now, Math.max(from, now.start()), upTo, scanned));
   }
 
   /** All that overlap a range, also if the log lacks their records. It may read the whole log. */
-  List<AbortedTransaction> abortedByScanning(long from, long upTo) throws IOException {
+  public List<AbortedTransaction> abortedByScanning(long from, long upTo) throws IOException {
     return log.query(now -> aborts.betweenByScanning(now, Math.max(from, now.localStart()), upTo));
   }
 
   /** The last batch of each known producer, by producer id. */
-  Map<Long, LastBatch> lastBatches() {
+  public Map<Long, LastBatch> lastBatches() {
     return state.withProducers(states ->
         states.all().stream()
             .collect(
@@ -215,7 +215,7 @@ public final class LogTransactions {
   }
 
   /** A copy of the producer state at the start of a segment. */
-  LogProducers producersBefore(LogView at, int index) throws IOException {
+  public LogProducers producersBefore(LogView at, int index) throws IOException {
     try {
       return state.producers.before(
           at.segment(index).baseOffset(), at.segmentList().subList(0, index));
@@ -224,11 +224,11 @@ public final class LogTransactions {
     }
   }
 
-  AbortedTransactions aborts() {
+  public AbortedTransactions aborts() {
     return aborts;
   }
 
-  AbortedCheck abortedCheck() {
+  public AbortedCheck abortedCheck() {
     return abortedCheck;
   }
 }

@@ -30,7 +30,7 @@ public final class LogView {
    * @param offsets the offsets, which are checked here
    * @param endPosition bytes of the active segment that are published
    */
-  LogView(Segment[] segments, Offsets offsets, int endPosition) {
+  public LogView(Segment[] segments, Offsets offsets, int endPosition) {
     this(
         SegmentList.of(segments),
         offsets.start,
@@ -101,20 +101,20 @@ public final class LogView {
     };
   }
 
-  LogView withEnd(long newEnd, int newEndPosition, long newHighWatermark, long newStable) {
+  public LogView withEnd(long newEnd, int newEndPosition, long newHighWatermark, long newStable) {
     return new LogView(segments, start, newStable, newHighWatermark, newEnd, newEndPosition);
   }
 
-  LogView withHighWatermark(long newHighWatermark, long newStable) {
+  public LogView withHighWatermark(long newHighWatermark, long newStable) {
     return new LogView(segments, start, newStable, newHighWatermark, end, endPosition);
   }
 
-  LogView withSegments(Segment[] newSegments) {
+  public LogView withSegments(Segment[] newSegments) {
     return with(SegmentList.of(newSegments));
   }
 
   /** The view in which other segments replace those from one index up to another. */
-  LogView replacing(int from, int to, Segment... others) {
+  public LogView replacing(int from, int to, Segment... others) {
     List<Segment> next = new ArrayList<>(segmentList());
     next.subList(from, to).clear();
     next.addAll(from, List.of(others));
@@ -122,11 +122,11 @@ public final class LogView {
   }
 
   /** The view after a roll. */
-  LogView withActive(Segment next) {
+  public LogView withActive(Segment next) {
     return with(segments.withActive(next));
   }
 
-  LogView withoutOldest(int count) {
+  public LogView withoutOldest(int count) {
     return with(segments.withoutOldest(count));
   }
 
@@ -135,7 +135,7 @@ public final class LogView {
   }
 
   /** The view truncated at a position in a segment, which becomes the active one. */
-  LogView cutAt(int index, int position, long newEnd) {
+  public LogView cutAt(int index, int position, long newEnd) {
     return new LogView(
         SegmentList.of(Arrays.copyOf(segments.copy(), index + 1)),
         start,
@@ -145,27 +145,27 @@ public final class LogView {
         position);
   }
 
-  LogView withStart(long newStart) {
+  public LogView withStart(long newStart) {
     return new LogView(
         segments, newStart, Math.max(stable, newStart), highWatermark, end, endPosition);
   }
 
   /** The directory that holds the segment files. */
-  Path directory() {
+  public Path directory() {
     return active().directory();
   }
 
   /** A copy, which takes linear time. */
-  Segment[] segments() {
+  public Segment[] segments() {
     return segments.copy();
   }
 
-  @SuppressWarnings("ReferenceEquality") // the list is replaced, never changed
+  public @SuppressWarnings("ReferenceEquality") // the list is replaced, never changed
   boolean hasSegmentsOf(LogView other) {
     return segments == other.segments;
   }
 
-  List<Segment> segmentList() {
+  public List<Segment> segmentList() {
     return segments;
   }
 
@@ -178,7 +178,7 @@ public final class LogView {
   }
 
   /** Read-only descriptions of the segments, made on demand. */
-  List<SegmentInfo> segmentInfos() {
+  public List<SegmentInfo> segmentInfos() {
     return new AbstractList<>() {
       @Override
       public SegmentInfo get(int index) {
@@ -202,7 +202,7 @@ public final class LogView {
     return active().unconfirmedBytes();
   }
 
-  int segmentCount() {
+  public int segmentCount() {
     return segments.size();
   }
 
@@ -210,12 +210,12 @@ public final class LogView {
     return segments.get(index);
   }
 
-  Segment active() {
+  public Segment active() {
     return segments.active();
   }
 
   /** The last segment whose base offset is at most this; the first one if there is none. */
-  int floor(long offset) {
+  public int floor(long offset) {
     if (active().baseOffset() <= offset) {
       return segments.size() - 1;
     }
@@ -233,17 +233,17 @@ public final class LogView {
   }
 
   /** Bytes of a segment that are published. */
-  int publishedBytes(int index) {
+  public int publishedBytes(int index) {
     return index == segments.size() - 1 ? endPosition : segments.get(index).sizeBytes();
   }
 
   /** The part of a segment that belongs to this view. */
-  Extent extent(int index) {
+  public Extent extent(int index) {
     return new Extent(publishedBytes(index), endOf(index));
   }
 
   /** The offset after the last one of a segment. */
-  long endOf(int index) {
+  public long endOf(int index) {
     return index == segments.size() - 1 ? end : segments.get(index + 1).baseOffset();
   }
 

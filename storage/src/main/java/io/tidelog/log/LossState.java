@@ -41,21 +41,21 @@ public record LossState(
     SEVERAL
   }
 
-  OffsetRanges get(SideFile file) {
+  public OffsetRanges get(SideFile file) {
     return ranges.getOrDefault(file, OffsetRanges.NONE);
   }
 
   /** The last range is open while the log must not append, because its end is unknown. */
-  OffsetRanges missing() {
+  public OffsetRanges missing() {
     return get(SideFile.MISSING);
   }
 
-  OffsetRanges accepted() {
+  public OffsetRanges accepted() {
     return get(SideFile.LOST);
   }
 
   /** The missing offsets that no read may pass. Replicas also wait for a {@link Filler}. */
-  OffsetRanges unreadable() {
+  public OffsetRanges unreadable() {
     return switch (replicas) {
       case NOT_YET_KNOWN, ONE -> missing();
       case SEVERAL -> missing().isEmpty() ? accepted() : missing().plus(accepted());

@@ -111,7 +111,7 @@ public final class LostRanges {
     }
   }
 
-  LossState state() {
+  public LossState state() {
     return state;
   }
 
@@ -121,12 +121,13 @@ public final class LostRanges {
   }
 
   /** Sets what runs after each change of the state, and each report of a segment. */
-  void onChange(Runnable listener) {
+  public void onChange(Runnable listener) {
     onChange = listener;
   }
 
   /** Durably changes the ranges of one file. */
-  synchronized void change(SideFile file, UnaryOperator<OffsetRanges> change) throws IOException {
+  public synchronized void change(SideFile file, UnaryOperator<OffsetRanges> change)
+      throws IOException {
     listed = null;
     commit(file, state.with(file, change.apply(state.get(file))));
   }
@@ -164,7 +165,7 @@ public final class LostRanges {
   }
 
   /** The log continues in another directory, whose copy of this record may be out of date. */
-  synchronized void moveTo(Path other) throws IOException {
+  public synchronized void moveTo(Path other) throws IOException {
     for (SideFile file : SideFile.values()) {
       if (!state.encode(file).isEmpty()
           || (disk.isPresent() && disk.get().exists(other.resolve(file.fileName())))) {
@@ -195,7 +196,7 @@ public final class LostRanges {
     }
   }
 
-  boolean listsSegments() {
+  public boolean listsSegments() {
     return !state.get(SideFile.SEGMENTS).isEmpty();
   }
 
@@ -214,7 +215,7 @@ public final class LostRanges {
   }
 
   /** Records a loss of unknown length if a range ends where the log did after its crash. */
-  void doubtTailAt(OffsetRange range) throws IOException {
+  public void doubtTailAt(OffsetRange range) throws IOException {
     long end = crashEnd;
     if (range.start() < end && end <= range.end()) {
       recordRestartAt(end);
@@ -224,7 +225,7 @@ public final class LostRanges {
   /**
    * Whether such a tail may have had the ABORT marker of a transaction that begins at an offset.
    */
-  boolean mayHaveLostTailAfter(long offset) {
+  public boolean mayHaveLostTailAfter(long offset) {
     return offset < unsyncedCrashEnd || !state.get(SideFile.CRASHED).from(offset).isEmpty();
   }
 
@@ -232,7 +233,7 @@ public final class LostRanges {
    * Call it at a clean shutdown, with the last stable offset. If it fails, the shutdown must not
    * count as clean.
    */
-  void keepCrashEnd(long stable) throws IOException {
+  public void keepCrashEnd(long stable) throws IOException {
     if (isSole() && stable < unsyncedCrashEnd) {
       change(SideFile.CRASHED, known -> OffsetRanges.of(stable, unsyncedCrashEnd));
     }
@@ -248,11 +249,11 @@ public final class LostRanges {
     }
   }
 
-  synchronized void recordRestartAt(long offset) throws IOException {
+  public synchronized void recordRestartAt(long offset) throws IOException {
     commit(SideFile.RESTARTED, state.withRestartAt(OptionalLong.of(offset)));
   }
 
-  synchronized void forgetRestartIn(OffsetRanges ranges) throws IOException {
+  public synchronized void forgetRestartIn(OffsetRanges ranges) throws IOException {
     if (state.restartedAt().stream().anyMatch(offset -> ranges.overlaps(offset, offset + 1))) {
       commit(SideFile.RESTARTED, state.withRestartAt(OptionalLong.empty()));
     }
@@ -286,7 +287,7 @@ public final class LostRanges {
     };
   }
 
-  void onReport(Runnable listener) {
+  public void onReport(Runnable listener) {
     onReport = listener;
   }
 
@@ -319,7 +320,7 @@ public final class LostRanges {
     }
   }
 
-  synchronized void endsAt(long end) throws IOException {
+  public synchronized void endsAt(long end) throws IOException {
     note(state.missing().below(end), state.accepted().below(end), End.KNOWN);
   }
 
@@ -333,13 +334,13 @@ public final class LostRanges {
   }
 
   /** These offsets were restored or truncated. An unknown end stays unknown. */
-  synchronized void remove(OffsetRange range) throws IOException {
+  public synchronized void remove(OffsetRange range) throws IOException {
     List<OffsetRange> gone = List.of(range);
     note(state.missing().minus(gone), state.accepted().minus(gone), state.end());
   }
 
   /** The log start offset has advanced. */
-  synchronized void deletedBelow(long start) throws IOException {
+  public synchronized void deletedBelow(long start) throws IOException {
     note(state.missing().from(start), state.accepted(), state.end());
   }
 
@@ -359,7 +360,7 @@ public final class LostRanges {
   }
 
   /** The missing ranges that no other replica can have, in a log with this start offset. */
-  OffsetRanges missingHereOnly(long start) {
+  public OffsetRanges missingHereOnly(long start) {
     return isOnlyReplica() ? missingFrom(start) : OffsetRanges.NONE;
   }
 
@@ -371,22 +372,22 @@ public final class LostRanges {
   }
 
   /** Whether it is known that no other replica exists. */
-  boolean isOnlyReplica() {
+  public boolean isOnlyReplica() {
     return state.replicas() == Replicas.ONE;
   }
 
-  boolean isSole() {
+  public boolean isSole() {
     return state.replicas() != Replicas.SEVERAL;
   }
 
   /** Lets reads skip missing ranges. They stay a loss until it is accepted. */
-  synchronized void skip(List<OffsetRange> ranges) throws IOException {
+  public synchronized void skip(List<OffsetRange> ranges) throws IOException {
     change(SideFile.SKIPPED, known -> known.plus(ranges));
     accept(ranges);
   }
 
   /** Durably records that healing may give up these ranges. */
-  synchronized void accept(List<OffsetRange> ranges) throws IOException {
+  public synchronized void accept(List<OffsetRange> ranges) throws IOException {
     if (!ranges.isEmpty()) {
       change(SideFile.LOST, known -> known.plus(ranges));
       note(state.missing().minus(ranges), state.accepted(), state.end());
@@ -399,7 +400,8 @@ public final class LostRanges {
   }
 
   /** The ranges of a view that no read passes, missing or corrupt. */
-  @SuppressWarnings("ReferenceEquality") // the segments and the state are replaced, never changed
+  public @SuppressWarnings(
+      "ReferenceEquality") // the segments and the state are replaced, never changed
   OffsetRanges all(LogView view) {
     long nowReports = reports.get();
     LossState now = state;
@@ -417,7 +419,7 @@ public final class LostRanges {
     return ranges;
   }
 
-  static OffsetRanges corruptIn(LogView view) {
+  public static OffsetRanges corruptIn(LogView view) {
     List<OffsetRange> all = new ArrayList<>();
     for (int i = 0; i < view.segmentCount(); i++) {
       for (DamagedStretch corrupt : view.segment(i).batches().damage()) {

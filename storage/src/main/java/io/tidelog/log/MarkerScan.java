@@ -25,7 +25,7 @@ import java.util.function.LongConsumer;
  *
  * <p>Not thread-safe. A finished scan is not changed again, and a later read continues a copy.
  */
-final class MarkerScan {
+public final class MarkerScan {
   /** Small reads share one step of the scan. */
   private static final int MIN_STEP_BYTES = 32 << 10;
 
@@ -52,9 +52,9 @@ final class MarkerScan {
   private long bytesLeft;
 
   /** An index disagrees with the log, or the log may lack a marker. */
-  static final class Suspicion extends Exception {
+  public static final class Suspicion extends Exception {
     /** The wrong entry is not in a segment after this offset. */
-    final long offset;
+    public final long offset;
 
     Suspicion(long offset) {
       super(null, null, false, false);
@@ -62,7 +62,7 @@ final class MarkerScan {
     }
   }
 
-  MarkerScan(long start) {
+  public MarkerScan(long start) {
     this.start = start;
     this.open = new LinkedHashMap<>();
     this.ended = new HashMap<>();
@@ -71,7 +71,7 @@ final class MarkerScan {
   }
 
   /** A scan for the records in a remote store, from the state at the first local offset. */
-  static MarkerScan ofAllBelow(long offset, List<ProducerState> inTransaction) {
+  public static MarkerScan ofAllBelow(long offset, List<ProducerState> inTransaction) {
     MarkerScan scan = new MarkerScan(0);
     scan.next = offset;
     scan.completeFrom = offset;
@@ -82,7 +82,7 @@ final class MarkerScan {
     return scan;
   }
 
-  MarkerScan(MarkerScan other) {
+  public MarkerScan(MarkerScan other) {
     this.start = other.start;
     this.open = new LinkedHashMap<>(other.open);
     this.ended = new HashMap<>(other.ended);
@@ -91,17 +91,17 @@ final class MarkerScan {
     this.decidedBelow = other.decidedBelow;
   }
 
-  int producers() {
+  public int producers() {
     return open.size() + ended.size();
   }
 
   /** Whether a read from this offset can use or continue the scan. */
-  boolean reaches(long offset) {
+  public boolean reaches(long offset) {
     return start <= offset && offset <= next;
   }
 
   /** Whether it has seen the marker of each transaction that has records below an offset. */
-  boolean hasDecided(long offset) {
+  public boolean hasDecided(long offset) {
     return firstOpenOr(next) >= offset;
   }
 
@@ -117,7 +117,7 @@ final class MarkerScan {
    * @return false if it has stopped at that limit
    * @throws LogChangedException a segment was deleted or replaced
    */
-  boolean decide(LogView view, long upTo, long maxBytesBeyond, LongConsumer scanned)
+  public boolean decide(LogView view, long upTo, long maxBytesBeyond, LongConsumer scanned)
       throws IOException, Suspicion {
     bytesLeft = maxBytesBeyond;
     for (int i = view.floor(next); !hasDecided(upTo) && next < view.end(); i++) {
@@ -201,7 +201,7 @@ final class MarkerScan {
   }
 
   /** Checks that the entries beyond the scan hide no record that it has seen committed. */
-  void requireHarmless(List<AbortedTransaction> found) throws Suspicion {
+  public void requireHarmless(List<AbortedTransaction> found) throws Suspicion {
     for (AbortedTransaction entry : found) {
       if (entry.lastOffset() >= next && entry.firstOffset() < next) {
         requireFirstOffset(entry);

@@ -43,7 +43,7 @@ public final class Offer {
     this(produced, leaderEpoch, AppendSource.CLIENT, guard);
   }
 
-  Offer(ByteBuffer produced, int leaderEpoch, AppendSource source, TransactionGuard guard) {
+  public Offer(ByteBuffer produced, int leaderEpoch, AppendSource source, TransactionGuard guard) {
     this.produced = produced;
     this.marker = null;
     this.leaderEpoch = leaderEpoch;
@@ -52,12 +52,12 @@ public final class Offer {
   }
 
   /** An offer that is pending without a validation. */
-  Offer(RecordBatch valid, int leaderEpoch) {
+  public Offer(RecordBatch valid, int leaderEpoch) {
     this(valid.buffer(), leaderEpoch);
     this.batch = valid;
   }
 
-  Offer(EndTransactionMarker marker, int leaderEpoch) {
+  public Offer(EndTransactionMarker marker, int leaderEpoch) {
     this.produced = null;
     this.marker = marker;
     this.leaderEpoch = leaderEpoch;
@@ -82,7 +82,7 @@ public final class Offer {
     this.isAwaited = isAwaited;
   }
 
-  boolean isAwaited() {
+  public boolean isAwaited() {
     return isAwaited;
   }
 
@@ -92,7 +92,7 @@ public final class Offer {
   }
 
   /** Null if it is not known. */
-  String client() {
+  public String client() {
     return client;
   }
 
@@ -110,7 +110,7 @@ public final class Offer {
    * Whether the batch would be stored before an earlier one. Sequence numbers prevent that only for
    * a producer that the log knows.
    */
-  boolean wouldOvertake(LogProducers producers) {
+  public boolean wouldOvertake(LogProducers producers) {
     return batch.baseSequence() > 0
         && producers.states().stateOf(batch.producerId()).epoch() == RecordBatch.NO_PRODUCER_EPOCH
         && pipeline.followsRejected();
@@ -155,7 +155,7 @@ public final class Offer {
   }
 
   /** Makes the offer pending, rejects it, or defers it. */
-  void validate(Validation validation, LogSettings settings, long nowMs) {
+  public void validate(Validation validation, LogSettings settings, long nowMs) {
     // Validation stamps the buffer, after which the batch would no longer pass as a client's.
     // A rebuilt batch is validated again, because its validator has been reused.
     boolean isValidated = isDeferred() && batch != null && !isRebuilt();
@@ -183,7 +183,7 @@ public final class Offer {
    *
    * @return whether one is deferred
    */
-  static boolean deferBehind(Offer[] offers, int from, int to) {
+  public static boolean deferBehind(Offer[] offers, int from, int to) {
     for (int first = from; first < to; first++) {
       if (offers[first].isDeferred()) {
         for (int later = first + 1; later < offers.length; later++) {
@@ -202,7 +202,7 @@ public final class Offer {
    *
    * @return the batch's position in the log if it is a duplicate
    */
-  Optional<WrittenBatch> checkAgainst(LogProducers producers) {
+  public Optional<WrittenBatch> checkAgainst(LogProducers producers) {
     if (marker == null) {
       return producers.check(batch, source, guard, client);
     }
@@ -210,30 +210,30 @@ public final class Offer {
     return Optional.empty();
   }
 
-  void assignOffsets(long baseOffset) {
+  public void assignOffsets(long baseOffset) {
     batch.stampBaseOffset(baseOffset);
     batch.stampLeaderEpoch(leaderEpoch);
   }
 
-  int leaderEpoch() {
+  public int leaderEpoch() {
     return leaderEpoch;
   }
 
-  void setLeaderEpoch(int leaderEpoch) {
+  public void setLeaderEpoch(int leaderEpoch) {
     this.leaderEpoch = leaderEpoch;
   }
 
   /** The validated batch. */
-  RecordBatch batch() {
+  public RecordBatch batch() {
     return batch;
   }
 
-  boolean isFromClient() {
+  public boolean isFromClient() {
     return source == AppendSource.CLIENT;
   }
 
   /** Whether validation rebuilt the batch, for example to recompress it. */
-  boolean isInValidatorBuffer() {
+  public boolean isInValidatorBuffer() {
     return isPending() && isRebuilt();
   }
 
@@ -242,14 +242,14 @@ public final class Offer {
     return batch.buffer() != produced;
   }
 
-  void accept(Appended where) {
+  public void accept(Appended where) {
     appended = where;
   }
 
   /**
    * @param cause an {@link IOException} or an unchecked exception
    */
-  void reject(Throwable cause) {
+  public void reject(Throwable cause) {
     appended = null;
     rejection = cause;
     if (batch != null && !isDeferred()) {
@@ -258,17 +258,17 @@ public final class Offer {
   }
 
   /** Whether it has no outcome yet. */
-  boolean isPending() {
+  public boolean isPending() {
     return appended == null && rejection == null;
   }
 
   /** Whether it is in the log, possibly as a duplicate. */
-  boolean isAccepted() {
+  public boolean isAccepted() {
     return appended != null;
   }
 
   /** Whether it is new in the log. */
-  boolean isWritten() {
+  public boolean isWritten() {
     return appended != null && !appended.duplicate();
   }
 }

@@ -11,9 +11,9 @@ import java.util.Deque;
 import java.util.List;
 
 /** Searches a log backwards for the batches of one producer. It reads the disk. */
-final class ProducerSearch {
+public final class ProducerSearch {
   /** How much of a log is read for one producer. */
-  static final long MAX_BYTES = 1L << 30;
+  public static final long MAX_BYTES = 1L << 30;
 
   static final long FIRST_STEP_OFFSETS = 256;
 
@@ -27,7 +27,7 @@ final class ProducerSearch {
    * @param maxBytes it begins no further step after it has passed this much
    * @throws LogChangedException a segment of the view was deleted or replaced
    */
-  static List<RecordBatch> before(
+  public static List<RecordBatch> before(
       LogView view, long producerId, long offset, int count, long maxBytes) throws IOException {
     List<RecordBatch> found = new ArrayList<>();
     long bytes = 0;
@@ -59,7 +59,7 @@ final class ProducerSearch {
     return found;
   }
 
-  static void pin(Segment segment) throws IOException {
+  public static void pin(Segment segment) throws IOException {
     if (!segment.pin()) {
       throw new LogChangedException("Segment " + segment + " is no longer in the log");
     }

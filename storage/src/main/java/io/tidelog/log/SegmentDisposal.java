@@ -25,7 +25,7 @@ import java.util.function.Predicate;
  * <p>The invariant: <b>the files of a segment exist, and {@link #open} finds them, while a snapshot
  * wants it.</b>
  */
-final class SegmentDisposal {
+public final class SegmentDisposal {
   private final Disk disk;
   private final BiConsumer<Long, Runnable> scheduler;
   private final Consumer<String> failures;
@@ -51,7 +51,7 @@ final class SegmentDisposal {
   }
 
   /** The order of the renames. Except with {@code ANY}, each is durable before the next. */
-  enum Order {
+  public enum Order {
     /** The order does not matter. */
     ANY,
     /** A crash may leave the log without its oldest segments, but never with a gap. */
@@ -64,7 +64,8 @@ final class SegmentDisposal {
    * Renames the files, unpins the segments, and deletes the files later. Readers that hold a pin
    * are unaffected.
    */
-  synchronized void setAside(List<Segment> dropped, Order order, long delayMs) throws IOException {
+  public synchronized void setAside(List<Segment> dropped, Order order, long delayMs)
+      throws IOException {
     List<Segment> inOrder = new ArrayList<>(dropped);
     if (order == Order.NEWEST_FIRST) {
       Collections.reverse(inOrder);
@@ -115,12 +116,12 @@ final class SegmentDisposal {
   }
 
   /** Keeps the files of the matching segments that are dropped from now on. */
-  synchronized void hold(Predicate<Segment> wants) {
+  public synchronized void hold(Predicate<Segment> wants) {
     holders.add(wants);
   }
 
   /** Ends a {@link #hold}, and deletes what nobody else wants. */
-  void release(Predicate<Segment> wants) {
+  public void release(Predicate<Segment> wants) {
     List<Path> files = new ArrayList<>();
     synchronized (this) {
       holders.remove(wants);
@@ -137,7 +138,7 @@ final class SegmentDisposal {
   }
 
   /** Opens a file of a held segment, wherever it is now. Empty if the segment has none. */
-  synchronized Optional<DiskFile> open(Segment segment, String suffix) throws IOException {
+  public synchronized Optional<DiskFile> open(Segment segment, String suffix) throws IOException {
     try {
       return Optional.of(
           disk.openReadOnly(segment.path(suffix + keptEndings.getOrDefault(segment, ""))));

@@ -10,7 +10,7 @@ import java.nio.file.Path;
 public final class SegmentInfo implements TimedSegment {
   private final Segment segment;
 
-  SegmentInfo(Segment segment) {
+  public SegmentInfo(Segment segment) {
     this.segment = segment;
   }
 

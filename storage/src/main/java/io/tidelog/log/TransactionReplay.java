@@ -269,7 +269,7 @@ public final class TransactionReplay {
   }
 
   /** The entries of an index; empty if it is corrupt. */
-  static Optional<List<AbortedTransaction>> validEntries(TxnIndex index, long baseOffset)
+  public static Optional<List<AbortedTransaction>> validEntries(TxnIndex index, long baseOffset)
       throws IOException {
     try {
       return Optional.of(index.sound(baseOffset));
@@ -427,7 +427,7 @@ public final class TransactionReplay {
     }
   }
 
-  static boolean isCommit(RecordBatch control) {
+  public static boolean isCommit(RecordBatch control) {
     try (Codecs codecs = KafkaCodecs.create()) {
       RecordCursor marker = new RecordCursor(codecs);
       marker.open(control, UnpackLimits.DEFAULT);

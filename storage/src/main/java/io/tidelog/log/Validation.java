@@ -16,7 +16,7 @@ import java.util.function.Consumer;
  * A borrowed validator, with a timestamp reader that shares its codecs. A validated batch may be in
  * the validator's buffer, so close this only after the batch is written.
  */
-final class Validation implements AutoCloseable {
+public final class Validation implements AutoCloseable {
   private static final int MAX_KEPT_BYTES = 4 << 20;
 
   private final Consumer<Validation> home;
@@ -103,7 +103,7 @@ final class Validation implements AutoCloseable {
   }
 
   /** Reads the timestamps of batches. */
-  BatchTimes times() {
+  public BatchTimes times() {
     return times;
   }
 

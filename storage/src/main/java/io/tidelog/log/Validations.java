@@ -32,7 +32,7 @@ public final class Validations implements AutoCloseable {
   }
 
   /** Borrows a validator for one append. Closing it returns it to the pool. */
-  Validation borrow() {
+  public Validation borrow() {
     Validation validation = poll();
     return validation != null
         ? validation

@@ -33,7 +33,7 @@ public final class BaseOffsetRule {
         && nextOffset <= end;
   }
 
-  static boolean fits(RecordBatch header, LogPart part) {
+  public static boolean fits(RecordBatch header, LogPart part) {
     return fits(
         header.baseOffset(), header.lastOffsetDelta(), part.firstOffset(), part.endOffset());
   }

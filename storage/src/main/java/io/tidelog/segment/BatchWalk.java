@@ -14,9 +14,9 @@ import java.util.zip.CRC32C;
  */
 public final class BatchWalk {
   /** A batch header plus, in an uncompressed batch, the first record's fields before its key. */
-  static final int HEAD_BYTES = RecordBatch.HEADER_BYTES + 24;
+  public static final int HEAD_BYTES = RecordBatch.HEADER_BYTES + 24;
 
-  static final int HEADER_WINDOW_BYTES = 4096;
+  public static final int HEADER_WINDOW_BYTES = 4096;
   private static final int SCAN_WINDOW_BYTES = 256 * 1024;
 
   /** A batch this small is read at once, whatever its contents. */
@@ -79,7 +79,7 @@ public final class BatchWalk {
   }
 
   /** Creates a walk in a borrowed window. Its reads start small and grow as it advances. */
-  static BatchWalk in(WalkWindow window, DiskFile file, int from, int to) {
+  public static BatchWalk in(WalkWindow window, DiskFile file, int from, int to) {
     BatchWalk walk = new BatchWalk(file, from, to, window);
     walk.pieceBytes = HEADER_WINDOW_BYTES;
     walk.mostPieceBytes = SCAN_WINDOW_BYTES;
@@ -98,7 +98,7 @@ public final class BatchWalk {
   }
 
   /** Creates a walk in a borrowed window, for batches that are probably large. */
-  static BatchWalk atOne(WalkWindow window, DiskFile file, int from, int to) {
+  public static BatchWalk atOne(WalkWindow window, DiskFile file, int from, int to) {
     BatchWalk walk = new BatchWalk(file, from, to, window);
     walk.pieceBytes = HEAD_BYTES;
     return walk;
@@ -147,7 +147,7 @@ public final class BatchWalk {
   }
 
   /** Whether a walk accepts this header with so many bytes left in its range. */
-  static boolean isPlausible(RecordBatch header, int available) {
+  public static boolean isPlausible(RecordBatch header, int available) {
     int length = header.batchLength();
     return header.magic() == RecordBatch.MAGIC
         && length >= SMALLEST_LENGTH

@@ -11,7 +11,7 @@ import java.util.SplittableRandom;
  * <p>The hand jumps at random. Producers and consumers visit partitions in turn, and a hand that
  * moved in order would always evict the entry that is needed next.
  */
-final class ClockCache {
+public final class ClockCache {
   private final long capacity;
   private final List<Entry> entries = new ArrayList<>();
 
@@ -65,7 +65,7 @@ final class ClockCache {
   }
 
   /** Evicts up to this much weight below the current total, and returns whether any went. */
-  boolean shrinkBy(long excess) {
+  public boolean shrinkBy(long excess) {
     List<Entry> evicted = evictDownTo(weight - excess);
     evicted.forEach(Entry::free);
     return !evicted.isEmpty();
@@ -101,7 +101,7 @@ final class ClockCache {
   }
 
   /** Removes an entry without freeing it. Returns false if it was already evicted. */
-  synchronized boolean remove(Entry entry) {
+  public synchronized boolean remove(Entry entry) {
     if (entry.slot < 0) {
       return false;
     }
@@ -127,11 +127,11 @@ final class ClockCache {
     return weight;
   }
 
-  long additions() {
+  public long additions() {
     return additions;
   }
 
-  long evictions() {
+  public long evictions() {
     return evictions;
   }
 }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * nobody closes the file during a call or waits for one. Its creator has acquired it.
  */
 @NullMarked
-final class Descriptor extends ClockCache.Entry {
+public final class Descriptor extends ClockCache.Entry {
   private final AtomicInteger references = new AtomicInteger(2);
   private final Consumer<IOException> failedEviction;
   private @Nullable DiskFile file;
@@ -21,17 +21,17 @@ final class Descriptor extends ClockCache.Entry {
   /**
    * @param failedEviction receives the error if the cache fails to close the file
    */
-  Descriptor(DiskFile file, Consumer<IOException> failedEviction) {
+  public Descriptor(DiskFile file, Consumer<IOException> failedEviction) {
     this.file = file;
     this.failedEviction = failedEviction;
   }
 
   /** The caller must hold a reference. */
-  DiskFile file() {
+  public DiskFile file() {
     return Objects.requireNonNull(file);
   }
 
-  boolean tryAcquire() {
+  public boolean tryAcquire() {
     for (int now = references.get(); now > 0; now = references.get()) {
       if (references.compareAndSet(now, now + 1)) {
         touch();
@@ -41,13 +41,13 @@ final class Descriptor extends ClockCache.Entry {
     return false;
   }
 
-  void release() throws IOException {
+  public void release() throws IOException {
     if (references.decrementAndGet() == 0) {
       closeFile();
     }
   }
 
-  boolean isOpen() {
+  public boolean isOpen() {
     return references.get() > 0;
   }
 

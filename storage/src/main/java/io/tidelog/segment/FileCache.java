@@ -92,7 +92,7 @@ public final class FileCache {
     return new FileCache(TOOL_OPEN_SEGMENTS, TOOL_INDEX_BYTES);
   }
 
-  ClockCache descriptors() {
+  public ClockCache descriptors() {
     return descriptors;
   }
 
@@ -100,7 +100,7 @@ public final class FileCache {
     return indexDescriptors;
   }
 
-  void addLogDescriptor(Descriptor opened) {
+  public void addLogDescriptor(Descriptor opened) {
     freeOneDescriptor();
     descriptors.add(opened);
   }
@@ -146,7 +146,7 @@ public final class FileCache {
     return sparePages.get(slot);
   }
 
-  ClockCache maps() {
+  public ClockCache maps() {
     return maps;
   }
 
@@ -187,7 +187,7 @@ public final class FileCache {
    * Counts a descriptor that stays open for the readers of a deleted or replaced segment. They get
    * half of the capacity at most, so that stalled clients cannot exhaust the descriptors.
    */
-  boolean tryRetain() {
+  public boolean tryRetain() {
     if (retained.incrementAndGet() <= Math.max(1, descriptors.capacity() / 2)) {
       return true;
     }
@@ -195,7 +195,7 @@ public final class FileCache {
     return false;
   }
 
-  void endRetain() {
+  public void endRetain() {
     retained.decrementAndGet();
   }
 

@@ -10,19 +10,19 @@ import java.nio.file.Path;
  * @param base the partition directory, or the file itself if there is no suffix
  * @param suffix of the file name after the base offset; may be null
  */
-record FileLocation(Disk disk, FileCache cache, Path base, long baseOffset, String suffix) {
+public record FileLocation(Disk disk, FileCache cache, Path base, long baseOffset, String suffix) {
 
   /** A file outside a store, with a cache of its own. */
-  static FileLocation of(Disk disk, Path file) {
+  public static FileLocation of(Disk disk, Path file) {
     return new FileLocation(disk, FileCache.forTool(), file, 0, null);
   }
 
-  Path path() {
+  public Path path() {
     return suffix == null ? base : SegmentFiles.path(base, baseOffset, suffix);
   }
 
   /** The location with a further suffix appended to the file name. */
-  FileLocation withEnding(String ending) {
+  public FileLocation withEnding(String ending) {
     Path path = path();
     return new FileLocation(disk, cache, path.resolveSibling(path.getFileName() + ending), 0, null);
   }

@@ -17,7 +17,7 @@ import java.util.function.IntConsumer;
  * <p>One thread appends; others read entries below {@link #entries} at the same time, without a
  * lock: an entry is put into memory first and counted after.
  */
-final class IndexFile {
+public final class IndexFile {
   private static final int FIRST_TAIL_BYTES = 64;
   private static final int CHUNK_BYTES = 4096;
 
@@ -60,7 +60,7 @@ final class IndexFile {
   }
 
   /** Creates an empty file. Replaces a file of this name, and renames a directory of this name. */
-  static IndexFile create(FileLocation location, int entryBytes) throws IOException {
+  public static IndexFile create(FileLocation location, int entryBytes) throws IOException {
     Disk disk = location.disk();
     Path path = location.path();
     try {
@@ -77,20 +77,20 @@ final class IndexFile {
   }
 
   /** An empty index that writes nothing before {@link #replaceFile}. */
-  static IndexFile inMemory(FileLocation location, int entryBytes) {
+  public static IndexFile inMemory(FileLocation location, int entryBytes) {
     IndexFile index = new IndexFile(location, entryBytes, 0);
     index.awaitsFile = true;
     return index;
   }
 
   /** Puts an empty file in the place of the old one. The next write fills it. */
-  synchronized void replaceFile() throws IOException {
+  public synchronized void replaceFile() throws IOException {
     create(location, entryBytes);
     awaitsFile = false;
   }
 
   /** An empty index without a file. Writing the first entries creates the file. */
-  static IndexFile absent(FileLocation location, int entryBytes) {
+  public static IndexFile absent(FileLocation location, int entryBytes) {
     return new IndexFile(location, entryBytes, 0);
   }
 
@@ -100,14 +100,14 @@ final class IndexFile {
    *
    * @throws CorruptLogException if its length is not a whole number of entries
    */
-  static IndexFile openPadded(FileLocation location, int entryBytes) throws IOException {
+  public static IndexFile openPadded(FileLocation location, int entryBytes) throws IOException {
     IndexFile index = open(location, entryBytes);
     index.keepFirst(index.unpadded());
     return index;
   }
 
   /** Like {@link #openPadded}, but read-only: the file is not changed. */
-  static IndexFile viewPadded(FileLocation location, int entryBytes) throws IOException {
+  public static IndexFile viewPadded(FileLocation location, int entryBytes) throws IOException {
     IndexFile index = open(location, entryBytes);
     return new IndexFile(location, entryBytes, index.unpadded());
   }
@@ -117,7 +117,7 @@ final class IndexFile {
    *
    * @throws CorruptLogException if its length is not a whole number of entries
    */
-  static IndexFile open(FileLocation location, int entryBytes) throws IOException {
+  public static IndexFile open(FileLocation location, int entryBytes) throws IOException {
     Path path = location.path();
     long sizeBytes = sizeOfFile(location.disk(), path);
     if (sizeBytes % entryBytes != 0 || sizeBytes > Integer.MAX_VALUE) {
@@ -170,26 +170,26 @@ final class IndexFile {
     return true;
   }
 
-  Path path() {
+  public Path path() {
     return location.path();
   }
 
-  int entries() {
+  public int entries() {
     return entries;
   }
 
   /** Sets what may stay open between two searches, until the file is truncated. */
-  void keep(IndexHandles.Keep allowed) {
+  public void keep(IndexHandles.Keep allowed) {
     contents.pages.handles().keep(allowed);
   }
 
   /** Whether the index is unchanged since it was opened, and the file still has all entries. */
-  boolean isAsFound() {
+  public boolean isAsFound() {
     return entries == foundEntries && isWritten();
   }
 
   /** Whether the file has all entries. */
-  boolean isWritten() {
+  public boolean isWritten() {
     try {
       return entries == contents.written
           && location.disk().sizeBytes(path()) == (long) entries * entryBytes;
@@ -198,11 +198,11 @@ final class IndexFile {
     }
   }
 
-  int intAt(int entry, int field) throws IOException {
+  public int intAt(int entry, int field) throws IOException {
     return (int) valueAt(entry, field, Width.UNSIGNED_INT);
   }
 
-  long longAt(int entry, int field) throws IOException {
+  public long longAt(int entry, int field) throws IOException {
     return valueAt(entry, field, Width.LONG);
   }
 
@@ -214,7 +214,7 @@ final class IndexFile {
   }
 
   /** How a number in an entry is written. */
-  enum Width {
+  public enum Width {
     UNSIGNED_INT,
     LONG;
 
@@ -227,12 +227,12 @@ final class IndexFile {
    * The last entry whose value in this field is at most the key, or -1. The field's values must not
    * decrease from one entry to the next.
    */
-  int floor(int field, Width width, long key) throws IOException {
+  public int floor(int field, Width width, long key) throws IOException {
     return floor(field, width, key, null);
   }
 
   /** The same; {@code probes}, unless null, receives each entry that the search compares. */
-  int floor(int field, Width width, long key, IntConsumer probes) throws IOException {
+  public int floor(int field, Width width, long key, IntConsumer probes) throws IOException {
     int count = entries;
     Contents now = contents;
     if (count > now.written) {
@@ -257,7 +257,7 @@ final class IndexFile {
    * disk, the entries stay in memory until a write succeeds, because an index is only a cache and
    * must not fail an append.
    */
-  synchronized ByteBuffer roomForOne() {
+  public synchronized ByteBuffer roomForOne() {
     int wanted = (entries - contents.written + 1) * entryBytes;
     int capacity = contents.tail.capacity();
     if (wanted > CHUNK_BYTES
@@ -278,7 +278,7 @@ final class IndexFile {
   }
 
   /** Makes the entry that was put into {@link #roomForOne} visible. */
-  synchronized void published() {
+  public synchronized void published() {
     entries = entries + 1;
   }
 
@@ -329,7 +329,7 @@ final class IndexFile {
    *
    * @throws CorruptLogException if the file was truncated or removed
    */
-  void sync() throws IOException {
+  public void sync() throws IOException {
     write();
     try (DiskFile file = openWritten()) {
       requireWritten(file, contents.written);
@@ -341,7 +341,7 @@ final class IndexFile {
    * Keeps the first entries only. The file is replaced rather than truncated, since a reader may
    * have it open.
    */
-  synchronized void keepFirst(int kept) throws IOException {
+  public synchronized void keepFirst(int kept) throws IOException {
     if (kept >= entries) {
       return;
     }
@@ -355,7 +355,7 @@ final class IndexFile {
   }
 
   /** Like {@link #keepFirst} without a copy, for an index that nobody else reads. */
-  synchronized void truncateTo(int kept) throws IOException {
+  public synchronized void truncateTo(int kept) throws IOException {
     keep(IndexHandles.Keep.NOTHING);
     write();
     try (DiskFile file = openWritten()) {
@@ -365,7 +365,7 @@ final class IndexFile {
   }
 
   /** As {@link #write}; but if that fails the entries stay in memory. */
-  void writeIfPossible() {
+  public void writeIfPossible() {
     try {
       write();
     } catch (IOException keptInMemory) {

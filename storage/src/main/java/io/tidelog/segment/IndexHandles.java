@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
  * </ol>
  */
 @NullMarked
-final class IndexHandles {
+public final class IndexHandles {
   /** What may stay open between two searches. */
-  enum Keep {
+  public enum Keep {
     NOTHING,
     DESCRIPTOR,
     DESCRIPTOR_OR_MAP

@@ -14,9 +14,9 @@ import java.util.function.IntConsumer;
  * which are on the heap, and then needs only that page. {@link #ask} gets it from the map, the
  * cache or the file. Thread-safe; a hit takes no lock and allocates nothing.
  */
-final class IndexPages {
+public final class IndexPages {
   /** A page of the offset index has 4 KiB. */
-  static final int ENTRIES = 512;
+  public static final int ENTRIES = 512;
 
   /** The heap that a cached page takes besides its bytes. */
   private static final int OVERHEAD_BYTES = 160;

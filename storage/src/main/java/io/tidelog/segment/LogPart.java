@@ -16,7 +16,7 @@ public record LogPart(int from, int to, long firstOffset, long endOffset) {
   public static final long OPEN = Long.MAX_VALUE;
 
   /** The rest of the range from a position on, where the given offset may come next. */
-  LogPart rest(int at, long offset) {
+  public LogPart rest(int at, long offset) {
     return new LogPart(at, to, offset, endOffset);
   }
 }

@@ -17,12 +17,12 @@ import java.nio.ByteBuffer;
  * <p>Big-endian, no header, no checksum: it is a cache. Each entry is checked against the log when
  * it is used. If it is wrong, or a rule above is broken, the index is rebuilt from the log.
  */
-final class OffsetIndex {
+public final class OffsetIndex {
   static final int RELATIVE_OFFSET_AT = 0;
   static final int RELATIVE_OFFSET_SIZE = 4;
   static final int POSITION_AT = 4;
   static final int POSITION_SIZE = 4;
-  static final int ENTRY_BYTES = 8;
+  public static final int ENTRY_BYTES = 8;
 
   private final long baseOffset;
   private final IndexFile file;

@@ -97,7 +97,7 @@ public final class SoundWalk {
   }
 
   /** A walk over a few batches, most of which are small or trusted. */
-  static SoundWalk ofFew(DiskFile file, Reading reading) {
+  public static SoundWalk ofFew(DiskFile file, Reading reading) {
     LogPart part = reading.part;
     return new SoundWalk(BatchWalk.headers(file, part.from(), part.to()), file, reading);
   }
@@ -109,7 +109,7 @@ public final class SoundWalk {
   }
 
   /** See {@link BatchWalk#checking}. */
-  SoundWalk checking(int from, int upTo) {
+  public SoundWalk checking(int from, int upTo) {
     walk.checking(from, upTo);
     return this;
   }
@@ -118,7 +118,7 @@ public final class SoundWalk {
    * Declares that an {@link IntactRun} has checked the first batch. That is not recorded, because a
    * record of one small batch costs more than checking it again.
    */
-  SoundWalk startingIntact() {
+  public SoundWalk startingIntact() {
     intactAt = part.from();
     knownToBeSound = intactAt;
     return this;

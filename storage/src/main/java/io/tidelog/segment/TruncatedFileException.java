@@ -9,7 +9,7 @@ import java.nio.file.Path;
 public final class TruncatedFileException extends IOException {
   private static final long serialVersionUID = 1L;
 
-  TruncatedFileException(Path file, long sizeBytes, long expectedBytes) {
+  public TruncatedFileException(Path file, long sizeBytes, long expectedBytes) {
     super(
         "%s ends at byte %d, expected %d: it was truncated while being read"
             .formatted(file, sizeBytes, expectedBytes));

@@ -38,7 +38,7 @@ public final class WalkWindow implements AutoCloseable {
   }
 
   /** Creates a window with a direct buffer. */
-  static WalkWindow direct(int sizeBytes) {
+  public static WalkWindow direct(int sizeBytes) {
     return new WalkWindow(ByteBuffer.allocateDirect(sizeBytes));
   }
 
@@ -72,19 +72,19 @@ public final class WalkWindow implements AutoCloseable {
   }
 
   /** Empties the window. */
-  void forget() {
+  public void forget() {
     file = null;
     bytes.limit(0);
   }
 
   /** Makes walks read this many bytes at once, as far as they lie before a position. */
-  void readAhead(int sizeBytes, int to) {
+  public void readAhead(int sizeBytes, int to) {
     aheadBytes = sizeBytes;
     aheadTo = to;
   }
 
   /** How many bytes a walk should read at a position, even if it needs fewer. */
-  int aheadBytesAt(int position) {
+  public int aheadBytesAt(int position) {
     return Math.min(aheadBytes, aheadTo - position);
   }
 
@@ -93,34 +93,34 @@ public final class WalkWindow implements AutoCloseable {
   }
 
   /** The bytes held. */
-  ByteBuffer bytes() {
+  public ByteBuffer bytes() {
     return bytes;
   }
 
   /** Where a byte of the file is in {@link #bytes}. */
-  int indexOf(int position) {
+  public int indexOf(int position) {
     return position - at;
   }
 
   /** A view of the batch at a position, whose header is held. */
-  RecordBatch batchAt(int position) {
+  public RecordBatch batchAt(int position) {
     return RecordBatch.at(bytes, indexOf(position));
   }
 
   /** Adds held bytes to a checksum without allocating a view. */
-  void update(Checksum checksum, int position, int length) {
+  public void update(Checksum checksum, int position, int length) {
     int limit = bytes.limit();
     checksum.update(bytes.limit(indexOf(position) + length).position(indexOf(position)));
     bytes.position(0).limit(limit);
   }
 
   /** How many bytes are held from a position on. */
-  int heldFrom(DiskFile from, int position) {
+  public int heldFrom(DiskFile from, int position) {
     return file == from && position >= at ? Math.max(0, at + bytes.limit() - position) : 0;
   }
 
   /** Like {@link #fill}, unless the window has the {@code least} bytes already. */
-  void hold(DiskFile from, int position, int least, int most) throws IOException {
+  public void hold(DiskFile from, int position, int least, int most) throws IOException {
     if (heldFrom(from, position) < least) {
       if (most > capacity()) {
         grow(most);
@@ -150,7 +150,7 @@ public final class WalkWindow implements AutoCloseable {
    *
    * @throws IOException if there are fewer than {@code least}
    */
-  void fill(DiskFile from, int position, int least, int most) throws IOException {
+  public void fill(DiskFile from, int position, int least, int most) throws IOException {
     int before = at - position;
     if (file == from && 0 < before && before < most && most - before <= bytes.limit()) {
       stepBack(before, most);

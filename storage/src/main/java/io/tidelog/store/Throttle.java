@@ -60,7 +60,7 @@ public final class Throttle {
   }
 
   /** The size of the next step: one second's bytes, but at most {@code mostBytes}. */
-  synchronized long piece(long mostBytes) {
+  public synchronized long piece(long mostBytes) {
     return (long) Math.max(1, Math.min((double) mostBytes, bytesPerSecond));
   }
 

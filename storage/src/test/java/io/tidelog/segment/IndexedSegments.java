@@ -14,12 +14,12 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /** Sealed segments in which each batch has one record and an entry in both indexes. */
-final class IndexedSegments implements AutoCloseable {
+public final class IndexedSegments implements AutoCloseable {
   private static final long FIRST_MS = 1_000_000;
 
-  final List<String> events = new CopyOnWriteArrayList<>();
-  final List<Segment> segments = new ArrayList<>();
-  final FileCache cache;
+  public final List<String> events = new CopyOnWriteArrayList<>();
+  public final List<Segment> segments = new ArrayList<>();
+  public final FileCache cache;
   final Segment.Setting setting;
 
   private final int batches;
@@ -28,7 +28,7 @@ final class IndexedSegments implements AutoCloseable {
   /**
    * @param batches in each segment
    */
-  IndexedSegments(
+  public IndexedSegments(
       Disk disk, Path directory, int batches, int descriptors, long cacheBytes, MapLimits maps)
       throws IOException {
     disk.createDirectories(directory);
@@ -38,7 +38,7 @@ final class IndexedSegments implements AutoCloseable {
   }
 
   /** Adds a segment that is still active. */
-  Segment addActive() throws IOException {
+  public Segment addActive() throws IOException {
     long base = end();
     Segment segment = Segment.create(setting, base);
     try (KafkaCodecs codecs = KafkaCodecs.create()) {
@@ -59,7 +59,7 @@ final class IndexedSegments implements AutoCloseable {
     return segment;
   }
 
-  IndexedSegments add(int count) throws IOException {
+  public IndexedSegments add(int count) throws IOException {
     for (int i = 0; i < count; i++) {
       addActive().seal();
     }
@@ -67,18 +67,18 @@ final class IndexedSegments implements AutoCloseable {
   }
 
   /** Closes and opens each segment, as a restart does. */
-  void reopen() throws IOException {
+  public void reopen() throws IOException {
     for (int i = 0; i < segments.size(); i++) {
       segments.get(i).unpin();
       segments.set(i, Segment.open(setting, (long) i * batches));
     }
   }
 
-  long end() {
+  public long end() {
     return (long) segments.size() * batches;
   }
 
-  void findByOffset(long offset) throws IOException {
+  public void findByOffset(long offset) throws IOException {
     Segment segment = segments.get((int) (offset / batches));
     int position = segment.batches().positionOf(offset, extent(segment));
     if (position != offset % batches * batchBytes) {
@@ -86,7 +86,7 @@ final class IndexedSegments implements AutoCloseable {
     }
   }
 
-  void findByTime(long offset) throws IOException {
+  public void findByTime(long offset) throws IOException {
     Segment segment = segments.get((int) (offset / batches));
     try (WalkWindow window = WalkWindow.borrow()) {
       SoundWalk walk =
@@ -99,7 +99,7 @@ final class IndexedSegments implements AutoCloseable {
   }
 
   /** Searches both indexes of every segment, with so many offsets between two searches. */
-  void findEvery(int step) throws IOException {
+  public void findEvery(int step) throws IOException {
     for (long offset = 1; offset < end(); offset += step) {
       findByOffset(offset);
       findByTime(offset);
