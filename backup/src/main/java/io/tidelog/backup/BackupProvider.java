@@ -2,13 +2,13 @@ package io.tidelog.backup;
 
 import io.tidelog.backup.write.BackupAgent;
 import io.tidelog.backup.write.UncopiedRecords;
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.feature.BackupSpec;
 import io.tidelog.feature.NodeFeature;
-import io.tidelog.log.LogSettings;
-import io.tidelog.store.LogStore;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.config.LogSettings;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.store.LogStore;
+import io.tidelog.storage.store.Surroundings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

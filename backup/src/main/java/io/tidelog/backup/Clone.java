@@ -13,7 +13,7 @@ import io.tidelog.disk.DiskLock;
 import io.tidelog.disk.DiskLockedException;
 import io.tidelog.disk.NewDirectory;
 import io.tidelog.objectstore.DirectoryStore;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.store.Surroundings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.NavigableSet;

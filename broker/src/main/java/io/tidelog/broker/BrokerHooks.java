@@ -8,8 +8,8 @@ import io.tidelog.net.Server;
 import io.tidelog.protocol.Dispatcher;
 import io.tidelog.quota.ConnectionQuotas;
 import io.tidelog.replica.CombinedNode;
-import io.tidelog.store.LogStore;
-import io.tidelog.store.StoreEvents;
+import io.tidelog.storage.store.LogStore;
+import io.tidelog.storage.store.StoreEvents;
 import java.io.IOException;
 import java.util.Optional;
 

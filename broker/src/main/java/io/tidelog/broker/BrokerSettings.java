@@ -1,6 +1,5 @@
 package io.tidelog.broker;
 
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.BrokerConfigDef;
 import io.tidelog.config.CleanerConfigs;
 import io.tidelog.config.ClusterSettings;
@@ -16,12 +15,13 @@ import io.tidelog.config.ThreadCounts;
 import io.tidelog.config.TierSettings;
 import io.tidelog.coordinator.group.GroupSettings;
 import io.tidelog.coordinator.txn.TransactionSettings;
-import io.tidelog.log.LogSettings;
 import io.tidelog.net.NetLimits;
 import io.tidelog.net.NetSettings;
 import io.tidelog.net.SocketTuning;
-import io.tidelog.store.CleanerSettings;
-import io.tidelog.store.StoreSettings;
+import io.tidelog.storage.config.LogSettings;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.store.CleanerSettings;
+import io.tidelog.storage.store.StoreSettings;
 import java.net.InetSocketAddress;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;

@@ -6,7 +6,7 @@ import io.tidelog.disk.NotAFileException;
 import io.tidelog.metadata.RejectedDirectoryException;
 import io.tidelog.net.ListenException;
 import io.tidelog.security.auth.SecuritySettingException;
-import io.tidelog.verify.LostMetadataException;
+import io.tidelog.storage.tools.verify.LostMetadataException;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;

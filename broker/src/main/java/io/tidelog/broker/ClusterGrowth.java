@@ -6,7 +6,7 @@ import io.tidelog.disk.Disk;
 import io.tidelog.metadata.IdentityFiles;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.metadata.StartupValidator;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.store.Surroundings;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.HashMap;

@@ -12,7 +12,7 @@ import io.tidelog.quota.ConnectionQuotas;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.auth.Authentication;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.store.Surroundings;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetSocketAddress;

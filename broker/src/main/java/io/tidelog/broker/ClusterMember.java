@@ -4,7 +4,7 @@ import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.metrics.QuorumMetrics;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.security.acl.AccessControl;
-import io.tidelog.store.LogStore;
+import io.tidelog.storage.store.LogStore;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;

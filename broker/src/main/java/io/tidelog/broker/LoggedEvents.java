@@ -1,6 +1,6 @@
 package io.tidelog.broker;
 
-import io.tidelog.store.StoreEvents;
+import io.tidelog.storage.store.StoreEvents;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -1,7 +1,5 @@
 package io.tidelog.broker;
 
-import io.tidelog.checkpoint.PartitionFolder;
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ClusterSettings;
 import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
@@ -15,11 +13,13 @@ import io.tidelog.metadata.IdentityFiles;
 import io.tidelog.metadata.MetadataLog;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.metadata.StartupValidator;
-import io.tidelog.store.LogStore;
-import io.tidelog.store.Platform;
-import io.tidelog.store.Scheduler;
-import io.tidelog.store.StoreSettings;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.checkpoint.PartitionFolder;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.runtime.Platform;
+import io.tidelog.storage.runtime.Scheduler;
+import io.tidelog.storage.store.LogStore;
+import io.tidelog.storage.store.StoreSettings;
+import io.tidelog.storage.store.Surroundings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;

@@ -7,7 +7,7 @@ import io.tidelog.net.Server;
 import io.tidelog.protocol.Workers;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.TopicsListener;
-import io.tidelog.store.Scheduler;
+import io.tidelog.storage.runtime.Scheduler;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.image.MetadataDelta;

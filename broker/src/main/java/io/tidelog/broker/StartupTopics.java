@@ -4,7 +4,7 @@ import io.tidelog.controller.Controller;
 import io.tidelog.controller.NewTopic;
 import io.tidelog.controller.Outcome;
 import io.tidelog.replica.CombinedNode;
-import io.tidelog.store.Platform;
+import io.tidelog.storage.runtime.Platform;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.ArrayList;

@@ -3,7 +3,7 @@ package io.tidelog.broker;
 import io.tidelog.coordinator.share.ShareStateDecisions;
 import io.tidelog.coordinator.txn.TransactionDecisions;
 import io.tidelog.feature.RegistrySpec;
-import io.tidelog.log.Decisions;
+import io.tidelog.storage.txn.Decisions;
 import java.util.Optional;
 import org.apache.kafka.common.internals.Topic;
 

@@ -4,7 +4,7 @@ import io.tidelog.health.FeatureReport;
 import io.tidelog.health.FeatureReport.Problem;
 import io.tidelog.health.Finding;
 import io.tidelog.health.Reporting;
-import io.tidelog.store.ClockSteps;
+import io.tidelog.storage.store.ClockSteps;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.NullMarked;

@@ -1,6 +1,6 @@
 package io.tidelog.config;
 
-import io.tidelog.store.CleanerSettings;
+import io.tidelog.storage.store.CleanerSettings;
 import java.util.Map;
 
 /** Converts {@code log.cleaner.*} to the engine's settings. */

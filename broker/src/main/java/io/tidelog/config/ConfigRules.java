@@ -1,7 +1,7 @@
 package io.tidelog.config;
 
-import io.tidelog.store.CleanerSettings;
-import io.tidelog.store.Platform;
+import io.tidelog.storage.runtime.Platform;
+import io.tidelog.storage.store.CleanerSettings;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;

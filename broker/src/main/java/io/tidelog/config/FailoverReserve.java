@@ -1,6 +1,6 @@
 package io.tidelog.config;
 
-import io.tidelog.limit.Limit;
+import io.tidelog.storage.limit.Limit;
 import java.util.List;
 
 /**

@@ -1,6 +1,6 @@
 package io.tidelog.config;
 
-import io.tidelog.text.Suggestion;
+import io.tidelog.storage.text.Suggestion;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

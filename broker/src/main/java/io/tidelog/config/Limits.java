@@ -1,7 +1,7 @@
 package io.tidelog.config;
 
-import io.tidelog.limit.Limit;
-import io.tidelog.store.Platform;
+import io.tidelog.storage.limit.Limit;
+import io.tidelog.storage.runtime.Platform;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

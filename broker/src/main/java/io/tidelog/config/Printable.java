@@ -1,6 +1,6 @@
 package io.tidelog.config;
 
-import io.tidelog.text.Escape;
+import io.tidelog.storage.text.Escape;
 
 /** Prepares a setting's name or value for a one-line message. */
 public final class Printable {

@@ -1,6 +1,6 @@
 package io.tidelog.config;
 
-import io.tidelog.log.LogSettings;
+import io.tidelog.storage.config.LogSettings;
 import java.util.Map;
 import org.apache.kafka.common.config.ConfigDef;
 

@@ -1,6 +1,6 @@
 package io.tidelog.config;
 
-import io.tidelog.checkpoint.DirectoryNames;
+import io.tidelog.storage.checkpoint.DirectoryNames;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

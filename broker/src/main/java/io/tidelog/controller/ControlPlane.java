@@ -1,6 +1,6 @@
 package io.tidelog.controller;
 
-import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.storage.ids.TopicPartition;
 import java.io.Closeable;
 import java.util.List;
 import java.util.Map;

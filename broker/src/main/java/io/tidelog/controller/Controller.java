@@ -1,7 +1,5 @@
 package io.tidelog.controller;
 
-import io.tidelog.checkpoint.DirectoryNames;
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ConfigEdit;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.CordonedDirectories;
@@ -9,11 +7,13 @@ import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFullException;
-import io.tidelog.limit.Limit;
 import io.tidelog.metadata.MetadataLog;
 import io.tidelog.metadata.MetadataRecords;
 import io.tidelog.metadata.NodeIdentity;
-import io.tidelog.store.Platform;
+import io.tidelog.storage.checkpoint.DirectoryNames;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.limit.Limit;
+import io.tidelog.storage.runtime.Platform;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;

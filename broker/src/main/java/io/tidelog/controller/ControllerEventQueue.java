@@ -1,10 +1,10 @@
 package io.tidelog.controller;
 
 import io.tidelog.config.Limits;
-import io.tidelog.log.LogClosedException;
 import io.tidelog.metadata.MetadataBatch;
 import io.tidelog.metadata.MetadataLog;
-import io.tidelog.store.Platform;
+import io.tidelog.storage.log.LogClosedException;
+import io.tidelog.storage.runtime.Platform;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayDeque;

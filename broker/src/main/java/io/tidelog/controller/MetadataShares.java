@@ -1,9 +1,9 @@
 package io.tidelog.controller;
 
-import io.tidelog.limit.Holding;
-import io.tidelog.limit.Limit;
 import io.tidelog.protocol.ClientName;
 import io.tidelog.protocol.Request;
+import io.tidelog.storage.limit.Holding;
+import io.tidelog.storage.limit.Limit;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;

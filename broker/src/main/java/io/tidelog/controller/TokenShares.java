@@ -2,7 +2,7 @@ package io.tidelog.controller;
 
 import io.tidelog.config.Limits;
 import io.tidelog.config.Printable;
-import io.tidelog.limit.Limit;
+import io.tidelog.storage.limit.Limit;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,10 +1,10 @@
 package io.tidelog.controller;
 
-import io.tidelog.checkpoint.DirectoryNames;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.TopicNames;
 import io.tidelog.metadata.Ids;
 import io.tidelog.metadata.MetadataRecords;
+import io.tidelog.storage.checkpoint.DirectoryNames;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.tidelog.coordinator;
 
-import io.tidelog.store.Platform;
+import io.tidelog.storage.runtime.Platform;
 import java.time.InstantSource;
 import org.apache.kafka.common.utils.Time;
 

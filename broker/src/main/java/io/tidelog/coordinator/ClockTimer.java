@@ -1,7 +1,7 @@
 package io.tidelog.coordinator;
 
-import io.tidelog.store.Scheduler;
-import io.tidelog.store.Scheduler.Lane;
+import io.tidelog.storage.runtime.Scheduler;
+import io.tidelog.storage.runtime.Scheduler.Lane;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;

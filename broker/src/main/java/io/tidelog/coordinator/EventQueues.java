@@ -2,7 +2,7 @@ package io.tidelog.coordinator;
 
 import io.tidelog.protocol.CurrentLoop;
 import io.tidelog.protocol.EventLoop;
-import io.tidelog.store.Platform;
+import io.tidelog.storage.runtime.Platform;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;

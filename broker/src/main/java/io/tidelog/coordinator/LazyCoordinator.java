@@ -4,7 +4,7 @@ import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.ReplicaListener;
 import io.tidelog.replica.Topic;
-import io.tidelog.store.Platform;
+import io.tidelog.storage.runtime.Platform;
 import java.io.Closeable;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,8 +1,8 @@
 package io.tidelog.coordinator;
 
-import io.tidelog.producer.EndTransactionMarker;
-import io.tidelog.producer.EndTransactionMarker.Outcome;
-import io.tidelog.producer.TransactionProtocol;
+import io.tidelog.storage.producer.EndTransactionMarker;
+import io.tidelog.storage.producer.EndTransactionMarker.Outcome;
+import io.tidelog.storage.producer.TransactionProtocol;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

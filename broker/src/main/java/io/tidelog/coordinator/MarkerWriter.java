@@ -1,13 +1,13 @@
 package io.tidelog.coordinator;
 
-import io.tidelog.limit.Limit;
-import io.tidelog.log.FencedLogException;
-import io.tidelog.log.LogClosedException;
-import io.tidelog.producer.ActiveProducer;
-import io.tidelog.producer.EndTransactionMarker;
-import io.tidelog.producer.ProducerStateException;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
+import io.tidelog.storage.limit.Limit;
+import io.tidelog.storage.log.FencedLogException;
+import io.tidelog.storage.log.LogClosedException;
+import io.tidelog.storage.producer.ActiveProducer;
+import io.tidelog.storage.producer.EndTransactionMarker;
+import io.tidelog.storage.producer.ProducerStateException;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.HashMap;

@@ -1,7 +1,7 @@
 package io.tidelog.coordinator;
 
-import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.replica.Partition;
+import io.tidelog.storage.producer.EndTransactionMarker;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.tidelog.coordinator;
 
-import io.tidelog.producer.EndTransactionMarker;
 import io.tidelog.replica.Leaders;
+import io.tidelog.storage.producer.EndTransactionMarker;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.tidelog.coordinator;
 
-import io.tidelog.producer.TransactionProtocol;
+import io.tidelog.storage.producer.TransactionProtocol;
 
 /** What a partition requires before it accepts the first batch of a transaction. */
 public enum PartitionVerificationMode {

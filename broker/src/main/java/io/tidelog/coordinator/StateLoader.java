@@ -2,8 +2,8 @@ package io.tidelog.coordinator;
 
 import io.tidelog.coordinator.LedPartitions.Led;
 import io.tidelog.replica.Partition;
-import io.tidelog.segment.LogPart;
-import io.tidelog.segment.LostOffsetsException;
+import io.tidelog.storage.scan.LogPart;
+import io.tidelog.storage.scan.LostOffsetsException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;

@@ -1,10 +1,10 @@
 package io.tidelog.coordinator;
 
-import io.tidelog.log.LogSlice;
-import io.tidelog.log.LogView;
-import io.tidelog.log.ReadUpTo;
 import io.tidelog.replica.Partition;
-import io.tidelog.segment.LostOffsetsException;
+import io.tidelog.storage.scan.LostOffsetsException;
+import io.tidelog.storage.view.LogSlice;
+import io.tidelog.storage.view.LogView;
+import io.tidelog.storage.view.ReadUpTo;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.function.BooleanSupplier;

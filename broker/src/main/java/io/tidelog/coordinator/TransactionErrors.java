@@ -1,6 +1,6 @@
 package io.tidelog.coordinator;
 
-import io.tidelog.producer.ProducerStateException;
+import io.tidelog.storage.producer.ProducerStateException;
 import java.util.concurrent.CompletionException;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.protocol.Errors;

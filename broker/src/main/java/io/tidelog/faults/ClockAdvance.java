@@ -1,11 +1,11 @@
 package io.tidelog.faults;
 
 import io.tidelog.broker.BrokerHooks;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.log.SegmentInfo;
 import io.tidelog.metrics.RemoteProbe;
 import io.tidelog.metrics.ShareProbe;
-import io.tidelog.store.CompactionOutlook;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.store.CompactionOutlook;
+import io.tidelog.storage.view.SegmentInfo;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;

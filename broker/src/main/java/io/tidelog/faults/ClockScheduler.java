@@ -1,6 +1,6 @@
 package io.tidelog.faults;
 
-import io.tidelog.store.Scheduler;
+import io.tidelog.storage.runtime.Scheduler;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.EnumMap;

@@ -1,6 +1,6 @@
 package io.tidelog.faults;
 
-import io.tidelog.text.Suggestion;
+import io.tidelog.storage.text.Suggestion;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;

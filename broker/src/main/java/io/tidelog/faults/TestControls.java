@@ -5,7 +5,7 @@ import io.tidelog.disk.NioDisk;
 import io.tidelog.net.Server;
 import io.tidelog.protocol.Dispatcher;
 import io.tidelog.replica.CombinedNode;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.store.Surroundings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,15 +1,15 @@
 package io.tidelog.feature;
 
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.FeatureSpec;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.coordinator.group.Groups;
 import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.health.Reporting;
-import io.tidelog.log.LogSettings;
 import io.tidelog.replica.CombinedNode;
-import io.tidelog.store.LogStore;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.config.LogSettings;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.store.LogStore;
+import io.tidelog.storage.store.Surroundings;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;

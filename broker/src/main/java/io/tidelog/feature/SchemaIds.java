@@ -1,7 +1,7 @@
 package io.tidelog.feature;
 
-import io.tidelog.log.LogSettings;
-import io.tidelog.log.RecordRule;
+import io.tidelog.storage.append.RecordRule;
+import io.tidelog.storage.config.LogSettings;
 
 /** The feature that knows which schemas a topic has. Thread-safe. */
 public interface SchemaIds {

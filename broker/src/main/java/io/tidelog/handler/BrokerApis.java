@@ -21,7 +21,7 @@ import io.tidelog.protocol.Workers;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.ControllerRules;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.store.Surroundings;
 import java.io.Closeable;
 import java.net.InetSocketAddress;
 import java.util.EnumMap;

@@ -1,6 +1,5 @@
 package io.tidelog.health;
 
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.health.Facts.Broker;
 import io.tidelog.health.Facts.Partition;
 import io.tidelog.health.Finding.Check;
@@ -12,7 +11,8 @@ import io.tidelog.health.NodeReport.Damage;
 import io.tidelog.health.NodeReport.Directory;
 import io.tidelog.health.NodeReport.OpenTransaction;
 import io.tidelog.replica.Healer;
-import io.tidelog.text.Plural;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.text.Plural;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -3,7 +3,7 @@ package io.tidelog.health;
 import io.tidelog.config.Limits;
 import io.tidelog.health.FeatureReport.Problem;
 import io.tidelog.health.Finding.Kind;
-import io.tidelog.limit.Limit;
+import io.tidelog.storage.limit.Limit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

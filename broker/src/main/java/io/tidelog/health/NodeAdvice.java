@@ -1,6 +1,6 @@
 package io.tidelog.health;
 
-import io.tidelog.text.Plural;
+import io.tidelog.storage.text.Plural;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

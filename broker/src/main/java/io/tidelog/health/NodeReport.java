@@ -1,6 +1,6 @@
 package io.tidelog.health;
 
-import io.tidelog.log.SourceId;
+import io.tidelog.storage.heal.SourceId;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;

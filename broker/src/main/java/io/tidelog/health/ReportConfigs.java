@@ -7,7 +7,7 @@ import io.tidelog.health.NodeReport.Certificate;
 import io.tidelog.health.NodeReport.Damage;
 import io.tidelog.health.NodeReport.Directory;
 import io.tidelog.health.NodeReport.OpenTransaction;
-import io.tidelog.log.SourceId;
+import io.tidelog.storage.heal.SourceId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

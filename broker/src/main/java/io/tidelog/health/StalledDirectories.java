@@ -1,8 +1,8 @@
 package io.tidelog.health;
 
-import io.tidelog.log.SyncService;
 import io.tidelog.replica.CombinedNode;
-import io.tidelog.store.Scheduler;
+import io.tidelog.storage.log.SyncService;
+import io.tidelog.storage.runtime.Scheduler;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Set;

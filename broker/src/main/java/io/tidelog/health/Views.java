@@ -1,6 +1,6 @@
 package io.tidelog.health;
 
-import io.tidelog.store.ClockSteps;
+import io.tidelog.storage.store.ClockSteps;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;

@@ -1,12 +1,12 @@
 package io.tidelog.lag;
 
-import io.tidelog.log.ChangeMarker.Scope;
-import io.tidelog.log.LogChanges;
-import io.tidelog.log.LogSelection;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.metadata.Ids;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
+import io.tidelog.storage.log.ChangeMarker.Scope;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.store.LogChanges;
+import io.tidelog.storage.store.LogSelection;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,11 +1,11 @@
 package io.tidelog.lag;
 
-import io.tidelog.log.LogSlice;
-import io.tidelog.log.ReadUpTo;
-import io.tidelog.producer.EndTransactionMarker.Outcome;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.replica.Partition;
-import io.tidelog.segment.CorruptLogException;
+import io.tidelog.storage.producer.EndTransactionMarker.Outcome;
+import io.tidelog.storage.scan.CorruptLogException;
+import io.tidelog.storage.view.LogSlice;
+import io.tidelog.storage.view.ReadUpTo;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;

@@ -11,7 +11,7 @@ import io.tidelog.lag.GroupFacts.Part;
 import io.tidelog.lag.LeaderReport.Wanted;
 import io.tidelog.lag.LeaderRounds.Reports;
 import io.tidelog.member.GroupMember;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.store.Surroundings;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;

@@ -9,7 +9,7 @@ import io.tidelog.health.FeatureReport;
 import io.tidelog.health.FeatureReport.Problem;
 import io.tidelog.lag.GroupSurvey.Depth;
 import io.tidelog.security.acl.Permission;
-import io.tidelog.store.Platform;
+import io.tidelog.storage.runtime.Platform;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -6,7 +6,7 @@ import io.tidelog.feature.BrokerRounds;
 import io.tidelog.lag.LeaderReport.Wanted;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.Leaders;
-import io.tidelog.store.Platform;
+import io.tidelog.storage.runtime.Platform;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;

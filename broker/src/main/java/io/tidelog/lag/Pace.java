@@ -8,8 +8,8 @@ import static io.tidelog.lag.Sentences.where;
 
 import io.tidelog.lag.Cause.Kind;
 import io.tidelog.lag.GroupFacts.Part;
-import io.tidelog.text.Plural;
-import io.tidelog.text.Span;
+import io.tidelog.storage.text.Plural;
+import io.tidelog.storage.text.Span;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -2,7 +2,7 @@ package io.tidelog.lag;
 
 import io.tidelog.activity.Change;
 import io.tidelog.activity.Change.Kind;
-import io.tidelog.text.Span;
+import io.tidelog.storage.text.Span;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

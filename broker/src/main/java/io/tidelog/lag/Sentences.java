@@ -3,7 +3,7 @@ package io.tidelog.lag;
 import io.tidelog.lag.Cause.Kind;
 import io.tidelog.lag.GroupFacts.Failure;
 import io.tidelog.lag.GroupFacts.Part;
-import io.tidelog.text.Span;
+import io.tidelog.storage.text.Span;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;

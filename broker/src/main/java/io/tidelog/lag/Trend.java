@@ -3,7 +3,7 @@ package io.tidelog.lag;
 import io.tidelog.activity.Progress;
 import io.tidelog.activity.Progress.Sample;
 import io.tidelog.lag.GroupFacts.Part;
-import io.tidelog.text.Span;
+import io.tidelog.storage.text.Span;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

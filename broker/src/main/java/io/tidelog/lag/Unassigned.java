@@ -6,7 +6,7 @@ import static io.tidelog.lag.Sentences.where;
 
 import io.tidelog.lag.Cause.Kind;
 import io.tidelog.lag.GroupFacts.Part;
-import io.tidelog.text.Plural;
+import io.tidelog.storage.text.Plural;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;

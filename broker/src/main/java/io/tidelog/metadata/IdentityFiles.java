@@ -1,10 +1,10 @@
 package io.tidelog.metadata;
 
-import io.tidelog.checkpoint.MetaProperties;
-import io.tidelog.checkpoint.SnapshotMarker;
-import io.tidelog.checkpoint.TopicId;
 import io.tidelog.disk.Disk;
 import io.tidelog.metadata.RejectedDirectoryException.Reason;
+import io.tidelog.storage.checkpoint.MetaProperties;
+import io.tidelog.storage.checkpoint.SnapshotMarker;
+import io.tidelog.storage.ids.TopicId;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;

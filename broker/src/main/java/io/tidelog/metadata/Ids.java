@@ -1,6 +1,6 @@
 package io.tidelog.metadata;
 
-import io.tidelog.checkpoint.TopicId;
+import io.tidelog.storage.ids.TopicId;
 import java.util.random.RandomGenerator;
 import org.apache.kafka.common.Uuid;
 

@@ -1,6 +1,6 @@
 package io.tidelog.metadata;
 
-import io.tidelog.limit.Limit;
+import io.tidelog.storage.limit.Limit;
 import java.util.List;
 import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;

@@ -1,15 +1,15 @@
 package io.tidelog.metadata;
 
-import io.tidelog.checkpoint.StateFile;
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.metadata.RejectedDirectoryException.Reason;
 import io.tidelog.record.RecordBatch;
-import io.tidelog.segment.BatchWalk;
-import io.tidelog.segment.CorruptLogException;
-import io.tidelog.segment.SegmentFiles;
-import io.tidelog.verify.LostMetadataException;
+import io.tidelog.storage.checkpoint.StateFile;
+import io.tidelog.storage.ids.SegmentFiles;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.scan.BatchWalk;
+import io.tidelog.storage.scan.CorruptLogException;
+import io.tidelog.storage.tools.verify.LostMetadataException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -1,16 +1,16 @@
 package io.tidelog.metadata;
 
-import io.tidelog.checkpoint.TopicId;
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ServerSettings;
-import io.tidelog.log.AppendSource;
-import io.tidelog.log.Appended;
-import io.tidelog.log.LogClosedException;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.metadata.RejectedDirectoryException.Reason;
 import io.tidelog.record.RecordBatch;
-import io.tidelog.store.LogStore;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.append.Appended;
+import io.tidelog.storage.ids.TopicId;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.log.LogClosedException;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.producer.AppendSource;
+import io.tidelog.storage.store.LogStore;
+import io.tidelog.storage.store.Surroundings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;

@@ -1,8 +1,8 @@
 package io.tidelog.metadata;
 
-import io.tidelog.producer.OffsetRange;
 import io.tidelog.record.RecordBatch;
-import io.tidelog.segment.CorruptLogException;
+import io.tidelog.storage.ids.OffsetRange;
+import io.tidelog.storage.scan.CorruptLogException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.tidelog.metadata;
 
-import io.tidelog.checkpoint.MetaProperties;
+import io.tidelog.storage.checkpoint.MetaProperties;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.Map;

@@ -2,18 +2,18 @@ package io.tidelog.metadata;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tidelog.checkpoint.StateFile;
 import io.tidelog.config.BrokerConfigDef;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.disk.Disk;
-import io.tidelog.log.LogSettings;
-import io.tidelog.log.LogView;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.log.SegmentInfo;
-import io.tidelog.retention.Retention;
-import io.tidelog.retention.Verdict;
-import io.tidelog.store.LogStore;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.checkpoint.StateFile;
+import io.tidelog.storage.config.LogSettings;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.retention.Retention;
+import io.tidelog.storage.retention.Verdict;
+import io.tidelog.storage.store.LogStore;
+import io.tidelog.storage.store.Surroundings;
+import io.tidelog.storage.view.LogView;
+import io.tidelog.storage.view.SegmentInfo;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -1,20 +1,20 @@
 package io.tidelog.metadata;
 
-import io.tidelog.checkpoint.PartitionFolder;
-import io.tidelog.checkpoint.PendingTopics;
-import io.tidelog.checkpoint.TopicId;
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.config.TierSettings;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.disk.NotAFileException;
-import io.tidelog.log.LogSettings;
 import io.tidelog.metadata.RejectedDirectoryException.Reason;
 import io.tidelog.record.RecordBatch;
-import io.tidelog.segment.SegmentFiles;
-import io.tidelog.verify.OldBatch;
+import io.tidelog.storage.checkpoint.PartitionFolder;
+import io.tidelog.storage.checkpoint.PendingTopics;
+import io.tidelog.storage.config.LogSettings;
+import io.tidelog.storage.ids.SegmentFiles;
+import io.tidelog.storage.ids.TopicId;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.tools.verify.OldBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -76,7 +76,7 @@ public final class StartupValidator {
    * @param configuredNodeId node.id, if the settings have one
    * @return the settings to open each partition's log with
    * @throws RejectedDirectoryException if the directories cannot be served
-   * @throws io.tidelog.verify.LostMetadataException if metadata is missing or corrupt
+   * @throws io.tidelog.storage.tools.verify.LostMetadataException if metadata is missing or corrupt
    * @throws io.tidelog.disk.DiskLockedException if another broker uses a directory
    * @throws IOException if a file is unreadable or malformed
    */

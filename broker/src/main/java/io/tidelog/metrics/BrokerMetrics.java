@@ -4,7 +4,7 @@ import io.tidelog.net.NetEvents;
 import io.tidelog.net.RequestPhases;
 import io.tidelog.net.Server;
 import io.tidelog.protocol.Workers;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.store.Surroundings;
 import java.io.Closeable;
 import java.time.InstantSource;
 import java.util.EnumMap;

@@ -2,9 +2,9 @@ package io.tidelog.replica;
 
 import io.tidelog.config.CleanerConfigs;
 import io.tidelog.config.ConfigLookup;
-import io.tidelog.store.CleanerSettings;
-import io.tidelog.store.CleanerSettings.Schedule;
-import io.tidelog.store.LogStore;
+import io.tidelog.storage.store.CleanerSettings;
+import io.tidelog.storage.store.CleanerSettings.Schedule;
+import io.tidelog.storage.store.LogStore;
 import java.util.Map;
 import org.apache.kafka.image.ConfigurationsImage;
 import org.slf4j.Logger;

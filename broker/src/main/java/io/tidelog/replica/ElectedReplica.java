@@ -1,6 +1,6 @@
 package io.tidelog.replica;
 
-import io.tidelog.log.PartitionLog;
+import io.tidelog.storage.log.PartitionLog;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.metadata.PartitionRegistration;
 

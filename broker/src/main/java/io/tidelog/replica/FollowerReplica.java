@@ -1,7 +1,7 @@
 package io.tidelog.replica;
 
-import io.tidelog.log.PartitionLog;
 import io.tidelog.replication.Follower;
+import io.tidelog.storage.log.PartitionLog;
 import org.apache.kafka.metadata.PartitionRegistration;
 
 /** A partition that this broker copies from its leader. */

@@ -1,8 +1,8 @@
 package io.tidelog.replica;
 
-import io.tidelog.log.LossState.End;
-import io.tidelog.producer.OffsetRange;
-import io.tidelog.producer.OffsetRanges;
+import io.tidelog.storage.ids.OffsetRange;
+import io.tidelog.storage.ids.OffsetRanges;
+import io.tidelog.storage.loss.LossState.End;
 import java.util.List;
 import java.util.Set;
 

@@ -1,15 +1,15 @@
 package io.tidelog.replica;
 
-import io.tidelog.log.EpochEnd;
-import io.tidelog.log.LogHealing;
-import io.tidelog.log.LogReplica;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.log.SourceId;
-import io.tidelog.producer.OffsetRange;
 import io.tidelog.replication.FollowerProgress;
 import io.tidelog.replication.Leader;
 import io.tidelog.replication.LostRangeTag;
 import io.tidelog.replication.SkippingFetches;
+import io.tidelog.storage.epoch.EpochEnd;
+import io.tidelog.storage.heal.LogHealing;
+import io.tidelog.storage.heal.SourceId;
+import io.tidelog.storage.ids.OffsetRange;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.replica.LogReplica;
 import java.util.List;
 import java.util.function.IntPredicate;
 import org.apache.kafka.common.errors.NotEnoughReplicasException;

@@ -1,7 +1,7 @@
 package io.tidelog.replica;
 
 import io.tidelog.controller.ClusterControl;
-import io.tidelog.store.Scheduler;
+import io.tidelog.storage.runtime.Scheduler;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;

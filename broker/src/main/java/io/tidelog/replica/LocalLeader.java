@@ -1,15 +1,15 @@
 package io.tidelog.replica;
 
-import io.tidelog.log.LogHealing;
-import io.tidelog.log.LogLosses;
-import io.tidelog.log.LogSlice;
-import io.tidelog.log.Offer;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.log.ReadUpTo;
-import io.tidelog.producer.TransactionGuard;
-import io.tidelog.segment.LostOffsetsException;
-import io.tidelog.store.Scheduler;
-import io.tidelog.store.Scheduler.Lane;
+import io.tidelog.storage.append.Offer;
+import io.tidelog.storage.heal.LogHealing;
+import io.tidelog.storage.heal.LogLosses;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.producer.TransactionGuard;
+import io.tidelog.storage.runtime.Scheduler;
+import io.tidelog.storage.runtime.Scheduler.Lane;
+import io.tidelog.storage.scan.LostOffsetsException;
+import io.tidelog.storage.view.LogSlice;
+import io.tidelog.storage.view.ReadUpTo;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.tidelog.replica;
 
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.CordonedDirectories;
 import io.tidelog.controller.ControlPlane;
-import io.tidelog.store.LogStore;
-import io.tidelog.store.MovingLog;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.store.LogStore;
+import io.tidelog.storage.store.MovingLog;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;

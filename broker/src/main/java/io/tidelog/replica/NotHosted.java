@@ -1,6 +1,6 @@
 package io.tidelog.replica;
 
-import io.tidelog.log.PartitionLog;
+import io.tidelog.storage.log.PartitionLog;
 import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
 import org.apache.kafka.metadata.PartitionRegistration;
 

@@ -1,33 +1,33 @@
 package io.tidelog.replica;
 
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.WouldBlockException;
-import io.tidelog.log.AppendSource;
-import io.tidelog.log.Appended;
-import io.tidelog.log.Appender;
-import io.tidelog.log.CommitStatus;
-import io.tidelog.log.EpochEnd;
-import io.tidelog.log.LogHealing;
-import io.tidelog.log.LogLosses;
-import io.tidelog.log.LogReplica;
-import io.tidelog.log.LogSettings;
-import io.tidelog.log.LogSlice;
-import io.tidelog.log.LogSyncs;
-import io.tidelog.log.LogView;
-import io.tidelog.log.OffsetAtTime;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.log.RangeMarkers;
-import io.tidelog.log.ReadUpTo;
-import io.tidelog.producer.ActiveProducer;
-import io.tidelog.producer.EndTransactionMarker;
-import io.tidelog.producer.FirstBatch;
-import io.tidelog.producer.OffsetRange;
-import io.tidelog.producer.TransactionGuard;
 import io.tidelog.replication.FollowerProgress;
 import io.tidelog.replication.Leader;
 import io.tidelog.replication.LostRangeTag;
 import io.tidelog.replication.SkippingFetches;
-import io.tidelog.segment.LostOffsetsException;
+import io.tidelog.storage.append.Appended;
+import io.tidelog.storage.append.Appender;
+import io.tidelog.storage.config.LogSettings;
+import io.tidelog.storage.epoch.EpochEnd;
+import io.tidelog.storage.heal.LogHealing;
+import io.tidelog.storage.heal.LogLosses;
+import io.tidelog.storage.heal.RangeMarkers;
+import io.tidelog.storage.ids.OffsetRange;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.log.CommitStatus;
+import io.tidelog.storage.log.LogSyncs;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.producer.ActiveProducer;
+import io.tidelog.storage.producer.AppendSource;
+import io.tidelog.storage.producer.EndTransactionMarker;
+import io.tidelog.storage.producer.FirstBatch;
+import io.tidelog.storage.producer.TransactionGuard;
+import io.tidelog.storage.replica.LogReplica;
+import io.tidelog.storage.scan.LostOffsetsException;
+import io.tidelog.storage.view.LogSlice;
+import io.tidelog.storage.view.LogView;
+import io.tidelog.storage.view.OffsetAtTime;
+import io.tidelog.storage.view.ReadUpTo;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -366,7 +366,7 @@ public sealed interface Partition
     return log().syncs().submit(job);
   }
 
-  /** See {@link io.tidelog.log.LogLosses#hasDamageFrom}. */
+  /** See {@link io.tidelog.storage.heal.LogLosses#hasDamageFrom}. */
   default boolean hasDamageFrom(long offset) {
     return LogLosses.of(log()).hasDamageFrom(offset);
   }

@@ -1,7 +1,7 @@
 package io.tidelog.replica;
 
-import io.tidelog.log.LogListener;
-import io.tidelog.log.PartitionLog;
+import io.tidelog.storage.log.LogListener;
+import io.tidelog.storage.log.PartitionLog;
 
 /** A {@link LogListener} that does not see the log. */
 public interface PartitionListener extends LogListener {

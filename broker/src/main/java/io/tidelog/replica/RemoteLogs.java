@@ -1,7 +1,7 @@
 package io.tidelog.replica;
 
-import io.tidelog.log.LogTier;
-import io.tidelog.log.PartitionLog;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.tier.LogTier;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;

@@ -1,10 +1,10 @@
 package io.tidelog.replica;
 
-import io.tidelog.log.LogSlice;
-import io.tidelog.log.OffsetAtTime;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.log.ReadUpTo;
-import io.tidelog.log.RemoteEnd;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.log.RemoteEnd;
+import io.tidelog.storage.view.LogSlice;
+import io.tidelog.storage.view.OffsetAtTime;
+import io.tidelog.storage.view.ReadUpTo;
 import java.util.concurrent.CompletableFuture;
 
 /** The remote store, as the replicas of one broker use it. Thread-safe, and no method blocks. */

@@ -1,17 +1,17 @@
 package io.tidelog.replica;
 
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.GuardedBy;
-import io.tidelog.log.CompactedCopy;
-import io.tidelog.log.LogLosses;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.metadata.Ids;
-import io.tidelog.producer.OffsetRange;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.replication.LostRangeTag;
 import io.tidelog.replication.ReplicaReader;
-import io.tidelog.store.LogStore;
-import io.tidelog.store.Scheduler;
+import io.tidelog.storage.heal.LogLosses;
+import io.tidelog.storage.ids.OffsetRange;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.replica.CompactedCopy;
+import io.tidelog.storage.runtime.Scheduler;
+import io.tidelog.storage.store.LogStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;

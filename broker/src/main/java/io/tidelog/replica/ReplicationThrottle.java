@@ -2,7 +2,7 @@ package io.tidelog.replica;
 
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.ConfigValue;
-import io.tidelog.store.Throttle;
+import io.tidelog.storage.runtime.Throttle;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;

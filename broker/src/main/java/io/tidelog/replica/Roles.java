@@ -1,17 +1,17 @@
 package io.tidelog.replica;
 
 import io.tidelog.controller.ClusterControl;
-import io.tidelog.log.FencedLogException;
-import io.tidelog.log.LogClosedException;
-import io.tidelog.log.LogHealing;
-import io.tidelog.log.LogReplica;
-import io.tidelog.log.LogTier;
-import io.tidelog.log.LossState.End;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.replication.Follower;
 import io.tidelog.replication.Leader;
 import io.tidelog.replication.LeaderHost;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.heal.LogHealing;
+import io.tidelog.storage.log.FencedLogException;
+import io.tidelog.storage.log.LogClosedException;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.loss.LossState.End;
+import io.tidelog.storage.replica.LogReplica;
+import io.tidelog.storage.store.Surroundings;
+import io.tidelog.storage.tier.LogTier;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;

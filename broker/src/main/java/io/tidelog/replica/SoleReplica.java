@@ -1,8 +1,8 @@
 package io.tidelog.replica;
 
-import io.tidelog.log.EpochEnd;
-import io.tidelog.log.LogHealing;
-import io.tidelog.log.PartitionLog;
+import io.tidelog.storage.epoch.EpochEnd;
+import io.tidelog.storage.heal.LogHealing;
+import io.tidelog.storage.log.PartitionLog;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.DirectoryId;
 import org.apache.kafka.common.protocol.Errors;

@@ -1,13 +1,13 @@
 package io.tidelog.replica;
 
-import io.tidelog.checkpoint.PendingTopics;
-import io.tidelog.checkpoint.TopicId;
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.controller.AdoptedLog;
 import io.tidelog.controller.Controller;
 import io.tidelog.disk.Disk;
 import io.tidelog.metadata.Ids;
-import io.tidelog.store.LogStore;
+import io.tidelog.storage.checkpoint.PendingTopics;
+import io.tidelog.storage.ids.TopicId;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.store.LogStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
 package io.tidelog.replica;
 
-import io.tidelog.checkpoint.TopicPartition;
-import io.tidelog.log.SourceId;
-import io.tidelog.producer.OffsetRange;
 import io.tidelog.replica.Healer.Unavailable;
+import io.tidelog.storage.heal.SourceId;
+import io.tidelog.storage.ids.OffsetRange;
+import io.tidelog.storage.ids.TopicPartition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;

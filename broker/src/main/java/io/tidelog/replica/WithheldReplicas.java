@@ -1,8 +1,8 @@
 package io.tidelog.replica;
 
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.metadata.NodeIdentity;
-import io.tidelog.store.LogStore;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.store.LogStore;
 import java.util.HashMap;
 import java.util.Map;
 import org.apache.kafka.common.DirectoryId;

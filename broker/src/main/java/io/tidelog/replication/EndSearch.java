@@ -1,16 +1,16 @@
 package io.tidelog.replication;
 
-import io.tidelog.checkpoint.EpochEntry;
-import io.tidelog.log.EpochEnd;
-import io.tidelog.log.LogHealing;
-import io.tidelog.log.LogLosses;
-import io.tidelog.log.LogReplica;
-import io.tidelog.log.LogView;
-import io.tidelog.log.NoRoomException;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.producer.OffsetRange;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.record.RecordBatch;
+import io.tidelog.storage.checkpoint.EpochEntry;
+import io.tidelog.storage.epoch.EpochEnd;
+import io.tidelog.storage.heal.LogHealing;
+import io.tidelog.storage.heal.LogLosses;
+import io.tidelog.storage.ids.OffsetRange;
+import io.tidelog.storage.log.NoRoomException;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.replica.LogReplica;
+import io.tidelog.storage.view.LogView;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;

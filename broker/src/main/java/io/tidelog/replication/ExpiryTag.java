@@ -1,6 +1,6 @@
 package io.tidelog.replication;
 
-import io.tidelog.log.CompactedCopy;
+import io.tidelog.storage.replica.CompactedCopy;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.types.RawTaggedField;

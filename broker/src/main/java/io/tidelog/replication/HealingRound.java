@@ -1,14 +1,14 @@
 package io.tidelog.replication;
 
-import io.tidelog.log.LogHealing;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.log.RangeRestore;
-import io.tidelog.log.RangeRestore.Method;
-import io.tidelog.log.SourceId;
-import io.tidelog.producer.OffsetRange;
-import io.tidelog.producer.OffsetRanges;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.record.RecordBatch;
+import io.tidelog.storage.heal.LogHealing;
+import io.tidelog.storage.heal.RangeRestore;
+import io.tidelog.storage.heal.RangeRestore.Method;
+import io.tidelog.storage.heal.SourceId;
+import io.tidelog.storage.ids.OffsetRange;
+import io.tidelog.storage.ids.OffsetRanges;
+import io.tidelog.storage.log.PartitionLog;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -1,12 +1,12 @@
 package io.tidelog.replication;
 
-import io.tidelog.checkpoint.TopicId;
-import io.tidelog.log.EpochEnd;
-import io.tidelog.log.LogListener;
-import io.tidelog.log.LogReplica;
-import io.tidelog.log.LogView;
-import io.tidelog.log.OffsetOutOfRangeException;
-import io.tidelog.log.PartitionLog;
+import io.tidelog.storage.epoch.EpochEnd;
+import io.tidelog.storage.ids.TopicId;
+import io.tidelog.storage.log.LogListener;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.replica.LogReplica;
+import io.tidelog.storage.view.LogView;
+import io.tidelog.storage.view.OffsetOutOfRangeException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.IntPredicate;
@@ -63,7 +63,7 @@ public final class Leader {
    * Makes a replica the leader in the epoch of the given state.
    *
    * @param minIsr min.insync.replicas, before it is capped
-   * @throws io.tidelog.log.FencedLogException the replica has had another role in this epoch or a
+   * @throws io.tidelog.storage.log.FencedLogException the replica has had another role in this epoch or a
    *     later one
    */
   public static Leader begin(

@@ -1,6 +1,6 @@
 package io.tidelog.replication;
 
-import io.tidelog.log.PartitionLog;
+import io.tidelog.storage.log.PartitionLog;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.AlterPartitionRequestData;

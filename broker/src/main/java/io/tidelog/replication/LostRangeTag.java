@@ -1,10 +1,10 @@
 package io.tidelog.replication;
 
-import io.tidelog.log.LogHealing;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.log.RangeMarkers;
-import io.tidelog.producer.OffsetRange;
 import io.tidelog.record.RecordBatch;
+import io.tidelog.storage.heal.LogHealing;
+import io.tidelog.storage.heal.RangeMarkers;
+import io.tidelog.storage.ids.OffsetRange;
+import io.tidelog.storage.log.PartitionLog;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;

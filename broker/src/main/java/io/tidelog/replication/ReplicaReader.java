@@ -1,6 +1,6 @@
 package io.tidelog.replication;
 
-import io.tidelog.log.SourceId;
+import io.tidelog.storage.heal.SourceId;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 

@@ -1,12 +1,12 @@
 package io.tidelog.replication;
 
-import io.tidelog.log.Filler;
-import io.tidelog.log.LogHealing;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.log.SourceId;
-import io.tidelog.producer.OffsetRange;
-import io.tidelog.producer.OffsetRanges;
 import io.tidelog.record.RecordBatch;
+import io.tidelog.storage.heal.LogHealing;
+import io.tidelog.storage.heal.SourceId;
+import io.tidelog.storage.ids.OffsetRange;
+import io.tidelog.storage.ids.OffsetRanges;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.txn.Filler;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,6 +1,6 @@
 package io.tidelog.replication;
 
-import io.tidelog.log.PartitionLog;
+import io.tidelog.storage.log.PartitionLog;
 import java.util.Optional;
 
 /** A feature that keeps records outside the cluster. Healing asks it after the other replicas. */

@@ -1,9 +1,9 @@
 package io.tidelog.share;
 
 import io.tidelog.disk.WouldBlockException;
-import io.tidelog.log.LogSlice;
-import io.tidelog.log.ReadUpTo;
 import io.tidelog.replica.Partition;
+import io.tidelog.storage.view.LogSlice;
+import io.tidelog.storage.view.ReadUpTo;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;

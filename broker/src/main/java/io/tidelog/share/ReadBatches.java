@@ -1,10 +1,10 @@
 package io.tidelog.share;
 
-import io.tidelog.log.LogSlice;
 import io.tidelog.protocol.RecordsSlice;
 import io.tidelog.protocol.SliceRecords;
 import io.tidelog.record.RecordBatch;
-import io.tidelog.segment.AbortedTransaction;
+import io.tidelog.storage.segment.AbortedTransaction;
+import io.tidelog.storage.view.LogSlice;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,9 +1,9 @@
 package io.tidelog.share;
 
 import io.tidelog.coordinator.share.ShareServices;
-import io.tidelog.limit.Limit;
 import io.tidelog.metrics.ShareProbe;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.limit.Limit;
+import io.tidelog.storage.store.Surroundings;
 
 /** What all share partitions of a broker use. */
 record ShareHost(

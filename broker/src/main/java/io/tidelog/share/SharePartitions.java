@@ -1,13 +1,13 @@
 package io.tidelog.share;
 
 import io.tidelog.coordinator.share.ShareServices;
-import io.tidelog.limit.Limit;
 import io.tidelog.metrics.ShareProbe;
 import io.tidelog.metrics.ShareWindow;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.TopicsListener;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.limit.Limit;
+import io.tidelog.storage.store.Surroundings;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

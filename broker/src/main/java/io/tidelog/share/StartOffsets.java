@@ -1,10 +1,10 @@
 package io.tidelog.share;
 
-import io.tidelog.log.OffsetAtTime;
-import io.tidelog.log.ReadUpTo;
 import io.tidelog.replica.Partition;
-import io.tidelog.store.Scheduler.Lane;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.runtime.Scheduler.Lane;
+import io.tidelog.storage.store.Surroundings;
+import io.tidelog.storage.view.OffsetAtTime;
+import io.tidelog.storage.view.ReadUpTo;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.consumer.internals.AutoOffsetResetStrategy;

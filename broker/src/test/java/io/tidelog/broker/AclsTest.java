@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tidelog.log.AppendSource;
 import io.tidelog.replica.Topic;
+import io.tidelog.storage.producer.AppendSource;
 import io.tidelog.testkit.CapturedLog;
 import io.tidelog.testkit.kafka.TestClients;
 import java.io.ByteArrayOutputStream;

@@ -2,8 +2,8 @@ package io.tidelog.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.store.StoreEvents;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.store.StoreEvents;
+import io.tidelog.storage.store.Surroundings;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
 import java.nio.file.Path;

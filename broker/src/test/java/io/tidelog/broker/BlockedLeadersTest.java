@@ -7,7 +7,7 @@ import io.tidelog.coordinator.EventQueues;
 import io.tidelog.coordinator.LedPartitions;
 import io.tidelog.replica.LeaderReplica;
 import io.tidelog.replica.Topic;
-import io.tidelog.store.Platform;
+import io.tidelog.storage.runtime.Platform;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

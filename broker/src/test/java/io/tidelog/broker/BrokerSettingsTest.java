@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.config.BrokerConfigDef;
-import io.tidelog.log.LogSettings;
 import io.tidelog.net.NetLimits;
 import io.tidelog.net.NetSettings;
+import io.tidelog.storage.config.LogSettings;
 import java.io.IOException;
 import java.io.StringReader;
 import java.net.InetSocketAddress;

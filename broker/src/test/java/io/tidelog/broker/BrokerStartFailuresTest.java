@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.store.Surroundings;
 import io.tidelog.testkit.DiskCall;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;

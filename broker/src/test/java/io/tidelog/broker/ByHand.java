@@ -1,6 +1,6 @@
 package io.tidelog.broker;
 
-import io.tidelog.store.Scheduler;
+import io.tidelog.storage.runtime.Scheduler;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -3,8 +3,8 @@ package io.tidelog.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.disk.DiskFile;
-import io.tidelog.log.LogHealing;
 import io.tidelog.replica.Topic;
+import io.tidelog.storage.heal.LogHealing;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.protocol.Errors;

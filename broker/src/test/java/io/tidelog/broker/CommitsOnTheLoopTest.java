@@ -2,9 +2,9 @@ package io.tidelog.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.log.LogSettings;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.replica.Topic;
+import io.tidelog.storage.config.LogSettings;
+import io.tidelog.storage.log.PartitionLog;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

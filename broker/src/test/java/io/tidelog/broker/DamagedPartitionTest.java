@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.record.RecordBatch;
 import io.tidelog.replica.Topic;
+import io.tidelog.storage.tools.verify.FindingKind;
 import io.tidelog.testkit.kafka.TestClients;
-import io.tidelog.verify.FindingKind;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

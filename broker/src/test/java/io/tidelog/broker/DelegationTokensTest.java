@@ -4,9 +4,9 @@ import static org.apache.kafka.common.acl.AclBindingFilter.ANY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tidelog.store.Scheduler;
-import io.tidelog.store.Surroundings;
-import io.tidelog.store.ThreadScheduler;
+import io.tidelog.storage.runtime.Scheduler;
+import io.tidelog.storage.runtime.ThreadScheduler;
+import io.tidelog.storage.store.Surroundings;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
 import io.tidelog.testkit.kafka.RawClient;

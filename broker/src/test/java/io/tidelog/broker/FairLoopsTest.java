@@ -2,11 +2,11 @@ package io.tidelog.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.log.PartitionLog;
 import io.tidelog.protocol.WorkerPool;
 import io.tidelog.protocol.Workers;
 import io.tidelog.replica.Topic;
-import io.tidelog.store.Platform;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.runtime.Platform;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -3,8 +3,8 @@ package io.tidelog.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.replica.Topic;
-import io.tidelog.store.Scheduler;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.runtime.Scheduler;
+import io.tidelog.storage.store.Surroundings;
 import io.tidelog.testkit.RoomSweep;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;

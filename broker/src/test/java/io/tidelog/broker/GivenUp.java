@@ -1,11 +1,11 @@
 package io.tidelog.broker;
 
-import io.tidelog.log.LogHealing;
-import io.tidelog.log.LogLosses;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.producer.OffsetRange;
-import io.tidelog.producer.OffsetRanges;
 import io.tidelog.replication.HealingRound;
+import io.tidelog.storage.heal.LogHealing;
+import io.tidelog.storage.heal.LogLosses;
+import io.tidelog.storage.ids.OffsetRange;
+import io.tidelog.storage.ids.OffsetRanges;
+import io.tidelog.storage.log.PartitionLog;
 import java.io.IOException;
 import java.util.List;
 

@@ -2,7 +2,7 @@ package io.tidelog.broker;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.store.Surroundings;
 import io.tidelog.testkit.ScanGuard;
 import io.tidelog.testkit.SyncGuard;
 import java.nio.ByteBuffer;

@@ -3,9 +3,9 @@ package io.tidelog.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tidelog.log.PartitionLog;
-import io.tidelog.log.ReadUpTo;
 import io.tidelog.replica.Topic;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.view.ReadUpTo;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -1,18 +1,18 @@
 package io.tidelog.broker;
 
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.ReadOnlyDisk;
-import io.tidelog.explain.OffsetExplanation;
-import io.tidelog.explain.PartitionOnDisk;
-import io.tidelog.readonly.BatchCursor;
-import io.tidelog.readonly.Outcome;
-import io.tidelog.readonly.Outcomes;
-import io.tidelog.readonly.ReadOnlyPartition;
 import io.tidelog.record.RecordCursor;
 import io.tidelog.record.UnpackLimits;
 import io.tidelog.record.compress.KafkaCodecs;
-import io.tidelog.segment.LostOffsetsException;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.readonly.BatchCursor;
+import io.tidelog.storage.readonly.Outcome;
+import io.tidelog.storage.readonly.Outcomes;
+import io.tidelog.storage.readonly.ReadOnlyPartition;
+import io.tidelog.storage.scan.LostOffsetsException;
+import io.tidelog.storage.tools.explain.OffsetExplanation;
+import io.tidelog.storage.tools.explain.PartitionOnDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -3,8 +3,8 @@ package io.tidelog.broker;
 import static io.tidelog.net.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.log.AppendSource;
-import io.tidelog.log.PartitionLog;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.producer.AppendSource;
 import io.tidelog.testkit.SimClock;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -4,8 +4,8 @@ import static io.tidelog.net.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.disk.WouldBlockException;
-import io.tidelog.log.ReadUpTo;
 import io.tidelog.replica.Topic;
+import io.tidelog.storage.view.ReadUpTo;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;

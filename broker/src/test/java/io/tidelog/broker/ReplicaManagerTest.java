@@ -9,11 +9,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
-import io.tidelog.log.LogReplica;
 import io.tidelog.replica.FollowerReplica;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.ReplicaListener;
 import io.tidelog.replica.Topic;
+import io.tidelog.storage.replica.LogReplica;
 import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
 import java.time.Duration;

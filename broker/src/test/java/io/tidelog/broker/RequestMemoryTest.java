@@ -3,8 +3,8 @@ package io.tidelog.broker;
 import static io.tidelog.net.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.limit.Limit;
 import io.tidelog.replica.Topic;
+import io.tidelog.storage.limit.Limit;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.List;

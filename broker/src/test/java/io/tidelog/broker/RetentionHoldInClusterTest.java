@@ -2,8 +2,8 @@ package io.tidelog.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.log.PartitionLog;
 import io.tidelog.replica.Topic;
+import io.tidelog.storage.log.PartitionLog;
 import java.io.IOException;
 import java.util.Map;
 import org.apache.kafka.common.config.ConfigResource;

@@ -3,9 +3,9 @@ package io.tidelog.broker;
 import static org.apache.kafka.clients.consumer.AcknowledgeType.ACCEPT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.log.LogLosses;
-import io.tidelog.producer.OffsetRange;
 import io.tidelog.replica.Topic;
+import io.tidelog.storage.heal.LogLosses;
+import io.tidelog.storage.ids.OffsetRange;
 import io.tidelog.testkit.kafka.RawClient;
 import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package io.tidelog.broker;
 
 import io.tidelog.disk.Disk;
-import io.tidelog.store.Scheduler;
-import io.tidelog.store.Surroundings;
-import io.tidelog.store.ThreadScheduler;
+import io.tidelog.storage.runtime.Scheduler;
+import io.tidelog.storage.runtime.ThreadScheduler;
+import io.tidelog.storage.store.Surroundings;
 import io.tidelog.testkit.PowerCut;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;

@@ -4,8 +4,8 @@ import static io.tidelog.net.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.replica.Topic;
-import io.tidelog.store.Platform;
-import io.tidelog.store.Scheduler;
+import io.tidelog.storage.runtime.Platform;
+import io.tidelog.storage.runtime.Scheduler;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

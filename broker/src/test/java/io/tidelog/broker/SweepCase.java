@@ -1,12 +1,12 @@
 package io.tidelog.broker;
 
-import io.tidelog.checkpoint.LeaderEpochCheckpoint;
-import io.tidelog.checkpoint.OffsetCheckpoint;
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.DiskFile;
-import io.tidelog.repair.Repair;
+import io.tidelog.storage.checkpoint.LeaderEpochCheckpoint;
+import io.tidelog.storage.checkpoint.OffsetCheckpoint;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.tools.repair.Repair;
+import io.tidelog.storage.tools.verify.VerifyOptions;
 import io.tidelog.testkit.SimDisk;
-import io.tidelog.verify.VerifyOptions;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -2,18 +2,18 @@ package io.tidelog.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.checkpoint.SyncedDecisions;
 import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.health.FeatureReport.Problem;
 import io.tidelog.health.Finding;
 import io.tidelog.health.Reporter;
-import io.tidelog.log.AppendSource;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
-import io.tidelog.store.Scheduler;
-import io.tidelog.store.ThreadScheduler;
+import io.tidelog.storage.checkpoint.SyncedDecisions;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.producer.AppendSource;
+import io.tidelog.storage.runtime.Scheduler;
+import io.tidelog.storage.runtime.ThreadScheduler;
 import io.tidelog.testkit.DiskCall;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;

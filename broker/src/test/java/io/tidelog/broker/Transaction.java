@@ -1,12 +1,12 @@
 package io.tidelog.broker;
 
-import io.tidelog.log.AppendSource;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.producer.EndTransactionMarker;
-import io.tidelog.producer.EndTransactionMarker.Outcome;
-import io.tidelog.producer.FirstBatch;
-import io.tidelog.producer.TransactionGuard;
-import io.tidelog.producer.TransactionProtocol;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.producer.AppendSource;
+import io.tidelog.storage.producer.EndTransactionMarker;
+import io.tidelog.storage.producer.EndTransactionMarker.Outcome;
+import io.tidelog.storage.producer.FirstBatch;
+import io.tidelog.storage.producer.TransactionGuard;
+import io.tidelog.storage.producer.TransactionProtocol;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.compress.Compression;

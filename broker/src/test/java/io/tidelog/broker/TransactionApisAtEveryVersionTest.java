@@ -2,8 +2,8 @@ package io.tidelog.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.limit.Limit;
 import io.tidelog.replica.Topic;
+import io.tidelog.storage.limit.Limit;
 import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.broker.TransactionClient.EndOf;
 import io.tidelog.disk.Disk;
-import io.tidelog.log.AppendSource;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
-import io.tidelog.store.StoreEvents;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.producer.AppendSource;
+import io.tidelog.storage.store.StoreEvents;
+import io.tidelog.storage.store.Surroundings;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
 import io.tidelog.testkit.WatchedSyncs;

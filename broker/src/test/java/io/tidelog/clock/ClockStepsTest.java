@@ -1,15 +1,15 @@
 package io.tidelog.clock;
 
 import static io.tidelog.clock.PeerClocks.TOLERANCE_MS;
-import static io.tidelog.store.ClockSteps.WAIT_MS;
+import static io.tidelog.storage.store.ClockSteps.WAIT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.coordinator.MovedTime;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.health.FeatureReport.Problem;
-import io.tidelog.store.ClockSteps;
-import io.tidelog.store.StoreEvents;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.store.ClockSteps;
+import io.tidelog.storage.store.StoreEvents;
+import io.tidelog.storage.store.Surroundings;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;

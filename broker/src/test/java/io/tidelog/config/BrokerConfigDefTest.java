@@ -2,7 +2,7 @@ package io.tidelog.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.log.LogSettings;
+import io.tidelog.storage.config.LogSettings;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

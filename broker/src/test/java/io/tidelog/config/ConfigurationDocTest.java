@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.config.Setting.Effect;
 import io.tidelog.config.Setting.Section;
-import io.tidelog.log.LogSettings;
+import io.tidelog.storage.config.LogSettings;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.broker.BrokerSettings;
-import io.tidelog.log.LogSettings;
+import io.tidelog.storage.config.LogSettings;
 import java.util.HashMap;
 import java.util.Map;
 import org.apache.kafka.common.Uuid;

@@ -2,12 +2,12 @@ package io.tidelog.controller;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.metadata.StartupValidator;
 import io.tidelog.metadata.TestTopics;
 import io.tidelog.replica.Topic;
+import io.tidelog.storage.ids.TopicPartition;
 import io.tidelog.testkit.CrashSweep;
 import io.tidelog.testkit.SimDisk;
 import java.nio.file.Path;

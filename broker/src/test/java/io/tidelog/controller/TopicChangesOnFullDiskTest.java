@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.config.ConfigLookup;
-import io.tidelog.log.AppendSource;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.metadata.TestTopics;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.record.RecordBatchWriter;
 import io.tidelog.record.compress.KafkaCodecs;
 import io.tidelog.replica.Topic;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.producer.AppendSource;
 import io.tidelog.testkit.PowerCut;
 import io.tidelog.testkit.RoomSweep;
 import io.tidelog.testkit.SimDisk;

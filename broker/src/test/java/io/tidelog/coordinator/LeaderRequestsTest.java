@@ -2,9 +2,9 @@ package io.tidelog.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.producer.EndTransactionMarker;
-import io.tidelog.producer.EndTransactionMarker.Outcome;
-import io.tidelog.producer.TransactionProtocol;
+import io.tidelog.storage.producer.EndTransactionMarker;
+import io.tidelog.storage.producer.EndTransactionMarker.Outcome;
+import io.tidelog.storage.producer.TransactionProtocol;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

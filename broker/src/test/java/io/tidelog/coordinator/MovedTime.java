@@ -1,6 +1,6 @@
 package io.tidelog.coordinator;
 
-import io.tidelog.store.Scheduler;
+import io.tidelog.storage.runtime.Scheduler;
 import io.tidelog.testkit.SimClock;
 import java.time.Instant;
 import java.time.InstantSource;

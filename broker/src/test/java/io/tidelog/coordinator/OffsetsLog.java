@@ -1,15 +1,15 @@
 package io.tidelog.coordinator;
 
-import io.tidelog.checkpoint.TopicId;
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.NioDisk;
-import io.tidelog.log.LogSettings;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.replica.SoleReplica;
-import io.tidelog.store.LogStore;
-import io.tidelog.store.StoreEvents;
-import io.tidelog.store.StoreSettings;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.config.LogSettings;
+import io.tidelog.storage.ids.TopicId;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.store.LogStore;
+import io.tidelog.storage.store.StoreEvents;
+import io.tidelog.storage.store.StoreSettings;
+import io.tidelog.storage.store.Surroundings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

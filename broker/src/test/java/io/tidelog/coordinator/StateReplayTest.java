@@ -3,7 +3,7 @@ package io.tidelog.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tidelog.segment.LostOffsetsException;
+import io.tidelog.storage.scan.LostOffsetsException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

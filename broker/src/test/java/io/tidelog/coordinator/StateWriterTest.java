@@ -3,9 +3,9 @@ package io.tidelog.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tidelog.log.LogSlice;
-import io.tidelog.log.ReadUpTo;
 import io.tidelog.record.RecordBatch;
+import io.tidelog.storage.view.LogSlice;
+import io.tidelog.storage.view.ReadUpTo;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

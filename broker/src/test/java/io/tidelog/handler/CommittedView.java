@@ -1,9 +1,9 @@
 package io.tidelog.handler;
 
-import io.tidelog.log.LogSlice;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.log.ReadUpTo;
-import io.tidelog.segment.AbortedTransaction;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.segment.AbortedTransaction;
+import io.tidelog.storage.view.LogSlice;
+import io.tidelog.storage.view.ReadUpTo;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

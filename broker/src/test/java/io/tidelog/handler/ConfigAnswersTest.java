@@ -3,9 +3,9 @@ package io.tidelog.handler;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.controller.NewTopic;
-import io.tidelog.log.Durability;
-import io.tidelog.log.LogSettings;
 import io.tidelog.replica.Topic;
+import io.tidelog.storage.config.Durability;
+import io.tidelog.storage.config.LogSettings;
 import io.tidelog.testkit.SimDisk;
 import io.tidelog.testkit.TestDurability;
 import java.util.ArrayList;

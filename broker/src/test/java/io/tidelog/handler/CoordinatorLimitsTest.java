@@ -8,7 +8,7 @@ import io.tidelog.config.SystemLimits;
 import io.tidelog.coordinator.ProducerClaim;
 import io.tidelog.coordinator.txn.ProducerGrant;
 import io.tidelog.coordinator.txn.StartingProducer;
-import io.tidelog.limit.Limit;
+import io.tidelog.storage.limit.Limit;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

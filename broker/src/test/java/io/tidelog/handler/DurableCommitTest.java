@@ -2,8 +2,8 @@ package io.tidelog.handler;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.log.LogView;
 import io.tidelog.replica.Topic;
+import io.tidelog.storage.view.LogView;
 import io.tidelog.testkit.TestDurability;
 import java.io.IOException;
 import java.nio.file.Path;

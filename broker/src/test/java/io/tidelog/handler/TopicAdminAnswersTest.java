@@ -2,9 +2,9 @@ package io.tidelog.handler;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.metadata.TestTopics;
 import io.tidelog.replica.Topic;
+import io.tidelog.storage.ids.TopicPartition;
 import io.tidelog.testkit.SimDisk;
 import java.util.List;
 import java.util.Map;

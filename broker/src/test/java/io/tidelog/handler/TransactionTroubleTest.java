@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.coordinator.ProducerClaim;
 import io.tidelog.coordinator.txn.ProducerGrant;
-import io.tidelog.log.AppendSource;
-import io.tidelog.log.LogView;
-import io.tidelog.producer.EndTransactionMarker;
-import io.tidelog.producer.EndTransactionMarker.Outcome;
-import io.tidelog.producer.TransactionProtocol;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
+import io.tidelog.storage.producer.AppendSource;
+import io.tidelog.storage.producer.EndTransactionMarker;
+import io.tidelog.storage.producer.EndTransactionMarker.Outcome;
+import io.tidelog.storage.producer.TransactionProtocol;
+import io.tidelog.storage.view.LogView;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -2,10 +2,10 @@ package io.tidelog.handler;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.log.AppendSource;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.producer.AppendSource;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;

@@ -9,7 +9,7 @@ import io.tidelog.health.Finding.Status;
 import io.tidelog.health.NodeReport.Coverage;
 import io.tidelog.health.NodeReport.Damage;
 import io.tidelog.health.NodeReport.Directory;
-import io.tidelog.log.SourceId;
+import io.tidelog.storage.heal.SourceId;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;

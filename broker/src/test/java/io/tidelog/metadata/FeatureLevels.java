@@ -2,10 +2,10 @@ package io.tidelog.metadata;
 
 import io.tidelog.config.ServerSettings;
 import io.tidelog.disk.NioDisk;
-import io.tidelog.store.LogStore;
-import io.tidelog.store.StoreEvents;
-import io.tidelog.store.StoreSettings;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.store.LogStore;
+import io.tidelog.storage.store.StoreEvents;
+import io.tidelog.storage.store.StoreSettings;
+import io.tidelog.storage.store.Surroundings;
 import io.tidelog.testkit.SimClock;
 import java.io.IOException;
 import java.nio.file.Path;

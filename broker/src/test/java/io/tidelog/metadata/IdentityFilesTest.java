@@ -3,7 +3,7 @@ package io.tidelog.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tidelog.checkpoint.MetaProperties;
+import io.tidelog.storage.checkpoint.MetaProperties;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
 import java.nio.file.Path;

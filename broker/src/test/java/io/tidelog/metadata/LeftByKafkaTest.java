@@ -2,12 +2,12 @@ package io.tidelog.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.checkpoint.CleanShutdownMarker;
-import io.tidelog.checkpoint.MetaProperties;
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.controller.NewTopic;
-import io.tidelog.log.AppendSource;
-import io.tidelog.log.PartitionLog;
+import io.tidelog.storage.checkpoint.CleanShutdownMarker;
+import io.tidelog.storage.checkpoint.MetaProperties;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.producer.AppendSource;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;

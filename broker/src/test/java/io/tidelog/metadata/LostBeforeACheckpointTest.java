@@ -2,14 +2,14 @@ package io.tidelog.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.controller.NewTopic;
 import io.tidelog.metadata.repair.MetadataRebuilderTest;
-import io.tidelog.segment.SegmentFiles;
-import io.tidelog.store.LogStore;
-import io.tidelog.store.StoreEvents;
-import io.tidelog.store.StoreSettings;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.ids.SegmentFiles;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.store.LogStore;
+import io.tidelog.storage.store.StoreEvents;
+import io.tidelog.storage.store.StoreSettings;
+import io.tidelog.storage.store.Surroundings;
 import io.tidelog.testkit.SimClock;
 import java.io.IOException;
 import java.nio.file.Path;

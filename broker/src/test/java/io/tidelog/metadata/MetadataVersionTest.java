@@ -2,14 +2,14 @@ package io.tidelog.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.controller.Controller;
 import io.tidelog.controller.MorePartitions;
 import io.tidelog.controller.NewTopic;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.replica.Topic;
-import io.tidelog.segment.BatchWalk;
+import io.tidelog.storage.checkpoint.MetaProperties;
+import io.tidelog.storage.scan.BatchWalk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

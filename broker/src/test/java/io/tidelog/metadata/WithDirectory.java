@@ -3,10 +3,10 @@ package io.tidelog.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.disk.DiskFile;
-import io.tidelog.log.LogSettings;
+import io.tidelog.storage.config.LogSettings;
+import io.tidelog.storage.ids.TopicPartition;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -8,10 +8,10 @@ import static org.apache.kafka.common.security.auth.SecurityProtocol.SASL_SSL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import io.tidelog.limit.Limit;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
+import io.tidelog.storage.limit.Limit;
 import io.tidelog.testkit.CapturedLog;
 import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;

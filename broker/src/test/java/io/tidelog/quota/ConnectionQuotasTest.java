@@ -9,7 +9,7 @@ import io.tidelog.net.ConnectionGate;
 import io.tidelog.net.ConnectionGate.Verdict;
 import io.tidelog.protocol.Peer;
 import io.tidelog.quota.ConnectionQuotas.Kind;
-import io.tidelog.store.Platform;
+import io.tidelog.storage.runtime.Platform;
 import io.tidelog.testkit.SimClock;
 import java.net.InetSocketAddress;
 import java.util.List;

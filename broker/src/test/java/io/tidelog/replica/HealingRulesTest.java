@@ -2,13 +2,13 @@ package io.tidelog.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.log.LossState.End;
-import io.tidelog.log.SourceId;
-import io.tidelog.producer.OffsetRanges;
 import io.tidelog.replica.HealingRules.Consent;
 import io.tidelog.replica.HealingRules.Role;
 import io.tidelog.replica.HealingRules.Silence;
 import io.tidelog.replica.HealingRules.Verdict;
+import io.tidelog.storage.heal.SourceId;
+import io.tidelog.storage.ids.OffsetRanges;
+import io.tidelog.storage.loss.LossState.End;
 import java.util.Arrays;
 import java.util.Set;
 import java.util.stream.Collectors;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.controller.NewTopic;
 import io.tidelog.coordinator.OffsetsLog;
-import io.tidelog.log.AppendSource;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.metadata.TestTopics;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.producer.AppendSource;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;

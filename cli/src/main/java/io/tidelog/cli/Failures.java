@@ -2,7 +2,7 @@ package io.tidelog.cli;
 
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
-import io.tidelog.text.Escape;
+import io.tidelog.storage.text.Escape;
 import java.io.PrintStream;
 import java.nio.file.InvalidPathException;
 

@@ -3,7 +3,7 @@ package io.tidelog.cli;
 import io.tidelog.cli.client.BrokerOptions;
 import io.tidelog.cli.client.IgnoredInput;
 import io.tidelog.cli.terminal.ExitCode;
-import io.tidelog.text.Escape;
+import io.tidelog.storage.text.Escape;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.Optional;

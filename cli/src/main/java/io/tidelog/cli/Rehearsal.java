@@ -1,13 +1,13 @@
 package io.tidelog.cli;
 
-import io.tidelog.checkpoint.CleanShutdownMarker;
-import io.tidelog.checkpoint.OffsetCheckpoint;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.StopSignal;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.lag.GroupProblems;
-import io.tidelog.segment.SegmentFiles;
+import io.tidelog.storage.checkpoint.CleanShutdownMarker;
+import io.tidelog.storage.checkpoint.OffsetCheckpoint;
+import io.tidelog.storage.ids.SegmentFiles;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -3,8 +3,8 @@ package io.tidelog.cli;
 import static java.util.Map.entry;
 
 import io.tidelog.cli.terminal.ExitCode;
-import io.tidelog.text.Escape;
-import io.tidelog.text.Suggestion;
+import io.tidelog.storage.text.Escape;
+import io.tidelog.storage.text.Suggestion;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Map;

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
-import io.tidelog.log.Durability;
+import io.tidelog.storage.config.Durability;
 import io.tidelog.testkit.Ports;
 import java.io.IOException;
 import java.nio.file.Path;

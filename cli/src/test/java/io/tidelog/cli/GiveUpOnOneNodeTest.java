@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.cli.terminal.ExitCode;
-import io.tidelog.segment.SegmentFiles;
+import io.tidelog.storage.ids.SegmentFiles;
 import io.tidelog.testkit.Ports;
 import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;

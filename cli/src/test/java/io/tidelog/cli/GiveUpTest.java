@@ -12,7 +12,7 @@ import io.tidelog.broker.BrokerSettings;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.console.Console;
 import io.tidelog.console.ConsoleSettings;
-import io.tidelog.segment.SegmentFiles;
+import io.tidelog.storage.ids.SegmentFiles;
 import io.tidelog.testkit.Ports;
 import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;

@@ -1,11 +1,11 @@
 package io.tidelog.cluster;
 
-import io.tidelog.checkpoint.PartitionFolder;
-import io.tidelog.checkpoint.PartitionMetadata;
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.metadata.Ids;
 import io.tidelog.metadata.NodeIdentity;
+import io.tidelog.storage.checkpoint.PartitionFolder;
+import io.tidelog.storage.checkpoint.PartitionMetadata;
+import io.tidelog.storage.ids.TopicPartition;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,7 +1,6 @@
 package io.tidelog.cluster;
 
 import io.tidelog.broker.BrokerStartException;
-import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.cluster.controller.Bootstrap;
 import io.tidelog.cluster.net.NodeContext;
 import io.tidelog.cluster.net.Reply;
@@ -11,6 +10,7 @@ import io.tidelog.config.ClusterSettings;
 import io.tidelog.disk.Disk;
 import io.tidelog.metadata.MetadataDirectory;
 import io.tidelog.metadata.RejectedDirectoryException;
+import io.tidelog.storage.checkpoint.PartitionFolder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package io.tidelog.cluster;
 import io.tidelog.broker.BrokerStartException;
 import io.tidelog.broker.ClusterHost;
 import io.tidelog.broker.StartupError;
-import io.tidelog.pace.LogInterval;
+import io.tidelog.storage.pace.LogInterval;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;

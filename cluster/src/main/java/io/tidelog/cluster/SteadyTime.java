@@ -1,6 +1,6 @@
 package io.tidelog.cluster;
 
-import io.tidelog.store.SteadyClock;
+import io.tidelog.storage.runtime.SteadyClock;
 import java.time.Instant;
 import org.apache.kafka.common.utils.Time;
 

@@ -6,10 +6,10 @@ import static org.apache.kafka.common.internals.Topic.GROUP_METADATA_TOPIC_NAME;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.disk.NioDisk;
-import io.tidelog.log.LogHealing;
 import io.tidelog.replica.Partition;
-import io.tidelog.verify.Verifier;
-import io.tidelog.verify.VerifyOptions;
+import io.tidelog.storage.heal.LogHealing;
+import io.tidelog.storage.tools.verify.Verifier;
+import io.tidelog.storage.tools.verify.VerifyOptions;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

@@ -4,8 +4,8 @@ import static org.apache.kafka.common.internals.Topic.GROUP_METADATA_TOPIC_NAME;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tidelog.log.LogHealing;
 import io.tidelog.replica.Partition;
+import io.tidelog.storage.heal.LogHealing;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

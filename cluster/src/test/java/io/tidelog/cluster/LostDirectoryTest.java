@@ -2,8 +2,8 @@ package io.tidelog.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.log.LogHealing;
 import io.tidelog.replica.Partition;
+import io.tidelog.storage.heal.LogHealing;
 import io.tidelog.testkit.kafka.TestClients;
 import java.nio.file.Files;
 import java.nio.file.Path;

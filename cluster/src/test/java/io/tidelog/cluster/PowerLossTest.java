@@ -4,9 +4,9 @@ import static io.tidelog.cluster.Clients.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tidelog.log.LogLosses;
-import io.tidelog.producer.OffsetRange;
 import io.tidelog.replica.Partition;
+import io.tidelog.storage.heal.LogLosses;
+import io.tidelog.storage.ids.OffsetRange;
 import io.tidelog.testkit.TestDurability;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tidelog.disk.NioDisk;
-import io.tidelog.log.LogHealing;
 import io.tidelog.metrics.RemoteProbe;
 import io.tidelog.objectstore.DirectoryStore;
 import io.tidelog.objectstore.ObjectStore;
 import io.tidelog.objectstore.owner.NodeClaims;
 import io.tidelog.objectstore.owner.Ownership;
-import io.tidelog.producer.OffsetRange;
 import io.tidelog.replica.Partition;
+import io.tidelog.storage.heal.LogHealing;
+import io.tidelog.storage.ids.OffsetRange;
 import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.feature.BackupSpec;
 import io.tidelog.health.Finding;
-import io.tidelog.log.LogLosses;
+import io.tidelog.storage.heal.LogLosses;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Set;

@@ -1,15 +1,15 @@
 package io.tidelog.simulation;
 
-import io.tidelog.log.LogHealing;
-import io.tidelog.log.LogReplica;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.log.RangeRestore;
-import io.tidelog.producer.ActiveProducer;
-import io.tidelog.producer.OffsetRange;
-import io.tidelog.producer.ProducerStates;
 import io.tidelog.replica.FollowerReplica;
 import io.tidelog.replica.Healer;
 import io.tidelog.replica.Partition;
+import io.tidelog.storage.heal.LogHealing;
+import io.tidelog.storage.heal.RangeRestore;
+import io.tidelog.storage.ids.OffsetRange;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.producer.ActiveProducer;
+import io.tidelog.storage.producer.ProducerStates;
+import io.tidelog.storage.replica.LogReplica;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -282,7 +282,7 @@ enum BrokerFlaw implements Flaw {
 
   /** The healer asks the replicas once more, then splices what they have, then skips the rest. */
   private static void giveUp(
-      Machine machine, io.tidelog.checkpoint.TopicPartition name, OffsetRange range) {
+      Machine machine, io.tidelog.storage.ids.TopicPartition name, OffsetRange range) {
     if (machine.order.isDone()) {
       machine.order = machine.healer().giveUp(name, range);
     }

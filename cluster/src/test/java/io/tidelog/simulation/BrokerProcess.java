@@ -2,8 +2,8 @@ package io.tidelog.simulation;
 
 import io.tidelog.clock.ClockWatch;
 import io.tidelog.protocol.EventLoop;
-import io.tidelog.store.Platform;
-import io.tidelog.store.Scheduler;
+import io.tidelog.storage.runtime.Platform;
+import io.tidelog.storage.runtime.Scheduler;
 import io.tidelog.testkit.PowerCut;
 import java.time.InstantSource;
 import java.util.HashMap;

@@ -2,10 +2,10 @@ package io.tidelog.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.log.LogSlice;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.log.ReadUpTo;
 import io.tidelog.simulation.Scenario.Extra;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.view.LogSlice;
+import io.tidelog.storage.view.ReadUpTo;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

@@ -1,7 +1,7 @@
 package io.tidelog.simulation;
 
-import io.tidelog.log.LogHealing;
-import io.tidelog.log.PartitionLog;
+import io.tidelog.storage.heal.LogHealing;
+import io.tidelog.storage.log.PartitionLog;
 import io.tidelog.testkit.DiskCall;
 import io.tidelog.testkit.SimDisk;
 import java.nio.file.Path;

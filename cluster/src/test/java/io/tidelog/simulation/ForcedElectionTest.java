@@ -3,7 +3,7 @@ package io.tidelog.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.health.Finding;
-import io.tidelog.log.LogLosses;
+import io.tidelog.storage.heal.LogLosses;
 import io.tidelog.testkit.SimDisk;
 import java.util.HashMap;
 import java.util.List;

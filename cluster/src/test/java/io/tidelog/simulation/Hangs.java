@@ -1,8 +1,8 @@
 package io.tidelog.simulation;
 
 import io.tidelog.cluster.net.DiskTags;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.store.DirectoryHealth;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.store.DirectoryHealth;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

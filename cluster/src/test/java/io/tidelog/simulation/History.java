@@ -1,10 +1,10 @@
 package io.tidelog.simulation;
 
-import io.tidelog.log.LogHealing;
-import io.tidelog.log.LogReplica;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.producer.OffsetRange;
-import io.tidelog.producer.OffsetRanges;
+import io.tidelog.storage.heal.LogHealing;
+import io.tidelog.storage.ids.OffsetRange;
+import io.tidelog.storage.ids.OffsetRanges;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.replica.LogReplica;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -27,7 +27,7 @@ import org.apache.kafka.metadata.PartitionRegistration;
 final class History {
   final Scenario.TopicPlan topic;
   final int index;
-  final io.tidelog.checkpoint.TopicPartition name;
+  final io.tidelog.storage.ids.TopicPartition name;
 
   /** The highest offset of a DeleteRecords request. */
   long deletedBelow;
@@ -137,7 +137,7 @@ final class History {
     this.machines = sim.machines;
     this.topic = topic;
     this.index = index;
-    this.name = new io.tidelog.checkpoint.TopicPartition(topic.name(), index);
+    this.name = new io.tidelog.storage.ids.TopicPartition(topic.name(), index);
     this.retentionMs = Long.parseLong(topic.configs().getOrDefault("retention.ms", "-1"));
   }
 

@@ -8,7 +8,7 @@ import io.tidelog.feature.NodeFeature;
 import io.tidelog.lag.GroupWatch;
 import io.tidelog.simulation.Scenario.Extra;
 import io.tidelog.simulation.Scenario.TopicPlan;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.store.Surroundings;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;

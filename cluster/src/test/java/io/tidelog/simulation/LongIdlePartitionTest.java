@@ -2,8 +2,8 @@ package io.tidelog.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.log.LogReplica;
-import io.tidelog.log.PartitionLog;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.replica.LogReplica;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 
-import io.tidelog.log.LogListener;
-import io.tidelog.log.PartitionLog;
+import io.tidelog.storage.log.LogListener;
+import io.tidelog.storage.log.PartitionLog;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;

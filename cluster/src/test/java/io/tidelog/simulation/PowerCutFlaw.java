@@ -1,9 +1,9 @@
 package io.tidelog.simulation;
 
-import io.tidelog.log.LogHealing;
-import io.tidelog.log.LossState;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.replica.Partition;
+import io.tidelog.storage.heal.LogHealing;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.loss.LossState;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.EnumSet;

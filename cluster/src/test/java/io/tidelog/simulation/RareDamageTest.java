@@ -2,7 +2,7 @@ package io.tidelog.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.log.LogHealing;
+import io.tidelog.storage.heal.LogHealing;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;

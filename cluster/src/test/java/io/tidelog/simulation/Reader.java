@@ -1,8 +1,8 @@
 package io.tidelog.simulation;
 
-import io.tidelog.log.LogHealing;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.producer.OffsetRange;
+import io.tidelog.storage.heal.LogHealing;
+import io.tidelog.storage.ids.OffsetRange;
+import io.tidelog.storage.log.PartitionLog;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.tidelog.simulation;
 
-import io.tidelog.log.LogReplica;
-import io.tidelog.log.PartitionLog;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.replica.LogReplica;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;

@@ -1,6 +1,6 @@
 package io.tidelog.simulation;
 
-import io.tidelog.store.Platform;
+import io.tidelog.storage.runtime.Platform;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;

@@ -1,10 +1,10 @@
 package io.tidelog.simulation;
 
-import io.tidelog.log.LogHealing;
-import io.tidelog.log.LogReplica;
-import io.tidelog.log.LogView;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.producer.OffsetRange;
+import io.tidelog.storage.heal.LogHealing;
+import io.tidelog.storage.ids.OffsetRange;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.replica.LogReplica;
+import io.tidelog.storage.view.LogView;
 import io.tidelog.testkit.PowerCut;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -2,11 +2,11 @@ package io.tidelog.simulation;
 
 import io.tidelog.health.Finding;
 import io.tidelog.health.NodeReport;
-import io.tidelog.log.LogHealing;
-import io.tidelog.log.LogLosses;
-import io.tidelog.log.LogReplica;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.producer.ActiveProducer;
+import io.tidelog.storage.heal.LogHealing;
+import io.tidelog.storage.heal.LogLosses;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.producer.ActiveProducer;
+import io.tidelog.storage.replica.LogReplica;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;

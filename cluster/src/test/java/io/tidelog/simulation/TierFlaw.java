@@ -1,10 +1,10 @@
 package io.tidelog.simulation;
 
-import io.tidelog.log.LogTier;
-import io.tidelog.log.LogView;
 import io.tidelog.metrics.RemoteProbe;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.RemoteTier;
+import io.tidelog.storage.tier.LogTier;
+import io.tidelog.storage.view.LogView;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.util.concurrent.CompletableFuture;

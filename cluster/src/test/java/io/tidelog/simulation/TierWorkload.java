@@ -1,7 +1,7 @@
 package io.tidelog.simulation;
 
-import io.tidelog.log.PartitionLog;
 import io.tidelog.metrics.RemoteProbe;
+import io.tidelog.storage.log.PartitionLog;
 import io.tidelog.tiered.metadata.MetadataRecords;
 import io.tidelog.tiered.metadata.RemoteSegment;
 import io.tidelog.tiered.metadata.RemoteSegments;

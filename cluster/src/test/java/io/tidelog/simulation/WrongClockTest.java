@@ -2,8 +2,8 @@ package io.tidelog.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.log.LogReplica;
 import io.tidelog.simulation.Scenario.Extra;
+import io.tidelog.storage.replica.LogReplica;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

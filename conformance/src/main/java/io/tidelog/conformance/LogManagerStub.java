@@ -1,8 +1,8 @@
 package io.tidelog.conformance;
 
 import io.tidelog.config.ConfigLookup;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.store.Compactor;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.store.Compactor;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.HashMap;

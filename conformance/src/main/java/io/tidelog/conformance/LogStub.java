@@ -1,8 +1,8 @@
 package io.tidelog.conformance;
 
 import io.tidelog.config.TierPolicy;
-import io.tidelog.log.LogTier;
-import io.tidelog.log.PartitionLog;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.tier.LogTier;
 import java.io.File;
 import java.io.IOException;
 import java.util.HashMap;

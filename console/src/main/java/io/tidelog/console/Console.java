@@ -21,7 +21,7 @@ import io.tidelog.http.server.WebServer.Endpoint;
 import io.tidelog.net.ListenException;
 import io.tidelog.net.ListenerSecurity;
 import io.tidelog.quota.ConnectionQuotas;
-import io.tidelog.store.Platform;
+import io.tidelog.storage.runtime.Platform;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;

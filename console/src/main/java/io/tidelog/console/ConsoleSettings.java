@@ -12,7 +12,7 @@ import io.tidelog.http.access.SiteCheck;
 import io.tidelog.net.ListenerSecurity;
 import io.tidelog.protocol.Peer;
 import io.tidelog.registry.RegistrySettings;
-import io.tidelog.store.SteadyClock;
+import io.tidelog.storage.runtime.SteadyClock;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;

@@ -21,7 +21,7 @@ import io.tidelog.http.server.Site;
 import io.tidelog.http.server.WebServer;
 import io.tidelog.quota.ConnectionQuotas;
 import io.tidelog.security.acl.Permission;
-import io.tidelog.store.Platform;
+import io.tidelog.storage.runtime.Platform;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;

@@ -9,7 +9,7 @@ import io.tidelog.console.ConsoleSettings;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.http.Route;
-import io.tidelog.log.LogReplica;
+import io.tidelog.storage.replica.LogReplica;
 import io.tidelog.testkit.CostBounds;
 import io.tidelog.testkit.CountingDisk.Cost;
 import io.tidelog.testkit.Ports;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
-import io.tidelog.checkpoint.OffsetCheckpoint;
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.NioDisk;
+import io.tidelog.storage.checkpoint.OffsetCheckpoint;
+import io.tidelog.storage.ids.TopicPartition;
 import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.nio.file.Files;

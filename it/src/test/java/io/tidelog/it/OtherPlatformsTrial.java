@@ -117,7 +117,7 @@ class OtherPlatformsTrial {
                 platform,
                 JUnitProgram.class,
                 "io.tidelog.disk.WindowsDiskTest",
-                "io.tidelog.store.MovedWhileUsedTest",
+                "io.tidelog.storage.store.MovedWhileUsedTest",
                 "io.tidelog.library.LogDirectoryTest",
                 "io.tidelog.junit.TidelogExtensionTest"))
         .isEmpty();

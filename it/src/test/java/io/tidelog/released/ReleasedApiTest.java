@@ -3,7 +3,7 @@ package io.tidelog.released;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.broker.BrokerSettings;
-import io.tidelog.verify.FindingKind;
+import io.tidelog.storage.tools.verify.FindingKind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -93,23 +93,23 @@ class ArrowsTest {
           Set.of("cli"));
 
   private static final String[] WITHOUT_KAFKA = {
-    "io.tidelog.text..",
-    "io.tidelog.pace..",
+    "io.tidelog.storage.text..",
+    "io.tidelog.storage.pace..",
     "io.tidelog.disk..",
     "io.tidelog.record..",
-    "io.tidelog.checkpoint..",
-    "io.tidelog.segment..",
-    "io.tidelog.producer..",
-    "io.tidelog.log..",
-    "io.tidelog.recovery..",
-    "io.tidelog.retention..",
-    "io.tidelog.verify..",
-    "io.tidelog.compaction..",
-    "io.tidelog.store..",
+    "io.tidelog.storage.checkpoint..",
+    "io.tidelog.storage.segment..",
+    "io.tidelog.storage.producer..",
+    "io.tidelog.storage.log..",
+    "io.tidelog.storage.recovery..",
+    "io.tidelog.storage.retention..",
+    "io.tidelog.storage.tools.verify..",
+    "io.tidelog.storage.compaction..",
+    "io.tidelog.storage.store..",
     "io.tidelog.library..",
-    "io.tidelog.explain..",
-    "io.tidelog.readonly..",
-    "io.tidelog.repair..",
+    "io.tidelog.storage.tools.explain..",
+    "io.tidelog.storage.readonly..",
+    "io.tidelog.storage.tools.repair..",
     "io.tidelog.testkit",
     "io.tidelog.testkit.fuzz",
     "io.tidelog.testkit.security",
@@ -297,10 +297,10 @@ class ArrowsTest {
     noClasses()
         .that()
         .resideOutsideOfPackages(
-            "io.tidelog.metadata.repair..", "io.tidelog.repair..", "io.tidelog.cli..")
+            "io.tidelog.metadata.repair..", "io.tidelog.storage.tools.repair..", "io.tidelog.cli..")
         .should()
         .dependOnClassesThat()
-        .resideInAnyPackage("io.tidelog.metadata.repair..", "io.tidelog.repair..")
+        .resideInAnyPackage("io.tidelog.metadata.repair..", "io.tidelog.storage.tools.repair..")
         .check(classes);
   }
 
@@ -362,7 +362,7 @@ class ArrowsTest {
         .that()
         .doNotHaveFullyQualifiedName("io.tidelog.broker.Broker")
         .and()
-        .doNotHaveFullyQualifiedName("io.tidelog.store.LogStore")
+        .doNotHaveFullyQualifiedName("io.tidelog.storage.store.LogStore")
         .and()
         .doNotHaveFullyQualifiedName("io.tidelog.library.LogDirectory")
         .and()
@@ -379,7 +379,7 @@ class ArrowsTest {
         .and()
         .resideOutsideOfPackage("io.tidelog.testkit.security")
         .and()
-        .doNotHaveFullyQualifiedName("io.tidelog.repair.Repair")
+        .doNotHaveFullyQualifiedName("io.tidelog.storage.tools.repair.Repair")
         .should()
         .callMethod(System.class, "currentTimeMillis")
         .orShould()

@@ -1,8 +1,8 @@
 package io.tidelog.net;
 
-import io.tidelog.limit.Limit;
 import io.tidelog.protocol.ClientName;
 import io.tidelog.protocol.Peer;
+import io.tidelog.storage.limit.Limit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

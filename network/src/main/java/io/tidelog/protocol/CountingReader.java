@@ -1,6 +1,6 @@
 package io.tidelog.protocol;
 
-import io.tidelog.limit.Limit;
+import io.tidelog.storage.limit.Limit;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;

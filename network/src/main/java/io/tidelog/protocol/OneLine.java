@@ -1,6 +1,6 @@
 package io.tidelog.protocol;
 
-import io.tidelog.text.Escape;
+import io.tidelog.storage.text.Escape;
 
 /** Makes text that a peer has sent fit for a log line: no control characters, and not too long. */
 public final class OneLine {

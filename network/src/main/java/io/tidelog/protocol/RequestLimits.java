@@ -1,6 +1,6 @@
 package io.tidelog.protocol;
 
-import io.tidelog.limit.Limit;
+import io.tidelog.storage.limit.Limit;
 
 /**
  * What decoded requests may take of the heap.

@@ -1,6 +1,6 @@
 package io.tidelog.protocol;
 
-import io.tidelog.log.LogSlice;
+import io.tidelog.storage.view.LogSlice;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;

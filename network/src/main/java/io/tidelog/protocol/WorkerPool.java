@@ -1,6 +1,6 @@
 package io.tidelog.protocol;
 
-import io.tidelog.store.Platform;
+import io.tidelog.storage.runtime.Platform;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletionException;

@@ -1,6 +1,6 @@
 package io.tidelog.protocol;
 
-import io.tidelog.store.Platform;
+import io.tidelog.storage.runtime.Platform;
 import java.io.Closeable;
 import java.nio.file.Path;
 import java.util.Map;

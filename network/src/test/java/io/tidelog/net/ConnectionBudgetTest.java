@@ -2,8 +2,8 @@ package io.tidelog.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.limit.Limit;
 import io.tidelog.protocol.Peer;
+import io.tidelog.storage.limit.Limit;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;

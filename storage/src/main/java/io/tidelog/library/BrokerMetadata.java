@@ -1,13 +1,13 @@
 package io.tidelog.library;
 
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.record.RecordCursor;
 import io.tidelog.record.UnpackLimits;
 import io.tidelog.record.compress.KafkaCodecs;
-import io.tidelog.segment.BatchWalk;
-import io.tidelog.segment.SegmentFiles;
+import io.tidelog.storage.ids.SegmentFiles;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.scan.BatchWalk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

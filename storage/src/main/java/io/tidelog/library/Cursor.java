@@ -1,6 +1,6 @@
 package io.tidelog.library;
 
-import io.tidelog.log.LogClosedException;
+import io.tidelog.storage.log.LogClosedException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

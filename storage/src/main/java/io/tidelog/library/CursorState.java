@@ -1,7 +1,7 @@
 package io.tidelog.library;
 
 import io.tidelog.disk.GuardedBy;
-import io.tidelog.producer.OffsetRanges;
+import io.tidelog.storage.ids.OffsetRanges;
 import java.util.concurrent.locks.ReentrantLock;
 
 /** What all {@link Cursor} objects with one name share. */

@@ -1,10 +1,10 @@
 package io.tidelog.library;
 
-import io.tidelog.checkpoint.MalformedFileException;
-import io.tidelog.checkpoint.StoredCursors;
-import io.tidelog.log.BrokenInvariant;
-import io.tidelog.log.Durability;
-import io.tidelog.log.PartitionLog;
+import io.tidelog.storage.checkpoint.MalformedFileException;
+import io.tidelog.storage.checkpoint.StoredCursors;
+import io.tidelog.storage.config.Durability;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.view.BrokenInvariant;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Collections;

@@ -1,6 +1,6 @@
 package io.tidelog.library;
 
-import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.storage.ids.TopicPartition;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;

@@ -1,16 +1,16 @@
 package io.tidelog.library;
 
-import io.tidelog.checkpoint.StoredOptions;
-import io.tidelog.checkpoint.TopicPartition;
-import io.tidelog.producer.OffsetRange;
-import io.tidelog.readonly.BatchCursor;
-import io.tidelog.readonly.Outcome;
-import io.tidelog.readonly.Outcomes;
-import io.tidelog.readonly.ReadOnlyPartition;
 import io.tidelog.record.RecordBatch;
-import io.tidelog.segment.DamagedStretch;
-import io.tidelog.segment.LogPart;
-import io.tidelog.segment.LostOffsetsException;
+import io.tidelog.storage.checkpoint.StoredOptions;
+import io.tidelog.storage.ids.OffsetRange;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.readonly.BatchCursor;
+import io.tidelog.storage.readonly.Outcome;
+import io.tidelog.storage.readonly.Outcomes;
+import io.tidelog.storage.readonly.ReadOnlyPartition;
+import io.tidelog.storage.scan.DamagedStretch;
+import io.tidelog.storage.scan.LogPart;
+import io.tidelog.storage.scan.LostOffsetsException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,17 +1,17 @@
 package io.tidelog.library;
 
-import io.tidelog.checkpoint.CleanShutdownMarker;
-import io.tidelog.checkpoint.MalformedFileException;
-import io.tidelog.checkpoint.MetaProperties;
-import io.tidelog.checkpoint.OffsetCheckpoint;
-import io.tidelog.checkpoint.PartitionFolder;
-import io.tidelog.checkpoint.PendingTopics;
-import io.tidelog.checkpoint.SnapshotMarker;
-import io.tidelog.checkpoint.TopicId;
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFullException;
 import io.tidelog.disk.DiskLock;
+import io.tidelog.storage.checkpoint.CleanShutdownMarker;
+import io.tidelog.storage.checkpoint.MalformedFileException;
+import io.tidelog.storage.checkpoint.MetaProperties;
+import io.tidelog.storage.checkpoint.OffsetCheckpoint;
+import io.tidelog.storage.checkpoint.PartitionFolder;
+import io.tidelog.storage.checkpoint.PendingTopics;
+import io.tidelog.storage.checkpoint.SnapshotMarker;
+import io.tidelog.storage.ids.TopicId;
+import io.tidelog.storage.ids.TopicPartition;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

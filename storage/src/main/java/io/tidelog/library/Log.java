@@ -1,7 +1,7 @@
 package io.tidelog.library;
 
-import io.tidelog.log.LogClosedException;
-import io.tidelog.log.PartitionLog;
+import io.tidelog.storage.log.LogClosedException;
+import io.tidelog.storage.log.PartitionLog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Instant;

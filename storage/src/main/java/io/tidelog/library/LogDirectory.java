@@ -1,13 +1,13 @@
 package io.tidelog.library;
 
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.NioDisk;
-import io.tidelog.log.Durability;
-import io.tidelog.store.QueuedLogger;
-import io.tidelog.store.StoreEvents;
-import io.tidelog.store.Surroundings;
-import io.tidelog.store.ThreadScheduler;
+import io.tidelog.storage.config.Durability;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.runtime.QueuedLogger;
+import io.tidelog.storage.runtime.ThreadScheduler;
+import io.tidelog.storage.store.StoreEvents;
+import io.tidelog.storage.store.Surroundings;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.tidelog.library;
 
-import io.tidelog.log.NoRoomException;
+import io.tidelog.storage.log.NoRoomException;
 
 /**
  * A log has reached its {@linkplain LogOptions#rejectAbove size cap}, or its disk is full. Nothing

@@ -1,7 +1,7 @@
 package io.tidelog.library;
 
-import io.tidelog.checkpoint.StoredOptions;
-import io.tidelog.checkpoint.StoredOptions.Option;
+import io.tidelog.storage.checkpoint.StoredOptions;
+import io.tidelog.storage.checkpoint.StoredOptions.Option;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;

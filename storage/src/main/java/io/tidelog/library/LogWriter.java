@@ -1,15 +1,15 @@
 package io.tidelog.library;
 
-import io.tidelog.checkpoint.StoredOptions;
-import io.tidelog.checkpoint.StoredOptions.Option;
 import io.tidelog.disk.DiskFullException;
 import io.tidelog.disk.GuardedBy;
-import io.tidelog.log.Appended;
-import io.tidelog.log.LogClosedException;
-import io.tidelog.log.LogView;
-import io.tidelog.log.NoRoomException;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.record.RecordBatch;
+import io.tidelog.storage.append.Appended;
+import io.tidelog.storage.checkpoint.StoredOptions;
+import io.tidelog.storage.checkpoint.StoredOptions.Option;
+import io.tidelog.storage.log.LogClosedException;
+import io.tidelog.storage.log.NoRoomException;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.view.LogView;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.tidelog.library;
 
-import io.tidelog.log.LogClosedException;
-import io.tidelog.log.LogListener;
-import io.tidelog.log.PartitionLog;
+import io.tidelog.storage.log.LogClosedException;
+import io.tidelog.storage.log.LogListener;
+import io.tidelog.storage.log.PartitionLog;
 import java.io.IOException;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;

@@ -1,9 +1,9 @@
 package io.tidelog.library;
 
 import io.tidelog.disk.GuardedBy;
-import io.tidelog.log.Appended;
-import io.tidelog.log.LogListener;
-import io.tidelog.log.PartitionLog;
+import io.tidelog.storage.append.Appended;
+import io.tidelog.storage.log.LogListener;
+import io.tidelog.storage.log.PartitionLog;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -1,13 +1,13 @@
 package io.tidelog.library;
 
-import io.tidelog.checkpoint.MalformedFileException;
-import io.tidelog.checkpoint.StoredOptions;
-import io.tidelog.checkpoint.StoredOptions.Option;
 import io.tidelog.disk.Disk;
-import io.tidelog.log.Durability;
-import io.tidelog.log.LogSettings;
 import io.tidelog.record.Compression;
 import io.tidelog.record.Packing;
+import io.tidelog.storage.checkpoint.MalformedFileException;
+import io.tidelog.storage.checkpoint.StoredOptions;
+import io.tidelog.storage.checkpoint.StoredOptions.Option;
+import io.tidelog.storage.config.Durability;
+import io.tidelog.storage.config.LogSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;

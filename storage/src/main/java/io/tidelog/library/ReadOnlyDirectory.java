@@ -1,17 +1,17 @@
 package io.tidelog.library;
 
-import io.tidelog.checkpoint.OffsetCheckpoint;
-import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
-import io.tidelog.checkpoint.PartitionFolder;
-import io.tidelog.checkpoint.StoredOptions.Option;
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.ReadOnlyDisk;
-import io.tidelog.readonly.ReadOnlyPartition;
-import io.tidelog.recovery.RecoveryRules;
-import io.tidelog.recovery.SavedOffsets;
-import io.tidelog.segment.KeptIndexes;
-import io.tidelog.segment.SegmentFiles;
+import io.tidelog.storage.checkpoint.OffsetCheckpoint;
+import io.tidelog.storage.checkpoint.OffsetCheckpoint.Kind;
+import io.tidelog.storage.checkpoint.PartitionFolder;
+import io.tidelog.storage.checkpoint.StoredOptions.Option;
+import io.tidelog.storage.ids.SegmentFiles;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.readonly.ReadOnlyPartition;
+import io.tidelog.storage.recovery.RecoveryRules;
+import io.tidelog.storage.recovery.SavedOffsets;
+import io.tidelog.storage.segment.KeptIndexes;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

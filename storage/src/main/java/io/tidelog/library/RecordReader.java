@@ -1,10 +1,10 @@
 package io.tidelog.library;
 
-import io.tidelog.log.Filler;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.record.RecordCursor;
-import io.tidelog.segment.LostOffsetsException;
+import io.tidelog.storage.scan.LostOffsetsException;
+import io.tidelog.storage.txn.Filler;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

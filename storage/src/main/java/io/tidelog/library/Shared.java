@@ -1,8 +1,8 @@
 package io.tidelog.library;
 
 import io.tidelog.disk.Disk;
-import io.tidelog.store.LogStore;
-import io.tidelog.store.StoreEvents;
+import io.tidelog.storage.store.LogStore;
+import io.tidelog.storage.store.StoreEvents;
 import java.util.concurrent.Executor;
 
 /**

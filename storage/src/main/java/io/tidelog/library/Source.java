@@ -1,8 +1,8 @@
 package io.tidelog.library;
 
-import io.tidelog.checkpoint.TopicPartition;
-import io.tidelog.producer.OffsetRange;
 import io.tidelog.record.RecordBatch;
+import io.tidelog.storage.ids.OffsetRange;
+import io.tidelog.storage.ids.TopicPartition;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,11 +1,11 @@
 package io.tidelog.library;
 
-import io.tidelog.log.LogClosedException;
-import io.tidelog.log.LogView;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.log.SegmentInfo;
-import io.tidelog.store.CompactionOutlook;
-import io.tidelog.store.Compactor;
+import io.tidelog.storage.log.LogClosedException;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.store.CompactionOutlook;
+import io.tidelog.storage.store.Compactor;
+import io.tidelog.storage.view.LogView;
+import io.tidelog.storage.view.SegmentInfo;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;

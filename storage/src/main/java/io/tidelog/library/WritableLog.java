@@ -1,10 +1,10 @@
 package io.tidelog.library;
 
-import io.tidelog.checkpoint.StoredOptions;
-import io.tidelog.checkpoint.StoredOptions.Option;
-import io.tidelog.checkpoint.TieredMarker;
-import io.tidelog.log.LogClosedException;
-import io.tidelog.log.PartitionLog;
+import io.tidelog.storage.checkpoint.StoredOptions;
+import io.tidelog.storage.checkpoint.StoredOptions.Option;
+import io.tidelog.storage.checkpoint.TieredMarker;
+import io.tidelog.storage.log.LogClosedException;
+import io.tidelog.storage.log.PartitionLog;
 import java.io.IOException;
 import java.util.List;
 import java.util.SortedMap;

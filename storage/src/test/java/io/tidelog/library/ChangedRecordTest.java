@@ -3,7 +3,7 @@ package io.tidelog.library;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tidelog.store.Damage;
+import io.tidelog.storage.store.Damage;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

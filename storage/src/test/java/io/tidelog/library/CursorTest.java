@@ -5,10 +5,10 @@ import static io.tidelog.library.SimLibrary.offsets;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tidelog.checkpoint.StoredCursors;
 import io.tidelog.disk.NioDisk;
-import io.tidelog.repair.Repair;
-import io.tidelog.verify.VerifyOptions;
+import io.tidelog.storage.checkpoint.StoredCursors;
+import io.tidelog.storage.tools.repair.Repair;
+import io.tidelog.storage.tools.verify.VerifyOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

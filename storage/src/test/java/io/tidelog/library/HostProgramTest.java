@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
-import io.tidelog.checkpoint.CleanShutdownMarker;
 import io.tidelog.disk.DiskLockedException;
 import io.tidelog.disk.NioDisk;
-import io.tidelog.log.Durability;
-import io.tidelog.store.ManualScheduler;
-import io.tidelog.store.StoreEvents;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.checkpoint.CleanShutdownMarker;
+import io.tidelog.storage.config.Durability;
+import io.tidelog.storage.store.ManualScheduler;
+import io.tidelog.storage.store.StoreEvents;
+import io.tidelog.storage.store.Surroundings;
 import io.tidelog.testkit.ChildJvm;
 import io.tidelog.testkit.SimClock;
 import java.io.IOException;

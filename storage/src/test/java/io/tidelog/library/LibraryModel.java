@@ -3,7 +3,7 @@ package io.tidelog.library;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
-import io.tidelog.checkpoint.StoredOptions.Option;
+import io.tidelog.storage.checkpoint.StoredOptions.Option;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
 import java.nio.file.Path;

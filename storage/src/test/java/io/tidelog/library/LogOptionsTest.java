@@ -5,8 +5,8 @@ import static io.tidelog.library.SimLibrary.offsets;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tidelog.checkpoint.StoredOptions;
 import io.tidelog.disk.NioDisk;
+import io.tidelog.storage.checkpoint.StoredOptions;
 import io.tidelog.testkit.DiskCall;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -2,14 +2,14 @@ package io.tidelog.library;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.checkpoint.PartitionFolder;
-import io.tidelog.checkpoint.PendingTopics;
-import io.tidelog.checkpoint.StoredCursors;
 import io.tidelog.disk.Disk;
-import io.tidelog.log.Durability;
-import io.tidelog.store.ManualScheduler;
-import io.tidelog.store.StoreEvents;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.checkpoint.PartitionFolder;
+import io.tidelog.storage.checkpoint.PendingTopics;
+import io.tidelog.storage.checkpoint.StoredCursors;
+import io.tidelog.storage.config.Durability;
+import io.tidelog.storage.store.ManualScheduler;
+import io.tidelog.storage.store.StoreEvents;
+import io.tidelog.storage.store.Surroundings;
 import io.tidelog.testkit.CountingDisk;
 import io.tidelog.testkit.CrashSweep;
 import io.tidelog.testkit.SimClock;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.disk.NioDisk;
-import io.tidelog.repair.Repair;
-import io.tidelog.verify.VerifyOptions;
+import io.tidelog.storage.tools.repair.Repair;
+import io.tidelog.storage.tools.verify.VerifyOptions;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;

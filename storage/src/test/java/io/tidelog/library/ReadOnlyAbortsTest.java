@@ -4,12 +4,12 @@ import static io.tidelog.library.SimLibrary.DATA;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.disk.DiskFile;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.producer.EndTransactionMarker.Outcome;
-import io.tidelog.producer.TransactionProtocol;
-import io.tidelog.segment.SegmentFiles;
-import io.tidelog.store.Lab;
-import io.tidelog.store.Writers;
+import io.tidelog.storage.ids.SegmentFiles;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.producer.EndTransactionMarker.Outcome;
+import io.tidelog.storage.producer.TransactionProtocol;
+import io.tidelog.storage.store.Lab;
+import io.tidelog.storage.store.Writers;
 import io.tidelog.testkit.CountingDisk;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;

@@ -1,10 +1,10 @@
 package io.tidelog.library;
 
-import io.tidelog.log.Durability;
-import io.tidelog.store.ManualScheduler;
-import io.tidelog.store.Scheduler;
-import io.tidelog.store.StoreEvents;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.config.Durability;
+import io.tidelog.storage.runtime.Scheduler;
+import io.tidelog.storage.store.ManualScheduler;
+import io.tidelog.storage.store.StoreEvents;
+import io.tidelog.storage.store.Surroundings;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
 import io.tidelog.testkit.WatchedSyncs;

@@ -1,10 +1,10 @@
 package io.tidelog.tiered;
 
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.feature.NodeFeature;
 import io.tidelog.feature.TierSpec;
-import io.tidelog.log.LogSettings;
 import io.tidelog.replica.MetadataCache;
+import io.tidelog.storage.config.LogSettings;
+import io.tidelog.storage.ids.TopicPartition;
 import io.tidelog.tiered.layout.StorageManagers;
 import io.tidelog.tiered.log.Tier;
 import java.io.IOException;

@@ -3,12 +3,12 @@ package io.tidelog.tiered;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.backup.BackupProvider;
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.feature.NodeFeature;
-import io.tidelog.log.LogSettings;
 import io.tidelog.metrics.RemoteProbe;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.config.LogSettings;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.store.Surroundings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

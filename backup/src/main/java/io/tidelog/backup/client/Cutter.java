@@ -12,7 +12,7 @@ import io.tidelog.feature.RegistrySpec;
 import io.tidelog.metadata.Features;
 import io.tidelog.metadata.MetadataRecords;
 import io.tidelog.record.RecordBatch;
-import io.tidelog.text.Plural;
+import io.tidelog.storage.text.Plural;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.Comparator;

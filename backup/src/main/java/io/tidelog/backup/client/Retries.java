@@ -1,6 +1,6 @@
 package io.tidelog.backup.client;
 
-import io.tidelog.pace.Backoff;
+import io.tidelog.storage.pace.Backoff;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.Set;

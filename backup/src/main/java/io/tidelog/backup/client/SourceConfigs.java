@@ -1,8 +1,8 @@
 package io.tidelog.backup.client;
 
-import io.tidelog.checkpoint.PendingTopics;
 import io.tidelog.config.Printable;
 import io.tidelog.config.TopicConfigs;
+import io.tidelog.storage.checkpoint.PendingTopics;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

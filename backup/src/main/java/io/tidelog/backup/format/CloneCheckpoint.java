@@ -2,9 +2,9 @@ package io.tidelog.backup.format;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tidelog.checkpoint.MetaProperties;
-import io.tidelog.checkpoint.StateFile;
 import io.tidelog.disk.Disk;
+import io.tidelog.storage.checkpoint.MetaProperties;
+import io.tidelog.storage.checkpoint.StateFile;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;

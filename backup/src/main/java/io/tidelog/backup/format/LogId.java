@@ -1,6 +1,6 @@
 package io.tidelog.backup.format;
 
-import io.tidelog.checkpoint.TopicPartition;
+import io.tidelog.storage.ids.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
 /** A partition. One that is deleted and created again is another. */

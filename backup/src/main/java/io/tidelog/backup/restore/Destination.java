@@ -2,9 +2,9 @@ package io.tidelog.backup.restore;
 
 import io.tidelog.backup.format.LogCopy;
 import io.tidelog.backup.format.Run;
-import io.tidelog.log.LogHealing;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.store.LogStore;
+import io.tidelog.storage.heal.LogHealing;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.store.LogStore;
 import java.io.IOException;
 import java.util.List;
 

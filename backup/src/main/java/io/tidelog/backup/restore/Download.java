@@ -2,7 +2,7 @@ package io.tidelog.backup.restore;
 
 import io.tidelog.backup.format.Archive;
 import io.tidelog.backup.format.Run;
-import io.tidelog.store.Platform;
+import io.tidelog.storage.runtime.Platform;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;

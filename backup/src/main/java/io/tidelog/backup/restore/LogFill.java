@@ -2,12 +2,12 @@ package io.tidelog.backup.restore;
 
 import io.tidelog.backup.format.LogCopy;
 import io.tidelog.backup.format.Run;
-import io.tidelog.log.Filler;
-import io.tidelog.log.LogReplica;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.producer.ActiveProducer;
 import io.tidelog.record.RecordBatch;
-import io.tidelog.store.ParallelWork;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.producer.ActiveProducer;
+import io.tidelog.storage.replica.LogReplica;
+import io.tidelog.storage.runtime.ParallelWork;
+import io.tidelog.storage.txn.Filler;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

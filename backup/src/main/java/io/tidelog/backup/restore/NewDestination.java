@@ -2,11 +2,11 @@ package io.tidelog.backup.restore;
 
 import io.tidelog.backup.format.LogCopy;
 import io.tidelog.backup.format.RestoreMark;
-import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.NewDirectory;
-import io.tidelog.log.LogReplica;
-import io.tidelog.log.PartitionLog;
+import io.tidelog.storage.checkpoint.PartitionFolder;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.replica.LogReplica;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;

@@ -6,15 +6,10 @@ import io.tidelog.backup.format.LogId;
 import io.tidelog.backup.format.MetadataCopy;
 import io.tidelog.backup.format.Point;
 import io.tidelog.backup.format.SecretBox;
-import io.tidelog.checkpoint.PendingTopics;
-import io.tidelog.checkpoint.TopicId;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.Printable;
 import io.tidelog.config.TierSettings;
 import io.tidelog.disk.Disk;
-import io.tidelog.log.LogSettings;
-import io.tidelog.log.LogView;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.metadata.Features;
 import io.tidelog.metadata.MetadataDirectory;
 import io.tidelog.metadata.MetadataRecords;
@@ -22,9 +17,14 @@ import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.metadata.Quorum;
 import io.tidelog.metadata.SnapshotName;
 import io.tidelog.metadata.SnapshotWriter;
-import io.tidelog.retention.Retention;
-import io.tidelog.retention.Verdict;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.checkpoint.PendingTopics;
+import io.tidelog.storage.config.LogSettings;
+import io.tidelog.storage.ids.TopicId;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.retention.Retention;
+import io.tidelog.storage.retention.Verdict;
+import io.tidelog.storage.store.Surroundings;
+import io.tidelog.storage.view.LogView;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -252,7 +252,7 @@ public final class RestoredMetadata {
     for (String leftOver : disk.list(directory.path())) {
       disk.delete(directory.path().resolve(leftOver));
     }
-    new io.tidelog.checkpoint.PartitionMetadata(disk, directory.path()).write(TopicId.METADATA);
+    new io.tidelog.storage.checkpoint.PartitionMetadata(disk, directory.path()).write(TopicId.METADATA);
     SnapshotWriter.write(
         directory, around.clock(), new SnapshotName(1, 1), imageOf(all), Quorum.UNKNOWN);
     directory.createEmptyLog(1);

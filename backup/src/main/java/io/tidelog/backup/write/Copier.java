@@ -2,9 +2,9 @@ package io.tidelog.backup.write;
 
 import io.tidelog.backup.format.LogCopy;
 import io.tidelog.backup.format.Run;
-import io.tidelog.log.Filler;
 import io.tidelog.objectstore.StoreWatch;
 import io.tidelog.record.RecordBatch;
+import io.tidelog.storage.txn.Filler;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.InstantSource;

@@ -1,11 +1,11 @@
 package io.tidelog.backup.write;
 
-import io.tidelog.log.Filler;
-import io.tidelog.log.LogHealing;
-import io.tidelog.log.LogSlice;
-import io.tidelog.log.ReadUpTo;
 import io.tidelog.replica.Partition;
-import io.tidelog.segment.LostOffsetsException;
+import io.tidelog.storage.heal.LogHealing;
+import io.tidelog.storage.scan.LostOffsetsException;
+import io.tidelog.storage.txn.Filler;
+import io.tidelog.storage.view.LogSlice;
+import io.tidelog.storage.view.ReadUpTo;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 

@@ -5,14 +5,14 @@ import io.tidelog.backup.format.Point;
 import io.tidelog.backup.write.Barrier.Step;
 import io.tidelog.config.BackupSettings;
 import io.tidelog.feature.RegistrySpec;
-import io.tidelog.log.ReadUpTo;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.Leaders;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.PartitionLeader;
 import io.tidelog.replica.Topic;
-import io.tidelog.store.Platform;
+import io.tidelog.storage.runtime.Platform;
+import io.tidelog.storage.view.ReadUpTo;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
@@ -252,7 +252,7 @@ final class NodeSource implements Source {
       return log.leader() == node().nodeId()
           ? readHere(log, offset, maxBytes)
           : fetch(log, offset, maxBytes);
-    } catch (KafkaException | io.tidelog.log.OffsetOutOfRangeException e) {
+    } catch (KafkaException | io.tidelog.storage.view.OffsetOutOfRangeException e) {
       throw new IOException(
           "cannot read %s at offset %d: %s".formatted(log.id(), offset, e.getMessage()), e);
     }

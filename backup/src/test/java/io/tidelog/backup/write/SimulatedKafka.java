@@ -2,8 +2,8 @@ package io.tidelog.backup.write;
 
 import io.tidelog.backup.client.SourceCluster;
 import io.tidelog.backup.format.LogId;
-import io.tidelog.log.LogView;
-import io.tidelog.log.ReadUpTo;
+import io.tidelog.storage.view.LogView;
+import io.tidelog.storage.view.ReadUpTo;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

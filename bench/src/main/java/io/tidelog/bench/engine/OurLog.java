@@ -1,16 +1,16 @@
 package io.tidelog.bench.engine;
 
 import io.tidelog.bench.run.Scratch;
-import io.tidelog.checkpoint.TopicId;
-import io.tidelog.checkpoint.TopicPartition;
-import io.tidelog.log.AppendSource;
-import io.tidelog.log.LogSettings;
-import io.tidelog.log.LogSlice;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.log.ReadUpTo;
-import io.tidelog.segment.Segment;
-import io.tidelog.store.LogStore;
-import io.tidelog.store.StoreSettings;
+import io.tidelog.storage.config.LogSettings;
+import io.tidelog.storage.ids.TopicId;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.producer.AppendSource;
+import io.tidelog.storage.segment.Segment;
+import io.tidelog.storage.store.LogStore;
+import io.tidelog.storage.store.StoreSettings;
+import io.tidelog.storage.view.LogSlice;
+import io.tidelog.storage.view.ReadUpTo;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 

@@ -1,11 +1,11 @@
 package io.tidelog.bench.lookup;
 
 import io.tidelog.disk.NioDisk;
-import io.tidelog.segment.Extent;
-import io.tidelog.segment.FileCache;
-import io.tidelog.segment.Segment;
-import io.tidelog.segment.SoundWalk;
-import io.tidelog.segment.WalkWindow;
+import io.tidelog.storage.filecache.FileCache;
+import io.tidelog.storage.scan.SoundWalk;
+import io.tidelog.storage.scan.WalkWindow;
+import io.tidelog.storage.segment.Extent;
+import io.tidelog.storage.segment.Segment;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.tidelog.bench.lookup;
 
 import com.sun.management.ThreadMXBean;
 import io.tidelog.bench.run.PageCache;
-import io.tidelog.segment.FileCache;
+import io.tidelog.storage.filecache.FileCache;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;

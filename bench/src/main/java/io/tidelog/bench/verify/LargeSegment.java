@@ -1,17 +1,17 @@
 package io.tidelog.bench.verify;
 
-import io.tidelog.checkpoint.TopicId;
-import io.tidelog.checkpoint.TopicPartition;
-import io.tidelog.log.AppendSource;
-import io.tidelog.log.LogSettings;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.record.Compression;
 import io.tidelog.record.Packing;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.record.RecordBatchWriter;
 import io.tidelog.record.compress.KafkaCodecs;
-import io.tidelog.store.LogStore;
-import io.tidelog.store.StoreSettings;
+import io.tidelog.storage.config.LogSettings;
+import io.tidelog.storage.ids.TopicId;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.producer.AppendSource;
+import io.tidelog.storage.store.LogStore;
+import io.tidelog.storage.store.StoreSettings;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

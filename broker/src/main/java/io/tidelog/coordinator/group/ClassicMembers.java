@@ -1,7 +1,7 @@
 package io.tidelog.coordinator.group;
 
-import io.tidelog.limit.Holding;
-import io.tidelog.limit.Limit;
+import io.tidelog.storage.limit.Holding;
+import io.tidelog.storage.limit.Limit;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.Map;

@@ -2,7 +2,7 @@ package io.tidelog.coordinator.group;
 
 import io.tidelog.config.Limits;
 import io.tidelog.coordinator.group.OffsetLedger.Commit;
-import io.tidelog.limit.Holding;
+import io.tidelog.storage.limit.Holding;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;

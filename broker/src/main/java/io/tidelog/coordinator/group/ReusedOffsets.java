@@ -1,9 +1,9 @@
 package io.tidelog.coordinator.group;
 
-import io.tidelog.producer.OffsetRange;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
+import io.tidelog.storage.ids.OffsetRange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

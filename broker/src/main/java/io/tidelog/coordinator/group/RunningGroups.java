@@ -20,7 +20,7 @@ import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
 import io.tidelog.security.acl.AccessControl;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.store.Surroundings;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;

@@ -2,7 +2,7 @@ package io.tidelog.coordinator.group;
 
 import io.tidelog.coordinator.LedPartitions;
 import io.tidelog.disk.GuardedBy;
-import io.tidelog.log.LogView;
+import io.tidelog.storage.view.LogView;
 import java.util.function.LongSupplier;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.NullMarked;

@@ -8,7 +8,7 @@ import io.tidelog.coordinator.share.ShareServices.DeadLetterTopic;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.Leaders;
 import io.tidelog.replica.Topic;
-import io.tidelog.store.Scheduler;
+import io.tidelog.storage.runtime.Scheduler;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

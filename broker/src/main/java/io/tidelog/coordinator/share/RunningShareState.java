@@ -12,7 +12,7 @@ import io.tidelog.coordinator.StateWriter;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.store.Surroundings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -9,7 +9,7 @@ import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
 import io.tidelog.replica.TopicsListener;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.store.Surroundings;
 import java.io.Closeable;
 import java.util.Collection;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.tidelog.coordinator.share;
 
-import io.tidelog.log.Decisions;
+import io.tidelog.storage.txn.Decisions;
 
 /** The decisions in {@code __share_group_state}. */
 public final class ShareStateDecisions {

@@ -2,12 +2,12 @@ package io.tidelog.coordinator.share;
 
 import io.tidelog.coordinator.LazyCoordinator;
 import io.tidelog.coordinator.share.StateApi.Result;
-import io.tidelog.pace.Backoff;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.Leaders;
 import io.tidelog.replica.Topic;
-import io.tidelog.store.Scheduler;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.pace.Backoff;
+import io.tidelog.storage.runtime.Scheduler;
+import io.tidelog.storage.store.Surroundings;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

@@ -2,7 +2,7 @@ package io.tidelog.coordinator.share;
 
 import io.tidelog.coordinator.LazyCoordinator;
 import io.tidelog.replica.CombinedNode;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.store.Surroundings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,7 +1,7 @@
 package io.tidelog.coordinator.share;
 
 import io.tidelog.config.Printable;
-import io.tidelog.limit.Limit;
+import io.tidelog.storage.limit.Limit;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;

@@ -3,7 +3,7 @@ package io.tidelog.coordinator.share;
 import io.tidelog.config.Printable;
 import io.tidelog.disk.Disk;
 import io.tidelog.replica.Partition;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.store.Surroundings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -2,10 +2,10 @@ package io.tidelog.coordinator.txn;
 
 import io.tidelog.coordinator.StateReplay;
 import io.tidelog.coordinator.txn.Inquiry.Verdict;
-import io.tidelog.log.DoubtedTransaction;
-import io.tidelog.log.DoubtedTransaction.LostMarker;
-import io.tidelog.log.ReadUpTo;
 import io.tidelog.replica.Partition;
+import io.tidelog.storage.heal.DoubtedTransaction;
+import io.tidelog.storage.heal.DoubtedTransaction.LostMarker;
+import io.tidelog.storage.view.ReadUpTo;
 import java.io.IOException;
 import java.util.EnumSet;
 import java.util.Set;

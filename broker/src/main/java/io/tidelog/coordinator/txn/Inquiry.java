@@ -1,6 +1,6 @@
 package io.tidelog.coordinator.txn;
 
-import io.tidelog.log.DoubtedTransaction.LostMarker;
+import io.tidelog.storage.heal.DoubtedTransaction.LostMarker;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -20,7 +20,7 @@ import org.apache.kafka.coordinator.transaction.TransactionMetadata;
  * @param isSuspect whether there is a reason, beyond an election, to think that a marker is lost
  * @param hasGap whether the log lacks offsets after the transaction's first batch
  * @param lostMarker what a crash may have taken with the end of the log
- * @param afterMs see {@link io.tidelog.log.DoubtedTransaction}
+ * @param afterMs see {@link io.tidelog.storage.heal.DoubtedTransaction}
  * @param firstMs the same
  * @param beforeMs when the doubt began, so that no later transaction is this one
  * @param nowMs the leader's time; -1 on a single node, where all times are of one clock

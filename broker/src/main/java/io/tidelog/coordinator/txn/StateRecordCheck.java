@@ -1,6 +1,6 @@
 package io.tidelog.coordinator.txn;
 
-import io.tidelog.verify.RecordCheck;
+import io.tidelog.storage.tools.verify.RecordCheck;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import org.apache.kafka.common.internals.Topic;

@@ -1,10 +1,10 @@
 package io.tidelog.coordinator.txn;
 
 import io.tidelog.coordinator.TransactionErrors;
-import io.tidelog.pace.Backoff;
-import io.tidelog.producer.EndTransactionMarker;
-import io.tidelog.producer.EndTransactionMarker.Outcome;
-import io.tidelog.producer.TransactionProtocol;
+import io.tidelog.storage.pace.Backoff;
+import io.tidelog.storage.producer.EndTransactionMarker;
+import io.tidelog.storage.producer.EndTransactionMarker.Outcome;
+import io.tidelog.storage.producer.TransactionProtocol;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;

@@ -1,6 +1,6 @@
 package io.tidelog.coordinator.txn;
 
-import io.tidelog.log.Decisions;
+import io.tidelog.storage.txn.Decisions;
 import java.nio.ByteBuffer;
 import org.apache.kafka.coordinator.transaction.TransactionState;
 

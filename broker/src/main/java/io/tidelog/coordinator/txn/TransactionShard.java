@@ -1,7 +1,7 @@
 package io.tidelog.coordinator.txn;
 
 import io.tidelog.config.Limits;
-import io.tidelog.limit.Holding;
+import io.tidelog.storage.limit.Holding;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

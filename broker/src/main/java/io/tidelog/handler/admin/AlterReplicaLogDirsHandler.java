@@ -1,6 +1,5 @@
 package io.tidelog.handler.admin;
 
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.handler.common.Background;
 import io.tidelog.handler.common.PartitionLookup;
 import io.tidelog.protocol.Request;
@@ -8,6 +7,7 @@ import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.replica.LogDirAssignments;
 import io.tidelog.replica.MetadataCache;
+import io.tidelog.storage.ids.TopicPartition;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -9,7 +9,7 @@ import io.tidelog.replica.LogDirAssignments;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
-import io.tidelog.store.MovingLog;
+import io.tidelog.storage.store.MovingLog;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;

@@ -1,8 +1,8 @@
 package io.tidelog.handler.common;
 
-import io.tidelog.log.LogSettings;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.record.RecordBatch;
+import io.tidelog.storage.config.LogSettings;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.protocol.Errors;
 

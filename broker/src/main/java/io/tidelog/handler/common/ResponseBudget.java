@@ -1,8 +1,8 @@
 package io.tidelog.handler.common;
 
-import io.tidelog.limit.Limit;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
+import io.tidelog.storage.limit.Limit;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiFunction;

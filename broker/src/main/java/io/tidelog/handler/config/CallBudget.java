@@ -1,7 +1,7 @@
 package io.tidelog.handler.config;
 
 import io.tidelog.disk.GuardedBy;
-import io.tidelog.limit.Limit;
+import io.tidelog.storage.limit.Limit;
 import java.util.HashMap;
 import java.util.Map;
 import org.apache.kafka.common.errors.PolicyViolationException;

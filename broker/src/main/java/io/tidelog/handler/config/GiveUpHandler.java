@@ -1,7 +1,5 @@
 package io.tidelog.handler.config;
 
-import io.tidelog.producer.OffsetRange;
-import io.tidelog.producer.OffsetRanges;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
@@ -10,6 +8,8 @@ import io.tidelog.replica.Healer;
 import io.tidelog.replica.Healer.Unavailable;
 import io.tidelog.replica.UnavailableConfigs;
 import io.tidelog.security.acl.Permission;
+import io.tidelog.storage.ids.OffsetRange;
+import io.tidelog.storage.ids.OffsetRanges;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;

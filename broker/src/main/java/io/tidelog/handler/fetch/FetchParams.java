@@ -2,9 +2,9 @@ package io.tidelog.handler.fetch;
 
 import io.tidelog.handler.common.AdvertisedAddress;
 import io.tidelog.handler.common.Brokers;
-import io.tidelog.log.ReadUpTo;
 import io.tidelog.protocol.Request;
 import io.tidelog.replica.MetadataCache;
+import io.tidelog.storage.view.ReadUpTo;
 import java.net.InetSocketAddress;
 import java.util.Optional;
 import org.apache.kafka.common.IsolationLevel;

@@ -1,6 +1,6 @@
 package io.tidelog.handler.fetch;
 
-import io.tidelog.log.ReadUpTo;
+import io.tidelog.storage.view.ReadUpTo;
 import org.jspecify.annotations.NullMarked;
 
 /**

@@ -2,8 +2,8 @@ package io.tidelog.handler.fetch;
 
 import io.tidelog.config.Limits;
 import io.tidelog.disk.GuardedBy;
-import io.tidelog.limit.Limit;
-import io.tidelog.log.LogSelection;
+import io.tidelog.storage.limit.Limit;
+import io.tidelog.storage.store.LogSelection;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.tidelog.handler.fetch;
 
 import io.tidelog.handler.common.PartitionLookup;
-import io.tidelog.log.LogView;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replication.SkippingFetches;
+import io.tidelog.storage.view.LogView;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;

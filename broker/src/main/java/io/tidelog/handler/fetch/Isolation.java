@@ -1,6 +1,6 @@
 package io.tidelog.handler.fetch;
 
-import io.tidelog.log.ReadUpTo;
+import io.tidelog.storage.view.ReadUpTo;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.errors.InvalidRequestException;
 

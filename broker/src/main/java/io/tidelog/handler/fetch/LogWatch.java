@@ -1,9 +1,9 @@
 package io.tidelog.handler.fetch;
 
-import io.tidelog.log.LogView;
-import io.tidelog.log.ReadUpTo;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.PartitionListener;
+import io.tidelog.storage.view.LogView;
+import io.tidelog.storage.view.ReadUpTo;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.NullMarked;
 

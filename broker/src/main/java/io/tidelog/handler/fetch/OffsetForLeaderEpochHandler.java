@@ -2,13 +2,13 @@ package io.tidelog.handler.fetch;
 
 import io.tidelog.handler.common.LogErrors;
 import io.tidelog.handler.common.PartitionLookup;
-import io.tidelog.log.EpochEnd;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.Permission;
+import io.tidelog.storage.epoch.EpochEnd;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderPartition;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderTopic;
 import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;

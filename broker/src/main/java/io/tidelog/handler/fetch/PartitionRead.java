@@ -1,12 +1,12 @@
 package io.tidelog.handler.fetch;
 
 import io.tidelog.disk.WouldBlockException;
-import io.tidelog.log.LogSlice;
-import io.tidelog.log.LogView;
-import io.tidelog.log.OffsetOutOfRangeException;
-import io.tidelog.log.ReadUpTo;
 import io.tidelog.protocol.SliceRecords;
 import io.tidelog.replica.Partition;
+import io.tidelog.storage.view.LogSlice;
+import io.tidelog.storage.view.LogView;
+import io.tidelog.storage.view.OffsetOutOfRangeException;
+import io.tidelog.storage.view.ReadUpTo;
 import java.io.IOException;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchResponseData.AbortedTransaction;

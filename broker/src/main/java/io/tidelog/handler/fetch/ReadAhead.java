@@ -1,8 +1,8 @@
 package io.tidelog.handler.fetch;
 
-import io.tidelog.log.LogSlice;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.WorkerPool;
+import io.tidelog.storage.view.LogSlice;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

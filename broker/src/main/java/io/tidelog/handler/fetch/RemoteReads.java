@@ -1,6 +1,6 @@
 package io.tidelog.handler.fetch;
 
-import io.tidelog.log.LogSlice;
+import io.tidelog.storage.view.LogSlice;
 import java.io.IOException;
 import java.util.IdentityHashMap;
 import java.util.Map;

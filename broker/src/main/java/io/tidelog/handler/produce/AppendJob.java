@@ -1,11 +1,11 @@
 package io.tidelog.handler.produce;
 
-import io.tidelog.log.Appender;
-import io.tidelog.log.Offer;
-import io.tidelog.log.WorkBudget;
 import io.tidelog.protocol.EventLoop;
 import io.tidelog.protocol.WorkerPool;
 import io.tidelog.protocol.Workers;
+import io.tidelog.storage.append.Appender;
+import io.tidelog.storage.append.Offer;
+import io.tidelog.storage.append.WorkBudget;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -1,13 +1,13 @@
 package io.tidelog.handler.produce;
 
-import io.tidelog.log.Appender;
-import io.tidelog.log.Offer;
-import io.tidelog.log.WorkBudget;
 import io.tidelog.protocol.EventLoop;
 import io.tidelog.protocol.Peer;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.Workers;
 import io.tidelog.replica.Partition;
+import io.tidelog.storage.append.Appender;
+import io.tidelog.storage.append.Offer;
+import io.tidelog.storage.append.WorkBudget;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;

@@ -2,9 +2,9 @@ package io.tidelog.handler.produce;
 
 import static java.util.Objects.requireNonNull;
 
-import io.tidelog.log.Offer;
 import io.tidelog.protocol.EventLoop;
 import io.tidelog.replica.Partition;
+import io.tidelog.storage.append.Offer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,6 +1,6 @@
 /**
- * Job: the Produce API. Every batch takes one path: it becomes an {@link io.tidelog.log.Offer},
- * {@link io.tidelog.log.Appender#tryAppendAll} writes it straight from the receive buffer, and the
+ * Job: the Produce API. Every batch takes one path: it becomes an {@link io.tidelog.storage.append.Offer},
+ * {@link io.tidelog.storage.append.Appender#tryAppendAll} writes it straight from the receive buffer, and the
  * response waits for the high watermark. This package is internal and may change.
  *
  * <p>Start reading at: {@link io.tidelog.handler.produce.ProduceOperation}, then {@link

@@ -14,7 +14,7 @@ import io.tidelog.security.acl.LoopHandler;
 import io.tidelog.security.acl.Permission;
 import io.tidelog.share.InFlight;
 import io.tidelog.share.ShareFindings;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.store.Surroundings;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;

@@ -19,7 +19,7 @@ import io.tidelog.share.Acknowledgement;
 import io.tidelog.share.PartitionId;
 import io.tidelog.share.SharePartition;
 import io.tidelog.share.SharePartitions;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.store.Surroundings;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

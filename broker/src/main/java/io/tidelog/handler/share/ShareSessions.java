@@ -1,10 +1,10 @@
 package io.tidelog.handler.share;
 
-import io.tidelog.limit.Limit;
 import io.tidelog.protocol.Peer;
 import io.tidelog.share.PartitionId;
 import io.tidelog.share.SharePartition;
 import io.tidelog.share.SharePartitions;
+import io.tidelog.storage.limit.Limit;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;

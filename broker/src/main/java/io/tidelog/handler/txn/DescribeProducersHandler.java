@@ -2,11 +2,11 @@ package io.tidelog.handler.txn;
 
 import io.tidelog.handler.common.PartitionLookup;
 import io.tidelog.handler.common.ResponseBudget;
-import io.tidelog.producer.ActiveProducer;
 import io.tidelog.protocol.Request;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.Permission;
+import io.tidelog.storage.producer.ActiveProducer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.errors.InvalidTopicException;

@@ -2,15 +2,15 @@ package io.tidelog.handler.txn;
 
 import io.tidelog.config.ClusterSettings;
 import io.tidelog.coordinator.txn.Transactions;
-import io.tidelog.producer.EndTransactionMarker;
-import io.tidelog.producer.EndTransactionMarker.Outcome;
-import io.tidelog.producer.TransactionProtocol;
 import io.tidelog.protocol.EventLoop;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.security.acl.AccessControl;
 import io.tidelog.security.acl.Permission;
+import io.tidelog.storage.producer.EndTransactionMarker;
+import io.tidelog.storage.producer.EndTransactionMarker.Outcome;
+import io.tidelog.storage.producer.TransactionProtocol;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,6 +1,5 @@
 package io.tidelog.metadata.repair;
 
-import io.tidelog.checkpoint.PartitionMetadata;
 import io.tidelog.disk.Disk;
 import io.tidelog.metadata.Features;
 import io.tidelog.metadata.IdentityFiles;
@@ -14,9 +13,10 @@ import io.tidelog.metadata.RejectedDirectoryException;
 import io.tidelog.metadata.RejectedDirectoryException.Reason;
 import io.tidelog.metadata.SnapshotName;
 import io.tidelog.metadata.SnapshotWriter;
-import io.tidelog.repair.MetadataRenewal;
-import io.tidelog.repair.Quarantine;
-import io.tidelog.repair.RepairStep;
+import io.tidelog.storage.checkpoint.PartitionMetadata;
+import io.tidelog.storage.tools.repair.MetadataRenewal;
+import io.tidelog.storage.tools.repair.Quarantine;
+import io.tidelog.storage.tools.repair.RepairStep;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;

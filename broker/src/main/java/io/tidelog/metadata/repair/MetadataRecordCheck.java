@@ -1,7 +1,7 @@
 package io.tidelog.metadata.repair;
 
-import io.tidelog.checkpoint.TopicPartition;
-import io.tidelog.verify.RecordCheck;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.tools.verify.RecordCheck;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;

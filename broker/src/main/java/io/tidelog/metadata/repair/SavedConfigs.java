@@ -1,25 +1,25 @@
 package io.tidelog.metadata.repair;
 
-import io.tidelog.checkpoint.MetaProperties;
-import io.tidelog.checkpoint.PartitionFolder;
-import io.tidelog.checkpoint.TopicId;
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.CleanerConfigs;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.config.TierPolicy;
 import io.tidelog.disk.Disk;
-import io.tidelog.log.LogSettings;
 import io.tidelog.metadata.IdentityFiles;
 import io.tidelog.metadata.Ids;
 import io.tidelog.metadata.MetadataDirectory;
 import io.tidelog.metadata.MetadataLoader;
 import io.tidelog.metadata.MetadataReplay;
 import io.tidelog.metadata.RetentionHold;
-import io.tidelog.store.CleanerSettings;
-import io.tidelog.verify.TopicCatalog;
-import io.tidelog.verify.TopicCatalog.Cleanup;
-import io.tidelog.verify.TopicCatalog.TopicFacts;
+import io.tidelog.storage.checkpoint.MetaProperties;
+import io.tidelog.storage.checkpoint.PartitionFolder;
+import io.tidelog.storage.config.LogSettings;
+import io.tidelog.storage.ids.TopicId;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.store.CleanerSettings;
+import io.tidelog.storage.tools.verify.TopicCatalog;
+import io.tidelog.storage.tools.verify.TopicCatalog.Cleanup;
+import io.tidelog.storage.tools.verify.TopicCatalog.TopicFacts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -80,7 +80,7 @@ public final class SavedConfigs {
    * Reads the topics from the metadata log in one of these data directories.
    *
    * @return empty if none has a metadata log, or the topics are defined in ZooKeeper
-   * @throws io.tidelog.verify.LostMetadataException if metadata is missing or corrupt
+   * @throws io.tidelog.storage.tools.verify.LostMetadataException if metadata is missing or corrupt
    * @throws IOException if the log is unreadable or holds unsupported records
    */
   public static Optional<TopicCatalog> topics(Disk disk, List<Path> directories)

@@ -1,11 +1,11 @@
 package io.tidelog.metrics.snapshot;
 
 import io.tidelog.config.Limits;
-import io.tidelog.limit.Limit;
 import io.tidelog.metrics.BrokerMetrics;
 import io.tidelog.metrics.ListenerStats;
 import io.tidelog.net.Server;
 import io.tidelog.replica.MetadataCache;
+import io.tidelog.storage.limit.Limit;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.tidelog.metrics.snapshot;
 
-import io.tidelog.compaction.CompactionPlan;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.store.CompactionOutlook;
-import io.tidelog.store.LogStore;
+import io.tidelog.storage.compaction.CompactionPlan;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.store.CompactionOutlook;
+import io.tidelog.storage.store.LogStore;
 import java.io.IOException;
 import java.util.Optional;
 

@@ -1,13 +1,13 @@
 package io.tidelog.metrics.snapshot;
 
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
-import io.tidelog.store.LogStore;
-import io.tidelog.text.Plural;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.store.LogStore;
+import io.tidelog.storage.text.Plural;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

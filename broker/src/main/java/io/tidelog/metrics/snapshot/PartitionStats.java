@@ -1,8 +1,8 @@
 package io.tidelog.metrics.snapshot;
 
-import io.tidelog.log.LogView;
-import io.tidelog.log.SegmentInfo;
 import io.tidelog.replica.Partition;
+import io.tidelog.storage.view.LogView;
+import io.tidelog.storage.view.SegmentInfo;
 import java.util.List;
 
 /**

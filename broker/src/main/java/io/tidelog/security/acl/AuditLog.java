@@ -4,7 +4,7 @@ import io.tidelog.protocol.ClientName;
 import io.tidelog.protocol.EventLoop;
 import io.tidelog.protocol.PeerFaults;
 import io.tidelog.protocol.Request;
-import io.tidelog.text.Escape;
+import io.tidelog.storage.text.Escape;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.common.resource.ResourceType;

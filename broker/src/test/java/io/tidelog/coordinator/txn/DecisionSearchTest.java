@@ -3,7 +3,7 @@ package io.tidelog.coordinator.txn;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.coordinator.txn.Inquiry.Verdict;
-import io.tidelog.log.DoubtedTransaction.LostMarker;
+import io.tidelog.storage.heal.DoubtedTransaction.LostMarker;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

@@ -2,7 +2,7 @@ package io.tidelog.coordinator.txn;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.verify.RecordCheck;
+import io.tidelog.storage.tools.verify.RecordCheck;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Optional;

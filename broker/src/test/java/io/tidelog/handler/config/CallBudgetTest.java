@@ -3,7 +3,7 @@ package io.tidelog.handler.config;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tidelog.limit.Limit;
+import io.tidelog.storage.limit.Limit;
 import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.junit.jupiter.api.Test;

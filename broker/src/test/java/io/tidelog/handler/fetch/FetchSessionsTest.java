@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
-import io.tidelog.store.Platform;
+import io.tidelog.storage.runtime.Platform;
 import io.tidelog.testkit.SimClock;
 import java.time.Duration;
 import java.util.List;

@@ -11,7 +11,7 @@ import io.tidelog.protocol.RequestDecoder;
 import io.tidelog.protocol.Responder;
 import io.tidelog.protocol.Workers;
 import io.tidelog.security.acl.AccessControl;
-import io.tidelog.store.Platform;
+import io.tidelog.storage.runtime.Platform;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;

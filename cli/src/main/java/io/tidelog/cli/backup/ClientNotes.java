@@ -3,7 +3,7 @@ package io.tidelog.cli.backup;
 import io.tidelog.backup.format.Point;
 import io.tidelog.backup.write.ClientBackup;
 import io.tidelog.cli.terminal.Output;
-import io.tidelog.text.Plural;
+import io.tidelog.storage.text.Plural;
 import java.util.List;
 
 /** Prints what a point lacks because a client took it. */

@@ -2,13 +2,13 @@ package io.tidelog.cli.backup;
 
 import io.tidelog.backup.format.Archive;
 import io.tidelog.backup.write.StoppedHealing;
-import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.config.BackupSettings;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.disk.Disk;
-import io.tidelog.repair.DryRunDisk;
 import io.tidelog.replica.Healer;
+import io.tidelog.storage.checkpoint.MetaProperties;
+import io.tidelog.storage.tools.repair.DryRunDisk;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;

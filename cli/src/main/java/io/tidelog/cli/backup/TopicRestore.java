@@ -16,7 +16,7 @@ import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Progress;
 import io.tidelog.cli.terminal.Row;
-import io.tidelog.text.Suggestion;
+import io.tidelog.storage.text.Suggestion;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Instant;

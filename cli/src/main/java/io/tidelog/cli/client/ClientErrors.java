@@ -2,7 +2,7 @@ package io.tidelog.cli.client;
 
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.config.TopicConfigs;
-import io.tidelog.text.Suggestion;
+import io.tidelog.storage.text.Suggestion;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.tidelog.cli.client;
 
 import io.tidelog.schemas.source.Registry;
-import io.tidelog.text.Suggestion;
+import io.tidelog.storage.text.Suggestion;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;

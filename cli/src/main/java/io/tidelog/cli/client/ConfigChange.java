@@ -3,7 +3,7 @@ package io.tidelog.cli.client;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Row;
-import io.tidelog.text.Suggestion;
+import io.tidelog.storage.text.Suggestion;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

@@ -5,7 +5,7 @@ import static io.tidelog.cli.client.BrokerOptions.FILE_VARIABLE;
 import static io.tidelog.cli.client.BrokerOptions.PROFILE_VARIABLE;
 
 import io.tidelog.cli.terminal.CommandException;
-import io.tidelog.text.Suggestion;
+import io.tidelog.storage.text.Suggestion;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.disk.OperatingSystem;
-import io.tidelog.text.Suggestion;
+import io.tidelog.storage.text.Suggestion;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.nio.file.Files;

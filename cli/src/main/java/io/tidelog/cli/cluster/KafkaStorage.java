@@ -2,11 +2,11 @@ package io.tidelog.cli.cluster;
 
 import io.tidelog.broker.BrokerInternals;
 import io.tidelog.broker.BrokerSettings;
-import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.config.ClusterSettings;
+import io.tidelog.storage.checkpoint.MetaProperties;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;

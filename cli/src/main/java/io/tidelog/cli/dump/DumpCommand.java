@@ -1,7 +1,5 @@
 package io.tidelog.cli.dump;
 
-import io.tidelog.checkpoint.MalformedFileException;
-import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.cli.remote.RemoteOptions;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
@@ -11,10 +9,12 @@ import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.cli.terminal.TextRows;
 import io.tidelog.disk.Disk;
-import io.tidelog.explain.FileKind;
 import io.tidelog.inspect.InternalRecords;
-import io.tidelog.producer.CorruptSnapshotException;
-import io.tidelog.segment.CorruptLogException;
+import io.tidelog.storage.checkpoint.MalformedFileException;
+import io.tidelog.storage.checkpoint.PartitionFolder;
+import io.tidelog.storage.producer.CorruptSnapshotException;
+import io.tidelog.storage.scan.CorruptLogException;
+import io.tidelog.storage.tools.explain.FileKind;
 import io.tidelog.tiered.inspect.RemoteTier;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;

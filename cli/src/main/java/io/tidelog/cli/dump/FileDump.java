@@ -8,8 +8,8 @@ interface FileDump {
   /**
    * Sends a row for each thing in the file.
    *
-   * @throws io.tidelog.segment.CorruptLogException at damage past which nothing can be shown
-   * @throws io.tidelog.checkpoint.MalformedFileException the same, of a side file
+   * @throws io.tidelog.storage.scan.CorruptLogException at damage past which nothing can be shown
+   * @throws io.tidelog.storage.checkpoint.MalformedFileException the same, of a side file
    * @throws IOException if the file cannot be read
    */
   void to(Findings rows) throws IOException;

@@ -3,7 +3,7 @@ package io.tidelog.cli.dump;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
-import io.tidelog.segment.IndexWalk;
+import io.tidelog.storage.segment.IndexWalk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;

@@ -3,10 +3,10 @@ package io.tidelog.cli.dump;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
-import io.tidelog.producer.ProducerSnapshot;
-import io.tidelog.producer.ProducerState;
-import io.tidelog.segment.AbortedTransaction;
-import io.tidelog.segment.TxnIndexWalk;
+import io.tidelog.storage.producer.ProducerSnapshot;
+import io.tidelog.storage.producer.ProducerState;
+import io.tidelog.storage.segment.AbortedTransaction;
+import io.tidelog.storage.segment.TxnIndexWalk;
 import java.nio.file.Path;
 import java.time.Instant;
 

@@ -1,7 +1,7 @@
 package io.tidelog.cli.dump;
 
 import io.tidelog.cli.terminal.Row;
-import io.tidelog.segment.SegmentFiles;
+import io.tidelog.storage.ids.SegmentFiles;
 import io.tidelog.tiered.metadata.RemoteSegment;
 import io.tidelog.tiered.metadata.RemoteSegments;
 import java.nio.file.Path;

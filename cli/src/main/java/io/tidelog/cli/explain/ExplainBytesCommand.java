@@ -1,13 +1,13 @@
 package io.tidelog.cli.explain;
 
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.disk.Disk;
-import io.tidelog.explain.ByteExplanation;
-import io.tidelog.explain.FileKind;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.tools.explain.ByteExplanation;
+import io.tidelog.storage.tools.explain.FileKind;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;

@@ -1,7 +1,5 @@
 package io.tidelog.cli.explain;
 
-import io.tidelog.checkpoint.PartitionFolder;
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.cli.client.BrokerAdmin;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Paragraph;
@@ -9,8 +7,10 @@ import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Rows;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.disk.Disk;
-import io.tidelog.explain.OpenTransactions;
-import io.tidelog.explain.PartitionOnDisk;
+import io.tidelog.storage.checkpoint.PartitionFolder;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.tools.explain.OpenTransactions;
+import io.tidelog.storage.tools.explain.PartitionOnDisk;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Instant;

@@ -6,7 +6,7 @@ import io.tidelog.cli.terminal.Paragraph;
 import io.tidelog.cli.terminal.Rows;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.cli.terminal.TextRows;
-import io.tidelog.explain.PartitionOnDisk;
+import io.tidelog.storage.tools.explain.PartitionOnDisk;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Instant;

@@ -1,8 +1,8 @@
 package io.tidelog.cli.explain;
 
-import io.tidelog.checkpoint.MalformedFileException;
 import io.tidelog.cli.terminal.CommandException;
-import io.tidelog.segment.CorruptLogException;
+import io.tidelog.storage.checkpoint.MalformedFileException;
+import io.tidelog.storage.scan.CorruptLogException;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;

@@ -1,9 +1,9 @@
 package io.tidelog.cli.explain;
 
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.cli.client.BrokerAdmin;
 import io.tidelog.cli.client.BrokerOptions;
 import io.tidelog.cli.terminal.CommandException;
+import io.tidelog.storage.ids.TopicPartition;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;

@@ -2,11 +2,11 @@ package io.tidelog.cli.explain;
 
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Rows;
-import io.tidelog.readonly.Lookup.Probe;
-import io.tidelog.readonly.Lookup.Search;
-import io.tidelog.readonly.Lookup.Steps;
-import io.tidelog.segment.SegmentInspector.Item;
-import io.tidelog.segment.SegmentInspector.Kind;
+import io.tidelog.storage.readonly.Lookup.Probe;
+import io.tidelog.storage.readonly.Lookup.Search;
+import io.tidelog.storage.readonly.Lookup.Steps;
+import io.tidelog.storage.segment.SegmentInspector.Item;
+import io.tidelog.storage.segment.SegmentInspector.Kind;
 import java.io.PrintStream;
 import java.time.Instant;
 import java.util.List;

@@ -1,14 +1,14 @@
 package io.tidelog.cli.explain;
 
-import io.tidelog.checkpoint.MetaProperties;
-import io.tidelog.checkpoint.PartitionFolder;
-import io.tidelog.checkpoint.PartitionMetadata;
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.cli.client.BrokerAdmin;
 import io.tidelog.cli.client.BrokerOptions;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.disk.Disk;
-import io.tidelog.explain.PartitionOnDisk;
+import io.tidelog.storage.checkpoint.MetaProperties;
+import io.tidelog.storage.checkpoint.PartitionFolder;
+import io.tidelog.storage.checkpoint.PartitionMetadata;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.tools.explain.PartitionOnDisk;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;

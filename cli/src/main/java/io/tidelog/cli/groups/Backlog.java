@@ -4,7 +4,7 @@ import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.lag.GroupAges;
 import io.tidelog.lag.Lag;
-import io.tidelog.text.Span;
+import io.tidelog.storage.text.Span;
 import java.util.HashMap;
 import java.util.Map;
 import org.apache.kafka.common.TopicPartition;

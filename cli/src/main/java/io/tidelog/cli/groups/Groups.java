@@ -7,7 +7,7 @@ import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.lag.Lag;
 import io.tidelog.member.GroupMember;
-import io.tidelog.text.Suggestion;
+import io.tidelog.storage.text.Suggestion;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

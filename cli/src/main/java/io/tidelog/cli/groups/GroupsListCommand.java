@@ -15,7 +15,7 @@ import io.tidelog.lag.GroupAges;
 import io.tidelog.lag.GroupFacts;
 import io.tidelog.lag.Lag;
 import io.tidelog.member.GroupMember;
-import io.tidelog.text.Plural;
+import io.tidelog.storage.text.Plural;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

@@ -12,7 +12,7 @@ import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.inspect.OffsetReset;
-import io.tidelog.text.Suggestion;
+import io.tidelog.storage.text.Suggestion;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;

@@ -3,7 +3,7 @@ package io.tidelog.cli.records;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidelog.cli.terminal.Payload;
-import io.tidelog.text.Escape;
+import io.tidelog.storage.text.Escape;
 import java.nio.ByteBuffer;
 
 /**

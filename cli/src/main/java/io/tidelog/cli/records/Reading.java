@@ -6,7 +6,7 @@ import static java.util.stream.Collectors.toMap;
 import io.tidelog.cli.client.BrokerOptions;
 import io.tidelog.cli.client.StartingPoint;
 import io.tidelog.cli.terminal.CommandException;
-import io.tidelog.text.Suggestion;
+import io.tidelog.storage.text.Suggestion;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Collection;

@@ -4,7 +4,7 @@ import io.tidelog.cli.client.BrokerAdmin;
 import io.tidelog.cli.client.BrokerOptions;
 import io.tidelog.cli.client.TimedProducer;
 import io.tidelog.cli.terminal.CommandException;
-import io.tidelog.text.Suggestion;
+import io.tidelog.storage.text.Suggestion;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;

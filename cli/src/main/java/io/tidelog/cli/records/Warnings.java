@@ -2,7 +2,7 @@ package io.tidelog.cli.records;
 
 import io.tidelog.cli.terminal.Progress;
 import io.tidelog.cli.terminal.Streams;
-import io.tidelog.text.Escape;
+import io.tidelog.storage.text.Escape;
 
 /** Prints remarks on standard error, each on a line of its own between records and the counter. */
 record Warnings(String command, Streams streams, Progress progress) {

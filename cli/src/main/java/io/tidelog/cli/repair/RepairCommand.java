@@ -1,6 +1,5 @@
 package io.tidelog.cli.repair;
 
-import io.tidelog.checkpoint.MetaProperties;
 import io.tidelog.cli.backup.RepairFromBackup;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
@@ -14,11 +13,12 @@ import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskLockedException;
 import io.tidelog.metadata.repair.MetadataRebuilder;
 import io.tidelog.metadata.repair.SavedConfigs;
-import io.tidelog.repair.PartitionFolderException;
-import io.tidelog.repair.Repair;
-import io.tidelog.repair.RepairStep;
-import io.tidelog.verify.NotALogDirectoryException;
-import io.tidelog.verify.VerifyOptions;
+import io.tidelog.storage.checkpoint.MetaProperties;
+import io.tidelog.storage.tools.repair.PartitionFolderException;
+import io.tidelog.storage.tools.repair.Repair;
+import io.tidelog.storage.tools.repair.RepairStep;
+import io.tidelog.storage.tools.verify.NotALogDirectoryException;
+import io.tidelog.storage.tools.verify.VerifyOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;

@@ -1,9 +1,9 @@
 package io.tidelog.cli.repair;
 
-import io.tidelog.producer.OffsetRange;
-import io.tidelog.repair.Repair;
-import io.tidelog.repair.RepairStep;
-import io.tidelog.verify.Finding;
+import io.tidelog.storage.ids.OffsetRange;
+import io.tidelog.storage.tools.repair.Repair;
+import io.tidelog.storage.tools.repair.RepairStep;
+import io.tidelog.storage.tools.verify.Finding;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;

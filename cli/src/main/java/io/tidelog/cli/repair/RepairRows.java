@@ -2,9 +2,9 @@ package io.tidelog.cli.repair;
 
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Rows;
-import io.tidelog.repair.Repair;
-import io.tidelog.repair.RepairStep;
-import io.tidelog.verify.Finding;
+import io.tidelog.storage.tools.repair.Repair;
+import io.tidelog.storage.tools.repair.RepairStep;
+import io.tidelog.storage.tools.verify.Finding;
 import java.nio.file.Path;
 
 /** The output for programs: {@code key=value} lines or JSON. Row kinds and fields are released. */

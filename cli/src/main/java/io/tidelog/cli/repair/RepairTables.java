@@ -2,10 +2,10 @@ package io.tidelog.cli.repair;
 
 import io.tidelog.cli.terminal.Paragraph;
 import io.tidelog.cli.terminal.Table;
-import io.tidelog.repair.Repair;
-import io.tidelog.repair.RepairStep;
-import io.tidelog.text.Plural;
-import io.tidelog.verify.Finding;
+import io.tidelog.storage.text.Plural;
+import io.tidelog.storage.tools.repair.Repair;
+import io.tidelog.storage.tools.repair.RepairStep;
+import io.tidelog.storage.tools.verify.Finding;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.List;

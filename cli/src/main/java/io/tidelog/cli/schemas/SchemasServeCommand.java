@@ -14,7 +14,7 @@ import io.tidelog.registry.store.ClientLog;
 import io.tidelog.registry.store.Level;
 import io.tidelog.registry.store.RegistryException;
 import io.tidelog.registry.store.SchemaStore;
-import io.tidelog.text.Escape;
+import io.tidelog.storage.text.Escape;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.InstantSource;

@@ -4,7 +4,7 @@ import static org.apache.kafka.common.acl.AclOperation.ALL;
 
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.security.acl.AclSyntax;
-import io.tidelog.text.Escape;
+import io.tidelog.storage.text.Escape;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumSet;

@@ -7,7 +7,7 @@ import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.config.ClusterSettings;
 import io.tidelog.config.SettingsFile;
 import io.tidelog.security.certificate.CertifiedKey;
-import io.tidelog.text.Escape;
+import io.tidelog.storage.text.Escape;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;

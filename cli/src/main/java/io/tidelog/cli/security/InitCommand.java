@@ -12,7 +12,7 @@ import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.ShellWords;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.metadata.Ids;
-import io.tidelog.text.Escape;
+import io.tidelog.storage.text.Escape;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package io.tidelog.cli.security;
 
 import io.tidelog.cli.terminal.CommandException;
-import io.tidelog.text.Escape;
+import io.tidelog.storage.text.Escape;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.HexFormat;

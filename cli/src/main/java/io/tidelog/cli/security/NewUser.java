@@ -1,7 +1,7 @@
 package io.tidelog.cli.security;
 
 import io.tidelog.cli.terminal.CommandException;
-import io.tidelog.text.Escape;
+import io.tidelog.storage.text.Escape;
 import java.security.GeneralSecurityException;
 import java.util.List;
 import org.apache.kafka.clients.admin.ScramMechanism;

@@ -10,7 +10,7 @@ import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Streams;
-import io.tidelog.text.Escape;
+import io.tidelog.storage.text.Escape;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;

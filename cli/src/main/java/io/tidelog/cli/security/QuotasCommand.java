@@ -9,7 +9,7 @@ import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Output;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Streams;
-import io.tidelog.text.Escape;
+import io.tidelog.storage.text.Escape;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

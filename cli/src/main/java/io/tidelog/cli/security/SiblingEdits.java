@@ -5,7 +5,7 @@ import static io.tidelog.cli.security.InitFiles.escaped;
 
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.config.SettingsFile;
-import io.tidelog.text.Escape;
+import io.tidelog.storage.text.Escape;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.UncheckedIOException;

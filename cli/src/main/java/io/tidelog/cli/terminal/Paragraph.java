@@ -1,6 +1,6 @@
 package io.tidelog.cli.terminal;
 
-import io.tidelog.text.Escape;
+import io.tidelog.storage.text.Escape;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;

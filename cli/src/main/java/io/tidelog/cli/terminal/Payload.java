@@ -1,6 +1,6 @@
 package io.tidelog.cli.terminal;
 
-import io.tidelog.text.Escape;
+import io.tidelog.storage.text.Escape;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;

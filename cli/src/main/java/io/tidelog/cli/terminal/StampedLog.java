@@ -1,7 +1,7 @@
 package io.tidelog.cli.terminal;
 
 import io.tidelog.protocol.PeerFaults;
-import io.tidelog.text.Escape;
+import io.tidelog.storage.text.Escape;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;

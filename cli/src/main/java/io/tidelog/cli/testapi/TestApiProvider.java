@@ -8,7 +8,7 @@ import io.tidelog.faults.BrokerData;
 import io.tidelog.feature.NodeFeature;
 import io.tidelog.feature.TestApiSpec;
 import io.tidelog.health.FeatureReport;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.store.Surroundings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -7,7 +7,7 @@ import io.tidelog.cli.terminal.JsonRows;
 import io.tidelog.cli.terminal.Row;
 import io.tidelog.cli.terminal.Rows;
 import io.tidelog.cli.terminal.Streams;
-import io.tidelog.text.Escape;
+import io.tidelog.storage.text.Escape;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.Callable;

@@ -3,7 +3,7 @@ package io.tidelog.cli.verify;
 import io.tidelog.coordinator.txn.StateRecordCheck;
 import io.tidelog.metadata.repair.MetadataRecordCheck;
 import io.tidelog.metadata.repair.SavedConfigs;
-import io.tidelog.verify.VerifyOptions;
+import io.tidelog.storage.tools.verify.VerifyOptions;
 
 /** What a check may know of the cluster besides the partitions' own files. */
 public final class Cluster {

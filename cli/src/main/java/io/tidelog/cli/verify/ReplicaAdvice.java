@@ -1,11 +1,11 @@
 package io.tidelog.cli.verify;
 
-import io.tidelog.checkpoint.MetaProperties;
-import io.tidelog.checkpoint.PartitionFolder;
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
-import io.tidelog.verify.Finding;
-import io.tidelog.verify.FindingKind;
+import io.tidelog.storage.checkpoint.MetaProperties;
+import io.tidelog.storage.checkpoint.PartitionFolder;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.tools.verify.Finding;
+import io.tidelog.storage.tools.verify.FindingKind;
 import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.Set;

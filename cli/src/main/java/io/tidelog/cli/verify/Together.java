@@ -4,11 +4,11 @@ import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toSet;
 
-import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.disk.Disk;
-import io.tidelog.verify.Finding;
-import io.tidelog.verify.FindingKind;
-import io.tidelog.verify.Severity;
+import io.tidelog.storage.checkpoint.PartitionFolder;
+import io.tidelog.storage.tools.verify.Finding;
+import io.tidelog.storage.tools.verify.FindingKind;
+import io.tidelog.storage.tools.verify.Severity;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

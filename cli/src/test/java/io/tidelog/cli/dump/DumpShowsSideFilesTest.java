@@ -2,9 +2,9 @@ package io.tidelog.cli.dump;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.checkpoint.SideFile;
 import io.tidelog.cli.CommandRun;
 import io.tidelog.cli.terminal.ExitCode;
+import io.tidelog.storage.checkpoint.SideFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

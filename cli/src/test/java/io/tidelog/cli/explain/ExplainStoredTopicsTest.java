@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
-import io.tidelog.checkpoint.LossTimes;
 import io.tidelog.cli.CommandRun;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.disk.NioDisk;
+import io.tidelog.storage.checkpoint.LossTimes;
 import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -2,19 +2,19 @@ package io.tidelog.cli.repair;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.checkpoint.TopicId;
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.cli.CommandRun;
 import io.tidelog.cli.terminal.ExitCode;
-import io.tidelog.log.AppendSource;
-import io.tidelog.log.LogSettings;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.record.RecordBatchWriter;
 import io.tidelog.record.compress.KafkaCodecs;
-import io.tidelog.segment.SegmentFiles;
-import io.tidelog.store.LogStore;
-import io.tidelog.store.StoreSettings;
+import io.tidelog.storage.config.LogSettings;
+import io.tidelog.storage.ids.SegmentFiles;
+import io.tidelog.storage.ids.TopicId;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.producer.AppendSource;
+import io.tidelog.storage.store.LogStore;
+import io.tidelog.storage.store.StoreSettings;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

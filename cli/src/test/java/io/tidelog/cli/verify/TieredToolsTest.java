@@ -5,10 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
-import io.tidelog.checkpoint.TieredMarker;
 import io.tidelog.cli.CommandRun;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.config.TierSettings;
+import io.tidelog.storage.checkpoint.TieredMarker;
 import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.nio.file.Files;

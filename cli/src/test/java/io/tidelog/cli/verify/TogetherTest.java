@@ -2,9 +2,9 @@ package io.tidelog.cli.verify;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.producer.OffsetRange;
-import io.tidelog.verify.Finding;
-import io.tidelog.verify.FindingKind;
+import io.tidelog.storage.ids.OffsetRange;
+import io.tidelog.storage.tools.verify.Finding;
+import io.tidelog.storage.tools.verify.FindingKind;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;

@@ -5,7 +5,7 @@ import io.tidelog.cluster.net.NodeContext;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.CordonedDirectories;
 import io.tidelog.metadata.Features;
-import io.tidelog.pace.LogInterval;
+import io.tidelog.storage.pace.LogInterval;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

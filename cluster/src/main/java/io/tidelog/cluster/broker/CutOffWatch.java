@@ -6,7 +6,7 @@ import io.tidelog.cluster.net.PortProbe.Port;
 import io.tidelog.cluster.raft.MetadataSource;
 import io.tidelog.disk.GuardedBy;
 import io.tidelog.replica.MetadataCache;
-import io.tidelog.store.Scheduler;
+import io.tidelog.storage.runtime.Scheduler;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

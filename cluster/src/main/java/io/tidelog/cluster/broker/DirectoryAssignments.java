@@ -1,16 +1,16 @@
 package io.tidelog.cluster.broker;
 
 import io.tidelog.config.ConfigLookup;
-import io.tidelog.log.ChangeMarker.Scope;
-import io.tidelog.log.LogHealing;
-import io.tidelog.log.LogSelection;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.replica.LeaderReplica;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
 import io.tidelog.replication.Leader;
-import io.tidelog.store.LogStore;
+import io.tidelog.storage.heal.LogHealing;
+import io.tidelog.storage.log.ChangeMarker.Scope;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.store.LogSelection;
+import io.tidelog.storage.store.LogStore;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;

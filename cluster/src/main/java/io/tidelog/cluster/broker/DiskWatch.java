@@ -1,7 +1,7 @@
 package io.tidelog.cluster.broker;
 
 import io.tidelog.disk.Disk;
-import io.tidelog.store.DirectoryProbe;
+import io.tidelog.storage.store.DirectoryProbe;
 import java.nio.file.Path;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;

@@ -1,12 +1,12 @@
 package io.tidelog.cluster.broker;
 
-import io.tidelog.log.PartitionLog;
 import io.tidelog.replica.FollowerReplica;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
 import io.tidelog.replication.FollowerProgress;
-import io.tidelog.store.DiskSpace;
-import io.tidelog.store.LogStore;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.store.DiskSpace;
+import io.tidelog.storage.store.LogStore;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.HashSet;

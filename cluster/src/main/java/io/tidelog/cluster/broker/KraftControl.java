@@ -1,6 +1,5 @@
 package io.tidelog.cluster.broker;
 
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.cluster.net.ControllerChannel;
 import io.tidelog.cluster.net.NodeContext;
 import io.tidelog.cluster.net.RaiseEpochsTag;
@@ -18,7 +17,8 @@ import io.tidelog.controller.ProducerIds;
 import io.tidelog.protocol.Request;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.ReplicaManager;
-import io.tidelog.store.LogStore;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.store.LogStore;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;

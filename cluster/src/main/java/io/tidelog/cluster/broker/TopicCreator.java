@@ -6,7 +6,7 @@ import io.tidelog.controller.Controller;
 import io.tidelog.controller.CreatedTopic;
 import io.tidelog.controller.NewTopic;
 import io.tidelog.controller.Outcome;
-import io.tidelog.pace.LogInterval;
+import io.tidelog.storage.pace.LogInterval;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.errors.LeaderNotAvailableException;

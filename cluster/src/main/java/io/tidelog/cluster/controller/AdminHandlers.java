@@ -1,6 +1,5 @@
 package io.tidelog.cluster.controller;
 
-import io.tidelog.checkpoint.DirectoryNames;
 import io.tidelog.cluster.net.NodeContext;
 import io.tidelog.cluster.raft.RaftNode;
 import io.tidelog.controller.MetadataShares;
@@ -16,7 +15,8 @@ import io.tidelog.metadata.Users;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.security.acl.AccessControl;
-import io.tidelog.store.Scheduler.Lane;
+import io.tidelog.storage.checkpoint.DirectoryNames;
+import io.tidelog.storage.runtime.Scheduler.Lane;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;

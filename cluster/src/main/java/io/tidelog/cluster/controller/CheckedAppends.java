@@ -1,7 +1,7 @@
 package io.tidelog.cluster.controller;
 
-import io.tidelog.limit.Limit;
 import io.tidelog.metadata.MetadataBatch;
+import io.tidelog.storage.limit.Limit;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;

@@ -1,7 +1,7 @@
 package io.tidelog.cluster.controller;
 
 import io.tidelog.cluster.net.PortProbe.Port;
-import io.tidelog.pace.Backoff;
+import io.tidelog.storage.pace.Backoff;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

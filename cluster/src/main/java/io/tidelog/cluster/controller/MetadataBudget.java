@@ -2,11 +2,11 @@ package io.tidelog.cluster.controller;
 
 import io.tidelog.controller.MetadataShares;
 import io.tidelog.controller.MetadataSize;
-import io.tidelog.limit.Limit;
 import io.tidelog.protocol.ClientName;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.TopicsListener;
+import io.tidelog.storage.limit.Limit;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.internals.Topic;

@@ -1,6 +1,6 @@
 package io.tidelog.cluster.controller;
 
-import io.tidelog.limit.Limit;
+import io.tidelog.storage.limit.Limit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.common.errors.PolicyViolationException;
 

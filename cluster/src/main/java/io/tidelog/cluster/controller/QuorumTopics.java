@@ -1,12 +1,12 @@
 package io.tidelog.cluster.controller;
 
-import io.tidelog.checkpoint.DirectoryNames;
 import io.tidelog.config.TopicNames;
 import io.tidelog.controller.MetadataShares;
 import io.tidelog.controller.Outcome;
 import io.tidelog.handler.admin.TopicWriter;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestQuota;
+import io.tidelog.storage.checkpoint.DirectoryNames;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

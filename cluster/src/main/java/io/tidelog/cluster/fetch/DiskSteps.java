@@ -1,7 +1,7 @@
 package io.tidelog.cluster.fetch;
 
-import io.tidelog.log.LogSyncs;
 import io.tidelog.replication.Follower;
+import io.tidelog.storage.log.LogSyncs;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.tidelog.cluster.fetch;
 
-import io.tidelog.log.PartitionLog;
-import io.tidelog.log.RemoteEnd;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.log.RemoteEnd;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.Set;

@@ -2,10 +2,10 @@ package io.tidelog.cluster.fetch;
 
 import io.tidelog.cluster.net.RequestSender;
 import io.tidelog.disk.WouldBlockException;
-import io.tidelog.log.LogClosedException;
-import io.tidelog.log.LogSelection;
-import io.tidelog.log.LogSyncs;
 import io.tidelog.replication.Follower;
+import io.tidelog.storage.log.LogClosedException;
+import io.tidelog.storage.log.LogSyncs;
+import io.tidelog.storage.store.LogSelection;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;

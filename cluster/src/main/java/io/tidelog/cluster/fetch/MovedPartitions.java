@@ -1,7 +1,7 @@
 package io.tidelog.cluster.fetch;
 
-import io.tidelog.log.LogListener;
-import io.tidelog.log.PartitionLog;
+import io.tidelog.storage.log.LogListener;
+import io.tidelog.storage.log.PartitionLog;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -68,7 +68,7 @@ final class MovedPartitions {
     }
   }
 
-  /** Makes up for a missing mark, as {@link io.tidelog.log.LogSelection} does. */
+  /** Makes up for a missing mark, as {@link io.tidelog.storage.store.LogSelection} does. */
   void findUnmarked(Collection<FollowedPartition> inSession) {
     for (FollowedPartition partition : inSession) {
       Watch watch = watches.get(partition);

@@ -1,6 +1,6 @@
 package io.tidelog.cluster.fetch;
 
-import io.tidelog.log.RemoteEnd;
+import io.tidelog.storage.log.RemoteEnd;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -4,7 +4,7 @@ import io.tidelog.broker.ClusterHost;
 import io.tidelog.config.ClusterSettings;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.metadata.NodeIdentity;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.store.Surroundings;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;

@@ -1,8 +1,8 @@
 package io.tidelog.cluster.raft;
 
-import io.tidelog.checkpoint.PartitionFolder;
 import io.tidelog.disk.Disk;
 import io.tidelog.metadata.MetadataDirectory;
+import io.tidelog.storage.checkpoint.PartitionFolder;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collections;

@@ -5,7 +5,7 @@ import static org.apache.kafka.common.DirectoryId.LOST;
 import static org.apache.kafka.common.DirectoryId.UNASSIGNED;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.log.LogLosses;
+import io.tidelog.storage.heal.LogLosses;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

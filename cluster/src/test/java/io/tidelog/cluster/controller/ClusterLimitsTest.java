@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tidelog.cluster.TestCluster;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.Limits;
-import io.tidelog.limit.Limit;
+import io.tidelog.storage.limit.Limit;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.config.Limits;
-import io.tidelog.limit.Limit;
+import io.tidelog.storage.limit.Limit;
 import io.tidelog.testkit.kafka.RawClient;
 import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;

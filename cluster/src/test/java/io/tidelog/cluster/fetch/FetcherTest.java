@@ -2,16 +2,16 @@ package io.tidelog.cluster.fetch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.checkpoint.TopicId;
-import io.tidelog.checkpoint.TopicPartition;
-import io.tidelog.log.LogSettings;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.replication.Follower;
-import io.tidelog.store.LogStore;
-import io.tidelog.store.Scheduler;
-import io.tidelog.store.StoreEvents;
-import io.tidelog.store.StoreSettings;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.config.LogSettings;
+import io.tidelog.storage.ids.TopicId;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.runtime.Scheduler;
+import io.tidelog.storage.store.LogStore;
+import io.tidelog.storage.store.StoreEvents;
+import io.tidelog.storage.store.StoreSettings;
+import io.tidelog.storage.store.Surroundings;
 import io.tidelog.testkit.DiskCall;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tidelog.cluster.TestCluster;
-import io.tidelog.log.LogHealing;
+import io.tidelog.storage.heal.LogHealing;
 import io.tidelog.testkit.kafka.TestClients;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -69,8 +69,8 @@ class LastCopyTest {
     return Files.readAllBytes(segment(topic, 2));
   }
 
-  private static io.tidelog.log.PartitionLog log(String topic, int id) {
-    var name = new io.tidelog.checkpoint.TopicPartition(topic, 0);
+  private static io.tidelog.storage.log.PartitionLog log(String topic, int id) {
+    var name = new io.tidelog.storage.ids.TopicPartition(topic, 0);
     return cluster.broker(id).internals().store().find(name).orElseThrow();
   }
 

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.tidelog.cluster.TestCluster;
-import io.tidelog.log.SourceId;
-import io.tidelog.producer.OffsetRange;
 import io.tidelog.replica.Healer;
+import io.tidelog.storage.heal.SourceId;
+import io.tidelog.storage.ids.OffsetRange;
 import io.tidelog.testkit.kafka.TestClients;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -110,8 +110,8 @@ class SelfHealingTest {
     eventually(() -> assertThat(healer(id).unavailable()).contains(expected));
   }
 
-  private static io.tidelog.checkpoint.TopicPartition name(String topic) {
-    return new io.tidelog.checkpoint.TopicPartition(topic, 0);
+  private static io.tidelog.storage.ids.TopicPartition name(String topic) {
+    return new io.tidelog.storage.ids.TopicPartition(topic, 0);
   }
 
   private static List<Path> segments(String topic, int id) throws IOException {

@@ -2,9 +2,9 @@ package io.tidelog.console.backend;
 
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.record.RecordBatch;
-import io.tidelog.segment.CorruptLogException;
-import io.tidelog.segment.DamagedStretch;
-import io.tidelog.segment.SegmentFiles;
+import io.tidelog.storage.ids.SegmentFiles;
+import io.tidelog.storage.scan.CorruptLogException;
+import io.tidelog.storage.scan.DamagedStretch;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;

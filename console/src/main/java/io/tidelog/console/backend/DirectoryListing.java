@@ -1,17 +1,17 @@
 package io.tidelog.console.backend;
 
-import io.tidelog.checkpoint.MetaProperties;
-import io.tidelog.checkpoint.OffsetCheckpoint.Kind;
-import io.tidelog.checkpoint.PartitionFolder;
-import io.tidelog.checkpoint.SnapshotMarker;
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.disk.Disk;
-import io.tidelog.log.LogSettings;
 import io.tidelog.metadata.MetadataDirectory;
 import io.tidelog.metadata.RetentionHold;
-import io.tidelog.recovery.RecoveryRules;
-import io.tidelog.recovery.SavedOffsets;
+import io.tidelog.storage.checkpoint.MetaProperties;
+import io.tidelog.storage.checkpoint.OffsetCheckpoint.Kind;
+import io.tidelog.storage.checkpoint.PartitionFolder;
+import io.tidelog.storage.checkpoint.SnapshotMarker;
+import io.tidelog.storage.config.LogSettings;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.recovery.RecoveryRules;
+import io.tidelog.storage.recovery.SavedOffsets;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

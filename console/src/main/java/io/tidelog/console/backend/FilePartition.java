@@ -1,28 +1,28 @@
 package io.tidelog.console.backend;
 
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.http.HttpException;
-import io.tidelog.log.LogSettings;
-import io.tidelog.log.LogView;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.producer.ProducerState;
-import io.tidelog.readonly.BatchCursor;
-import io.tidelog.readonly.Outcome.Aborted;
-import io.tidelog.readonly.Outcome.Committed;
-import io.tidelog.readonly.Outcome.Open;
-import io.tidelog.readonly.Outcomes;
-import io.tidelog.readonly.ReadOnlyPartition;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.record.RecordCursor;
 import io.tidelog.record.compress.KafkaCodecs;
-import io.tidelog.recovery.KnownState;
-import io.tidelog.recovery.PartitionDirectory;
-import io.tidelog.segment.DamagedStretch;
-import io.tidelog.segment.LostOffsetsException;
-import io.tidelog.segment.SoundWalk;
-import io.tidelog.segment.TruncatedFileException;
+import io.tidelog.storage.config.LogSettings;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.producer.ProducerState;
+import io.tidelog.storage.readonly.BatchCursor;
+import io.tidelog.storage.readonly.Outcome.Aborted;
+import io.tidelog.storage.readonly.Outcome.Committed;
+import io.tidelog.storage.readonly.Outcome.Open;
+import io.tidelog.storage.readonly.Outcomes;
+import io.tidelog.storage.readonly.ReadOnlyPartition;
+import io.tidelog.storage.recovery.KnownState;
+import io.tidelog.storage.recovery.PartitionDirectory;
+import io.tidelog.storage.scan.DamagedStretch;
+import io.tidelog.storage.scan.LostOffsetsException;
+import io.tidelog.storage.scan.SoundWalk;
+import io.tidelog.storage.scan.TruncatedFileException;
+import io.tidelog.storage.view.LogView;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -300,7 +300,7 @@ final class FilePartition implements PartitionData {
     return ask(files -> outcomes.of(batch).isServed(), false);
   }
 
-  private static Outcome outcome(io.tidelog.readonly.Outcome found) {
+  private static Outcome outcome(io.tidelog.storage.readonly.Outcome found) {
     if (found instanceof Committed) {
       return Outcome.COMMITTED;
     } else if (found instanceof Aborted) {

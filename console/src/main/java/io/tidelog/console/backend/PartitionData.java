@@ -1,11 +1,11 @@
 package io.tidelog.console.backend;
 
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
-import io.tidelog.log.LogSettings;
-import io.tidelog.log.LogView;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.readonly.ReadOnlyPartition;
+import io.tidelog.storage.config.LogSettings;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.readonly.ReadOnlyPartition;
+import io.tidelog.storage.view.LogView;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

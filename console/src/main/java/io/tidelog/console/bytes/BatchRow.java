@@ -1,8 +1,8 @@
 package io.tidelog.console.bytes;
 
 import io.tidelog.record.RecordBatch;
-import io.tidelog.segment.SegmentInspector.Item;
-import io.tidelog.segment.SegmentInspector.Kind;
+import io.tidelog.storage.segment.SegmentInspector.Item;
+import io.tidelog.storage.segment.SegmentInspector.Kind;
 
 /**
  * A batch, an old message or a corrupt range in a list. What its kind lacks is null.

@@ -8,7 +8,7 @@ import io.tidelog.record.Layout;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.record.RecordFields;
 import io.tidelog.record.TimestampType;
-import io.tidelog.segment.LegacyBatch;
+import io.tidelog.storage.scan.LegacyBatch;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;

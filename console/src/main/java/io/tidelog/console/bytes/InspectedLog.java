@@ -1,16 +1,16 @@
 package io.tidelog.console.bytes;
 
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.console.backend.PartitionData;
 import io.tidelog.console.bytes.InspectedSegment.Folder;
 import io.tidelog.http.HttpException;
-import io.tidelog.log.LogSettings;
-import io.tidelog.log.LogView;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.log.SegmentInfo;
-import io.tidelog.readonly.Lookup;
-import io.tidelog.readonly.ReadOnlyPartition;
-import io.tidelog.segment.LogPart;
+import io.tidelog.storage.config.LogSettings;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.readonly.Lookup;
+import io.tidelog.storage.readonly.ReadOnlyPartition;
+import io.tidelog.storage.scan.LogPart;
+import io.tidelog.storage.view.LogView;
+import io.tidelog.storage.view.SegmentInfo;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.tidelog.console.bytes;
 
-import io.tidelog.readonly.Lookup;
+import io.tidelog.storage.readonly.Lookup;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;

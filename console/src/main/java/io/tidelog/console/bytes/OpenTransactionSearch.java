@@ -1,7 +1,7 @@
 package io.tidelog.console.bytes;
 
-import io.tidelog.producer.ActiveProducer;
-import io.tidelog.producer.ProducerState;
+import io.tidelog.storage.producer.ActiveProducer;
+import io.tidelog.storage.producer.ProducerState;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Comparator;

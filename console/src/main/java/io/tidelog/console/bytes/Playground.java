@@ -2,7 +2,6 @@ package io.tidelog.console.bytes;
 
 import io.tidelog.handler.common.BatchErrors;
 import io.tidelog.http.HttpException;
-import io.tidelog.log.LogSettings;
 import io.tidelog.record.BatchRules;
 import io.tidelog.record.BatchValidator;
 import io.tidelog.record.Compression;
@@ -14,6 +13,7 @@ import io.tidelog.record.RecordBatchWriter;
 import io.tidelog.record.RecordHeader;
 import io.tidelog.record.UnpackLimits;
 import io.tidelog.record.compress.KafkaCodecs;
+import io.tidelog.storage.config.LogSettings;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

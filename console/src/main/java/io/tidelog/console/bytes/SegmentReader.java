@@ -1,9 +1,9 @@
 package io.tidelog.console.bytes;
 
 import io.tidelog.http.HttpException;
-import io.tidelog.readonly.OpenedSegment;
-import io.tidelog.segment.SegmentInspector;
-import io.tidelog.segment.SegmentInspector.Item;
+import io.tidelog.storage.readonly.OpenedSegment;
+import io.tidelog.storage.segment.SegmentInspector;
+import io.tidelog.storage.segment.SegmentInspector.Item;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,8 +1,8 @@
 package io.tidelog.console.bytes;
 
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.console.bytes.Verification.Status;
 import io.tidelog.http.HttpException;
+import io.tidelog.storage.ids.TopicPartition;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Consumer;

@@ -3,7 +3,7 @@ package io.tidelog.console.metrics;
 import io.tidelog.console.metrics.Exposition.Row;
 import io.tidelog.metrics.snapshot.BrokerMonitor;
 import io.tidelog.metrics.snapshot.BudgetUse;
-import io.tidelog.store.FileUsage;
+import io.tidelog.storage.store.FileUsage;
 import java.io.IOException;
 import java.util.List;
 

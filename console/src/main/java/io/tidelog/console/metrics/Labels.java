@@ -2,7 +2,7 @@ package io.tidelog.console.metrics;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tidelog.text.Escape;
+import io.tidelog.storage.text.Escape;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;

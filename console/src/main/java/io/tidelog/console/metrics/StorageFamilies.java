@@ -1,10 +1,10 @@
 package io.tidelog.console.metrics;
 
 import io.tidelog.console.metrics.Exposition.Row;
-import io.tidelog.log.Durability;
 import io.tidelog.metrics.snapshot.BrokerMonitor;
 import io.tidelog.metrics.snapshot.CompactionBacklog;
 import io.tidelog.metrics.snapshot.DirectoryStats;
+import io.tidelog.storage.config.Durability;
 import java.io.IOException;
 import java.util.List;
 

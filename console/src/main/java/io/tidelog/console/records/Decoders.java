@@ -11,7 +11,7 @@ import io.tidelog.schemas.format.SchemaException;
 import io.tidelog.schemas.source.Registry;
 import io.tidelog.schemas.source.SchemaSource;
 import io.tidelog.schemas.source.SchemasTopic;
-import io.tidelog.store.SteadyClock;
+import io.tidelog.storage.runtime.SteadyClock;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;

@@ -1,6 +1,6 @@
 package io.tidelog.console.testing;
 
-import io.tidelog.text.Plural;
+import io.tidelog.storage.text.Plural;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;

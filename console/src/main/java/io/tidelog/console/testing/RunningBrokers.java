@@ -2,8 +2,8 @@ package io.tidelog.console.testing;
 
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
-import io.tidelog.text.Escape;
-import io.tidelog.text.Suggestion;
+import io.tidelog.storage.text.Escape;
+import io.tidelog.storage.text.Suggestion;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

@@ -1,8 +1,5 @@
 package io.tidelog.console.testing;
 
-import io.tidelog.log.LogSlice;
-import io.tidelog.log.LogView;
-import io.tidelog.log.ReadUpTo;
 import io.tidelog.record.Codecs;
 import io.tidelog.record.HeaderCursor;
 import io.tidelog.record.RecordBatch;
@@ -11,9 +8,12 @@ import io.tidelog.record.UnpackLimits;
 import io.tidelog.record.compress.KafkaCodecs;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
-import io.tidelog.segment.AbortedTransaction;
-import io.tidelog.text.Escape;
-import io.tidelog.text.Plural;
+import io.tidelog.storage.segment.AbortedTransaction;
+import io.tidelog.storage.text.Escape;
+import io.tidelog.storage.text.Plural;
+import io.tidelog.storage.view.LogSlice;
+import io.tidelog.storage.view.LogView;
+import io.tidelog.storage.view.ReadUpTo;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

@@ -1,8 +1,8 @@
 package io.tidelog.console.testing;
 
 import io.tidelog.replica.Topic;
-import io.tidelog.text.Escape;
-import io.tidelog.text.Plural;
+import io.tidelog.storage.text.Escape;
+import io.tidelog.storage.text.Plural;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

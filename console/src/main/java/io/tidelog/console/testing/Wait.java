@@ -1,6 +1,6 @@
 package io.tidelog.console.testing;
 
-import io.tidelog.text.Span;
+import io.tidelog.storage.text.Span;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;

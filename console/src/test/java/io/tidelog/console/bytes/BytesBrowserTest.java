@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.console.testing.Browser;
 import io.tidelog.console.testing.TestConsole;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.segment.SegmentFiles;
+import io.tidelog.storage.ids.SegmentFiles;
+import io.tidelog.storage.log.PartitionLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

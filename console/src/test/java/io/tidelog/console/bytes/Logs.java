@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.console.testing.Response;
 import io.tidelog.console.testing.TestConsole;
-import io.tidelog.log.AppendSource;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.segment.SegmentFiles;
+import io.tidelog.storage.ids.SegmentFiles;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.producer.AppendSource;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;

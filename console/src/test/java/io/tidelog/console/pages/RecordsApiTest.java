@@ -9,9 +9,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.console.testing.Response;
 import io.tidelog.console.testing.TestConsole;
+import io.tidelog.storage.ids.TopicPartition;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

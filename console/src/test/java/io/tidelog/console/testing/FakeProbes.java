@@ -8,7 +8,7 @@ import io.tidelog.metrics.RemoteProbe;
 import io.tidelog.metrics.ShareProbe;
 import io.tidelog.metrics.ShareWindow;
 import io.tidelog.replica.Features;
-import io.tidelog.segment.Segment;
+import io.tidelog.storage.segment.Segment;
 import io.tidelog.tiered.log.TierFindings;
 import java.util.List;
 import java.util.Map;

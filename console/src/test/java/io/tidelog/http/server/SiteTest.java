@@ -16,7 +16,7 @@ import io.tidelog.http.Routes;
 import io.tidelog.http.access.Gate;
 import io.tidelog.http.access.SiteCheck;
 import io.tidelog.quota.ConnectionQuotas;
-import io.tidelog.store.Platform;
+import io.tidelog.storage.runtime.Platform;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;

@@ -1,7 +1,7 @@
 package io.tidelog.objectstore.owner;
 
 import io.tidelog.replica.CombinedNode;
-import io.tidelog.store.Platform;
+import io.tidelog.storage.runtime.Platform;
 import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;

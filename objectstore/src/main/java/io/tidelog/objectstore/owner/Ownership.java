@@ -2,10 +2,10 @@ package io.tidelog.objectstore.owner;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tidelog.checkpoint.InodeFile;
-import io.tidelog.checkpoint.StateFile;
 import io.tidelog.disk.Disk;
 import io.tidelog.metadata.NodeIdentity;
+import io.tidelog.storage.checkpoint.InodeFile;
+import io.tidelog.storage.checkpoint.StateFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

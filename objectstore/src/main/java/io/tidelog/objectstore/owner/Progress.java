@@ -2,9 +2,9 @@ package io.tidelog.objectstore.owner;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tidelog.checkpoint.StateFile;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
+import io.tidelog.storage.checkpoint.StateFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

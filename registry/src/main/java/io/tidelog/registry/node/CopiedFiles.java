@@ -1,7 +1,7 @@
 package io.tidelog.registry.node;
 
-import io.tidelog.checkpoint.InodeFile;
 import io.tidelog.disk.Disk;
+import io.tidelog.storage.checkpoint.InodeFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -3,7 +3,7 @@ package io.tidelog.registry.node;
 import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.registry.store.SchemaHeap;
-import io.tidelog.store.Platform;
+import io.tidelog.storage.runtime.Platform;
 import java.util.Map;
 import java.util.Optional;
 

@@ -1,13 +1,13 @@
 package io.tidelog.registry.node;
 
 import io.tidelog.disk.WouldBlockException;
-import io.tidelog.log.LogSettings.SchemaValidation;
-import io.tidelog.log.RecordRule;
 import io.tidelog.record.RecordCursor;
 import io.tidelog.registry.store.SchemaStore;
 import io.tidelog.registry.store.Subjects;
 import io.tidelog.registry.store.Version;
 import io.tidelog.registry.store.View;
+import io.tidelog.storage.append.RecordRule;
+import io.tidelog.storage.config.LogSettings.SchemaValidation;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -4,7 +4,7 @@ import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.disk.ForwardingDisk;
 import io.tidelog.disk.ReadOnlyDisk;
-import io.tidelog.segment.SegmentFiles;
+import io.tidelog.storage.ids.SegmentFiles;
 import io.tidelog.tiered.metadata.RemoteSegment;
 import io.tidelog.tiered.read.RemoteFile;
 import java.io.IOException;

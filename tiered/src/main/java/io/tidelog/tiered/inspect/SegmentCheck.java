@@ -1,19 +1,19 @@
 package io.tidelog.tiered.inspect;
 
 import io.tidelog.disk.DiskFile;
-import io.tidelog.producer.OffsetRange;
-import io.tidelog.segment.DamagedStretch;
-import io.tidelog.segment.LogPart;
-import io.tidelog.segment.SegmentInspector;
-import io.tidelog.segment.SegmentInspector.Item;
-import io.tidelog.text.Escape;
+import io.tidelog.storage.ids.OffsetRange;
+import io.tidelog.storage.scan.DamagedStretch;
+import io.tidelog.storage.scan.LogPart;
+import io.tidelog.storage.segment.SegmentInspector;
+import io.tidelog.storage.segment.SegmentInspector.Item;
+import io.tidelog.storage.text.Escape;
+import io.tidelog.storage.tools.verify.Finding;
+import io.tidelog.storage.tools.verify.FindingKind;
 import io.tidelog.tiered.layout.Manifest;
 import io.tidelog.tiered.layout.SegmentKey;
 import io.tidelog.tiered.layout.TidelogRemoteStorageManager;
 import io.tidelog.tiered.metadata.RemoteSegment;
 import io.tidelog.tiered.read.RemoteFile;
-import io.tidelog.verify.Finding;
-import io.tidelog.verify.FindingKind;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

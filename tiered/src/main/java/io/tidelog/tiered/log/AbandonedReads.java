@@ -1,6 +1,6 @@
 package io.tidelog.tiered.log;
 
-import io.tidelog.log.LogSlice;
+import io.tidelog.storage.view.LogSlice;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;

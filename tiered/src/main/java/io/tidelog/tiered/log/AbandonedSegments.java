@@ -2,15 +2,15 @@ package io.tidelog.tiered.log;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tidelog.log.LogHealing;
-import io.tidelog.log.LogView;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.objectstore.Content;
 import io.tidelog.objectstore.DamagedObjectException;
 import io.tidelog.objectstore.MissingObjectException;
 import io.tidelog.objectstore.StoredObject;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.Topic;
+import io.tidelog.storage.heal.LogHealing;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.view.LogView;
 import io.tidelog.tiered.layout.SegmentKey;
 import io.tidelog.tiered.layout.StoreOwner;
 import io.tidelog.tiered.layout.TidelogRemoteStorageManager;

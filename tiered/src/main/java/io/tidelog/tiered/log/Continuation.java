@@ -1,13 +1,13 @@
 package io.tidelog.tiered.log;
 
 import io.tidelog.config.ConfigLookup;
-import io.tidelog.log.LogTier;
-import io.tidelog.log.LogView;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.log.RemoteEnd;
 import io.tidelog.metrics.RemoteProbe.Counters;
-import io.tidelog.producer.OffsetRange;
-import io.tidelog.producer.ProducerSnapshot;
+import io.tidelog.storage.ids.OffsetRange;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.log.RemoteEnd;
+import io.tidelog.storage.producer.ProducerSnapshot;
+import io.tidelog.storage.tier.LogTier;
+import io.tidelog.storage.view.LogView;
 import io.tidelog.tiered.metadata.RemoteSegment;
 import io.tidelog.tiered.metadata.RemoteSegments;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.tidelog.tiered.log;
 
-import io.tidelog.checkpoint.EpochEntry;
+import io.tidelog.storage.checkpoint.EpochEntry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

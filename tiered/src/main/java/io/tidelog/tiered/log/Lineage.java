@@ -1,8 +1,8 @@
 package io.tidelog.tiered.log;
 
-import io.tidelog.log.EpochEnd;
-import io.tidelog.log.LogTier;
-import io.tidelog.log.PartitionLog;
+import io.tidelog.storage.epoch.EpochEnd;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.tier.LogTier;
 import io.tidelog.tiered.metadata.RemoteSegment;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,12 +1,12 @@
 package io.tidelog.tiered.log;
 
-import io.tidelog.log.LogTier;
-import io.tidelog.log.LogView;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.objectstore.DamagedObjectException;
 import io.tidelog.objectstore.StoredObject;
-import io.tidelog.producer.OffsetRange;
-import io.tidelog.producer.OffsetRanges;
+import io.tidelog.storage.ids.OffsetRange;
+import io.tidelog.storage.ids.OffsetRanges;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.tier.LogTier;
+import io.tidelog.storage.view.LogView;
 import io.tidelog.tiered.layout.SegmentKey;
 import io.tidelog.tiered.layout.TidelogRemoteStorageManager;
 import io.tidelog.tiered.metadata.MetadataRecords;

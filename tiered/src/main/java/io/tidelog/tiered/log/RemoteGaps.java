@@ -1,16 +1,16 @@
 package io.tidelog.tiered.log;
 
-import io.tidelog.checkpoint.EpochEntry;
-import io.tidelog.checkpoint.StateFile;
-import io.tidelog.log.LogLosses;
-import io.tidelog.log.LogTier;
-import io.tidelog.log.LogView;
-import io.tidelog.log.PartitionLog;
 import io.tidelog.objectstore.StoreWatch;
-import io.tidelog.producer.OffsetRange;
-import io.tidelog.producer.OffsetRanges;
-import io.tidelog.producer.ProducerSnapshot;
-import io.tidelog.segment.SegmentFiles;
+import io.tidelog.storage.checkpoint.EpochEntry;
+import io.tidelog.storage.checkpoint.StateFile;
+import io.tidelog.storage.heal.LogLosses;
+import io.tidelog.storage.ids.OffsetRange;
+import io.tidelog.storage.ids.OffsetRanges;
+import io.tidelog.storage.ids.SegmentFiles;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.producer.ProducerSnapshot;
+import io.tidelog.storage.tier.LogTier;
+import io.tidelog.storage.view.LogView;
 import io.tidelog.tiered.metadata.RemoteSegment;
 import io.tidelog.tiered.metadata.RemoteSegments;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.tidelog.tiered.log;
 
-import io.tidelog.log.PartitionLog;
-import io.tidelog.log.SourceId;
 import io.tidelog.replication.RestoreSource;
+import io.tidelog.storage.heal.SourceId;
+import io.tidelog.storage.log.PartitionLog;
 import io.tidelog.tiered.metadata.RemoteSegment;
 import io.tidelog.tiered.metadata.RemoteSegments;
 import io.tidelog.tiered.read.Batches;

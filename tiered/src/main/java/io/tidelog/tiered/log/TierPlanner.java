@@ -1,13 +1,13 @@
 package io.tidelog.tiered.log;
 
 import io.tidelog.config.TierPolicy;
-import io.tidelog.log.LogSettings;
-import io.tidelog.log.LogView;
-import io.tidelog.log.LogView.Offsets;
-import io.tidelog.producer.OffsetRange;
-import io.tidelog.retention.Retention;
-import io.tidelog.retention.Verdict;
-import io.tidelog.segment.TimedSegment;
+import io.tidelog.storage.config.LogSettings;
+import io.tidelog.storage.ids.OffsetRange;
+import io.tidelog.storage.retention.Retention;
+import io.tidelog.storage.retention.Verdict;
+import io.tidelog.storage.segment.TimedSegment;
+import io.tidelog.storage.view.LogView;
+import io.tidelog.storage.view.LogView.Offsets;
 import io.tidelog.tiered.metadata.RemoteSegment;
 import io.tidelog.tiered.metadata.RemoteSegments;
 import java.io.IOException;

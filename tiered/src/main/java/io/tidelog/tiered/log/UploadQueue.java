@@ -1,7 +1,7 @@
 package io.tidelog.tiered.log;
 
-import io.tidelog.log.PartitionLog;
-import io.tidelog.store.Throttle;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.runtime.Throttle;
 import java.util.LinkedHashMap;
 import java.util.Map;
 

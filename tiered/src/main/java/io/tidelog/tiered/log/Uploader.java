@@ -1,17 +1,17 @@
 package io.tidelog.tiered.log;
 
-import io.tidelog.checkpoint.EpochEntry;
-import io.tidelog.log.LogChangedException;
-import io.tidelog.log.LogTier;
-import io.tidelog.log.LogView;
-import io.tidelog.log.PartitionLog;
-import io.tidelog.log.SegmentInfo;
 import io.tidelog.metadata.Ids;
 import io.tidelog.metrics.RemoteProbe.Counters;
 import io.tidelog.objectstore.StoreWatch;
 import io.tidelog.replica.Partition;
-import io.tidelog.segment.CorruptLogException;
-import io.tidelog.segment.SegmentFiles;
+import io.tidelog.storage.checkpoint.EpochEntry;
+import io.tidelog.storage.ids.SegmentFiles;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.scan.CorruptLogException;
+import io.tidelog.storage.tier.LogTier;
+import io.tidelog.storage.view.LogChangedException;
+import io.tidelog.storage.view.LogView;
+import io.tidelog.storage.view.SegmentInfo;
 import io.tidelog.tiered.metadata.RemoteSegment;
 import java.io.IOException;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.tidelog.tiered.metadata;
 
-import io.tidelog.pace.Backoff;
-import io.tidelog.store.Platform;
+import io.tidelog.storage.pace.Backoff;
+import io.tidelog.storage.runtime.Platform;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;

@@ -3,8 +3,8 @@ package io.tidelog.tiered.metadata;
 import static io.tidelog.tiered.metadata.MetadataRecords.TOPIC;
 
 import io.tidelog.config.Limits;
-import io.tidelog.limit.Holding;
 import io.tidelog.replica.PartitionLeader;
+import io.tidelog.storage.limit.Holding;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package io.tidelog.tiered.metadata;
 
 import io.tidelog.replica.CombinedNode;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.store.Surroundings;
 import java.io.Closeable;
 import java.util.List;
 import java.util.Optional;

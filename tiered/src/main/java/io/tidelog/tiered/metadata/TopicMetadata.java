@@ -10,7 +10,7 @@ import io.tidelog.controller.NewTopic;
 import io.tidelog.replica.CombinedNode;
 import io.tidelog.replica.Leaders;
 import io.tidelog.replica.Topic;
-import io.tidelog.store.Surroundings;
+import io.tidelog.storage.store.Surroundings;
 import io.tidelog.tiered.metadata.MetadataPartition.Source;
 import java.time.InstantSource;
 import java.util.ArrayList;

@@ -5,10 +5,10 @@ import static io.tidelog.record.RecordBatch.HEADER_BYTES;
 
 import io.tidelog.disk.DiskFile;
 import io.tidelog.record.RecordBatch;
-import io.tidelog.segment.BaseOffsetRule;
-import io.tidelog.segment.CorruptLogException;
-import io.tidelog.segment.LogPart;
-import io.tidelog.segment.SoundBatches;
+import io.tidelog.storage.scan.BaseOffsetRule;
+import io.tidelog.storage.scan.CorruptLogException;
+import io.tidelog.storage.scan.LogPart;
+import io.tidelog.storage.scan.SoundBatches;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;

@@ -2,7 +2,7 @@ package io.tidelog.tiered.read;
 
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
-import io.tidelog.store.Platform;
+import io.tidelog.storage.runtime.Platform;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;

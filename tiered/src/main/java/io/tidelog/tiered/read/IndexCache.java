@@ -1,9 +1,9 @@
 package io.tidelog.tiered.read;
 
 import io.tidelog.record.RecordBatch;
-import io.tidelog.segment.AbortedTransaction;
-import io.tidelog.segment.CorruptLogException;
-import io.tidelog.segment.TxnIndexWalk;
+import io.tidelog.storage.scan.CorruptLogException;
+import io.tidelog.storage.segment.AbortedTransaction;
+import io.tidelog.storage.segment.TxnIndexWalk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Iterator;
@@ -79,7 +79,7 @@ final class IndexCache {
     return position;
   }
 
-  /** See {@link io.tidelog.segment.OffsetWitness}. */
+  /** See {@link io.tidelog.storage.segment.OffsetWitness}. */
   long lastOffset(RemoteLogSegmentMetadata segment, long position, RecordBatch batch)
       throws IOException {
     ByteBuffer offsets = get(segment, IndexType.OFFSET);

@@ -9,7 +9,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.github.luben.zstd.Zstd;
 import io.tidelog.objectstore.Content;
 import io.tidelog.objectstore.StoredObject;
-import io.tidelog.segment.AbortedTransaction;
+import io.tidelog.storage.segment.AbortedTransaction;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;

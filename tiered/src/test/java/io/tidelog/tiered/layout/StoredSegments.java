@@ -9,7 +9,7 @@ import io.tidelog.record.Codecs;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.record.RecordBatchWriter;
 import io.tidelog.record.compress.KafkaCodecs;
-import io.tidelog.segment.AbortedTransaction;
+import io.tidelog.storage.segment.AbortedTransaction;
 import io.tidelog.testkit.CountingDisk;
 import io.tidelog.testkit.SimDisk;
 import java.io.ByteArrayOutputStream;

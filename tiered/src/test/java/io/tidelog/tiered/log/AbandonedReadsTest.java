@@ -2,7 +2,7 @@ package io.tidelog.tiered.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.log.LogSlice;
+import io.tidelog.storage.view.LogSlice;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

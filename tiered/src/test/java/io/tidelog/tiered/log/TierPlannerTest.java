@@ -3,10 +3,10 @@ package io.tidelog.tiered.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.config.TierPolicy;
-import io.tidelog.log.LogSettings;
-import io.tidelog.log.LogView.Offsets;
-import io.tidelog.producer.OffsetRange;
-import io.tidelog.segment.TimedSegment;
+import io.tidelog.storage.config.LogSettings;
+import io.tidelog.storage.ids.OffsetRange;
+import io.tidelog.storage.segment.TimedSegment;
+import io.tidelog.storage.view.LogView.Offsets;
 import io.tidelog.tiered.log.TierPlanner.Backlog;
 import io.tidelog.tiered.log.TierPlanner.Offload;
 import io.tidelog.tiered.metadata.RemoteSegment;

@@ -2,7 +2,7 @@ package io.tidelog.tiered.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.segment.CorruptLogException;
+import io.tidelog.storage.scan.CorruptLogException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

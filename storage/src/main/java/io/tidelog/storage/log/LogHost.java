@@ -1,0 +1,123 @@
+package io.tidelog.storage.log;
+
+import io.tidelog.storage.config.LogSettings;
+import io.tidelog.storage.filecache.FileCache;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.producer.ActiveProducer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+
+/** What a log needs from its store. */
+public interface LogHost {
+
+  /** Makes {@link LogStart#toSave} durable. */
+  void saveStart(PartitionLog log) throws IOException;
+
+  /** Called when the recovery point of a log has passed a sealed segment of this size. */
+  void flushed(Path folder, int segmentBytes) throws IOException;
+
+  /** Makes a log's recovery point durable. */
+  void saveRecoveryPoint(PartitionLog log) throws IOException;
+
+  /** Makes the durable recovery point at least this offset, and at most the log's own. */
+  default void saveRecoveryPoint(PartitionLog log, long atLeast) throws IOException {
+    saveRecoveryPoint(log);
+  }
+
+  /**
+   * Accounts for the disk space of a client's batch.
+   *
+   * @param folder the log's directory
+   * @throws NoRoomException if the batch would use the disk reserve
+   */
+  void takeRoom(Path folder, int batchBytes) throws NoRoomException;
+
+  /**
+   * Like {@link #takeRoom}, for a batch behind unwritten ones, which the file system cannot account
+   * for yet. Returns false unless the space is known to be free.
+   */
+  boolean takeKnownRoom(Path folder, int batchBytes);
+
+  /** Marks the data directory of a log as blocked, until the result is run. */
+  default Runnable markBlocked(Path folder) {
+    return () -> {};
+  }
+
+  /** Whether a write in the data directory of a log is known to be blocked. */
+  default boolean isBlocked(Path folder) {
+    return false;
+  }
+
+  /** Called before a log is truncated to an end offset. */
+  void cutting(PartitionLog log, long end) throws IOException;
+
+  /** Runs work once after a delay, in the background. */
+  void later(long delayMs, Runnable work);
+
+  /** The time on which delays are measured. The default suits a test that drives the clock. */
+  default long elapsedMs(InstantSource wallClock) {
+    return wallClock.millis();
+  }
+
+  /** Decides whether anything may expire by the wall clock. */
+  default ClockCheck clockCheck() {
+    return ClockCheck.NONE;
+  }
+
+  /** Reports that corrupt data on disk was repaired. */
+  void repaired(String sentence);
+
+  /** Reports segments that were deleted while a log was opened. */
+  default void deleted(String sentence) {}
+
+  /** Reports a failure. */
+  void noticed(String sentence);
+
+  /** The cache that the segments of all logs share, or empty for small separate ones. */
+  default Optional<FileCache> fileCache() {
+    return Optional.empty();
+  }
+
+  /** Empty unless the logs are replicas. */
+  default Optional<ReplicaHost> replicaHost() {
+    return Optional.empty();
+  }
+
+  /** Whether a backup or a remote store may have a log's records, and is asked for lost ones. */
+  default boolean hasCopy(TopicPartition partition, LogSettings settings) {
+    return false;
+  }
+
+  /** Whether a log may have been compacted, or may have copied one that was. */
+  default boolean allowsGaps(PartitionLog log) {
+    return true;
+  }
+
+  /** The same for a log that is being opened: whether a cleaner checkpoint listed it at startup. */
+  default boolean hadAllowedGaps(TopicPartition partition) {
+    return false;
+  }
+
+  /** Resolves a transaction that is in doubt. It runs under the log's lock, and must not wait. */
+  default Optional<BiConsumer<PartitionLog, ActiveProducer>> resolver() {
+    return Optional.empty();
+  }
+
+  /** Whether the run that crashed in a log's directory had synced its ABORT markers. */
+  default boolean hadSyncedDecisions(Path folder) {
+    return false;
+  }
+
+  /** Whether the run that crashed had synced this log up to its checkpointed high watermark. */
+  default boolean hadSyncedCommits(Path folder, TopicPartition partition) {
+    return false;
+  }
+
+  /** Runs the syncs of the logs. The default uses the threads of {@link #later}. */
+  default SyncService syncService() {
+    return new SyncService(work -> later(0, work), () -> 0, () -> 0);
+  }
+}

@@ -1,0 +1,791 @@
+package io.tidelog.storage.store;
+
+import io.tidelog.disk.Disk;
+import io.tidelog.disk.DiskFullException;
+import io.tidelog.disk.NioDisk;
+import io.tidelog.record.compress.KafkaCodecs;
+import io.tidelog.storage.append.Validations;
+import io.tidelog.storage.config.LogSettings;
+import io.tidelog.storage.filecache.FileCache;
+import io.tidelog.storage.heal.DoubtedTransaction;
+import io.tidelog.storage.heal.LogHealing;
+import io.tidelog.storage.ids.TopicId;
+import io.tidelog.storage.ids.TopicPartition;
+import io.tidelog.storage.log.ClockCheck;
+import io.tidelog.storage.log.FinalFlush;
+import io.tidelog.storage.log.LogSurroundings;
+import io.tidelog.storage.log.PartitionLog;
+import io.tidelog.storage.retention.FutureSegment;
+import io.tidelog.storage.runtime.ParallelWork;
+import io.tidelog.storage.runtime.QueuedLogger;
+import io.tidelog.storage.runtime.ThreadScheduler;
+import io.tidelog.storage.txn.Decisions;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
+
+/**
+ * The logs of many partitions in one or more data directories, which are locked while the store is
+ * open. Retention, compaction, flush.ms, checkpoints and producer expiration run in the background.
+ *
+ * <pre>{@code
+ * try (LogStore store = LogStore.open(Path.of("data"), StoreSettings.DEFAULTS)) {
+ *   PartitionLog log = store.create(new TopicPartition("orders", 0), id, LogSettings.DEFAULTS);
+ *   log.append(batch, 0, AppendSource.CLIENT);
+ * }
+ * }</pre>
+ */
+public final class LogStore implements Closeable {
+  private static final int BACKGROUND_THREADS = 3;
+
+  /** Threads that overlap the fsyncs of creating or closing partitions; more gain little. */
+  private static final int MOST_WAITING_THREADS = 8;
+
+  private final StoreSettings settings;
+  private final Surroundings around;
+  private final List<DataDirectory> directories;
+  private final Map<TopicPartition, PartitionLog> logs;
+  private final LogChanges changes;
+  private final DirectoryHealth health;
+  private final LockKeeper locks;
+  private final Placing placing;
+  private final LogMoves moves;
+  private final CleanOffsets cleanOffsets;
+  private final Compactor compactor;
+  private final DiskSpace space;
+  private final Removal removal;
+  private final Validations validations = new Validations(KafkaCodecs::create);
+  private final StoreHost host;
+  private final LogSurroundings logSurroundings;
+  private final RetentionPass retentionPass;
+  private final BackgroundTasks backgroundTasks;
+  private final FileCache fileCache;
+  private final TaskFailures failures;
+  private volatile long previousBrokerEpoch = -1;
+  private volatile Function<PartitionLog, LogSettings> retention = PartitionLog::settings;
+  private Function<String, Optional<Decisions>> decisions = topic -> Optional.empty();
+  private boolean closed;
+  private volatile Optional<ExpiryGuard> expiryGuard = Optional.empty();
+
+  private LogStore(
+      StoreSettings settings,
+      Surroundings around,
+      DirectoryHealth health,
+      List<DataDirectory> directories,
+      Map<TopicPartition, PartitionLog> logs,
+      LogChanges changes,
+      FileCache fileCache) {
+    this.settings = settings;
+    this.around = around;
+    this.directories = directories;
+    this.health = health;
+    this.locks = new LockKeeper(health);
+    this.logs = logs;
+    this.changes = changes;
+    this.fileCache = fileCache;
+    this.failures = new TaskFailures(around);
+    this.placing = new Placing(directories);
+    this.space = DiskSpace.watch(around, directories(), changes, settings.reservedBytes());
+    this.removal = new Removal(around, logs, directories);
+    this.cleanOffsets = new CleanOffsets(around, directories);
+    this.host =
+        new StoreHost(
+            around,
+            placing,
+            space,
+            health.pendingWrites(),
+            logs,
+            cleanOffsets,
+            fileCache,
+            settings);
+    this.logSurroundings =
+        new LogSurroundings(around.disk(), around.clock(), around.random(), validations, host);
+    this.moves = new LogMoves(around, logSurroundings, placing, cleanOffsets);
+    this.compactor =
+        new Compactor(
+            around,
+            logSurroundings,
+            logs,
+            changes,
+            cleanOffsets,
+            failures,
+            moves::isMoving,
+            this::enforceRetentionOf);
+    this.retentionPass =
+        new RetentionPass(
+            this::expiryMs,
+            this::retentionOf,
+            around,
+            space,
+            failures,
+            compactor::isRunning,
+            this::mayExpire);
+    this.backgroundTasks =
+        new BackgroundTasks(
+            around,
+            this::partitions,
+            changes,
+            failures,
+            retentionPass,
+            this::saveMarkedCheckpoints);
+  }
+
+  /**
+   * Opens with the real disk, clock and background threads; creates the directory if it is missing.
+   */
+  public static LogStore open(Path directory, StoreSettings settings) throws IOException {
+    QueuedLogger logger = new QueuedLogger(LogStore.class);
+    ThreadScheduler scheduler = ThreadScheduler.start(BACKGROUND_THREADS, logger::error);
+    StoreEvents events = (kind, sentence) -> logger.log(System.Logger.Level.INFO, sentence);
+    try {
+      LogStore store =
+          open(
+              List.of(directory),
+              settings,
+              new Surroundings(
+                  new NioDisk(),
+                  InstantSource.system(),
+                  new SplittableRandom(),
+                  scheduler,
+                  events));
+      store.keepLocked();
+      logger.flush();
+      return store;
+    } catch (IOException | RuntimeException e) {
+      scheduler.close();
+      throw e;
+    }
+  }
+
+  /** Decides whether anything of this node may expire by the wall clock. */
+  public ClockCheck clockCheck() {
+    return logSurroundings.host().clockCheck();
+  }
+
+  /** The settings by which retention deletes from a log. They may keep more than its own. */
+  public LogSettings retentionOf(PartitionLog log) {
+    return retention.apply(log);
+  }
+
+  /** Replaces {@link #retentionOf}. */
+  public void retainBy(Function<PartitionLog, LogSettings> settingsOfLog) {
+    retention = settingsOfLog;
+  }
+
+  /** The time by which records and other state of this node expire now. */
+  public long expiryMs() {
+    return clockCheck().expiryMs(around.clock().millis());
+  }
+
+  /** Makes retention ask a guard before it deletes records. */
+  public void guardExpiry(ExpiryGuard guard) {
+    expiryGuard = Optional.of(guard);
+  }
+
+  /** See {@link ExpiryGuard#mayExpire}. */
+  public boolean mayExpire(PartitionLog log, long endOffset) {
+    return expiryGuard.map(guard -> guard.mayExpire(log, endOffset)).orElse(true);
+  }
+
+  /** Keeps the directories locked even if other code in this process copies them. */
+  public void keepLocked() {
+    locks.keep(directories, around.scheduler());
+  }
+
+  /** Throws if another process has entered a directory in spite of {@link #keepLocked}. */
+  public void requireNoIntrusion() throws IOException {
+    locks.requireNoIntrusion();
+  }
+
+  /**
+   * Opens several data directories (log.dirs) with everything passed in. The scheduler is closed
+   * with the store.
+   *
+   * @throws io.tidelog.disk.DiskLockedException if one of the directories is already in use
+   * @throws IOException naming the file that cannot be read or written
+   */
+  public static LogStore open(List<Path> paths, StoreSettings settings, Surroundings around)
+      throws IOException {
+    return open(
+        paths,
+        settings,
+        around,
+        settings.replicas().map(ReplicaSettings::clockCheck).orElse(ClockCheck.NONE));
+  }
+
+  /** The same, with the check of the wall clock by which records and producers expire. */
+  public static LogStore open(
+      List<Path> paths, StoreSettings settings, Surroundings around, ClockCheck clock)
+      throws IOException {
+    Map<TopicPartition, PartitionLog> logs = new ConcurrentHashMap<>();
+    FileCache cache =
+        new FileCache(
+            settings.files().maxOpenSegments(),
+            settings.files().maxIndexBytes(),
+            settings.files().maps(),
+            logs::size,
+            failure -> around.events().happened(StoreEvents.Kind.FAILED, failure));
+    DirectoryHealth health =
+        new DirectoryHealth(
+            around, paths, settings.replicas().map(ReplicaSettings::unusable).orElse(Map.of()));
+    Disk disk = new ReportingDisk(new EvictingDisk(around.disk(), cache), health);
+    return open(
+        health,
+        settings,
+        new Surroundings(
+            disk, around.clock(), around.random(), around.scheduler(), around.events()),
+        clock,
+        cache,
+        logs);
+  }
+
+  private static LogStore open(
+      DirectoryHealth health,
+      StoreSettings settings,
+      Surroundings around,
+      ClockCheck clock,
+      FileCache cache,
+      Map<TopicPartition, PartitionLog> logs)
+      throws IOException {
+    LogChanges changes = new LogChanges(logs.values(), around::elapsedMs);
+    List<DataDirectory> directories = DataDirectory.openAll(around, health, logs, changes);
+    LogStore store = new LogStore(settings, around, health, directories, logs, changes, cache);
+    store.host.checkClockWith(clock);
+    try {
+      new FoundLogs(settings, around, store.logSurroundings, logs).open(directories);
+      store.cleanOffsets.read();
+      logs.values().forEach(changes::follow);
+      if (settings.isInCluster()) {
+        store.openReplicas();
+      }
+      store.refreshCheckpoints();
+      for (DataDirectory directory : directories) {
+        directory.markInUse();
+      }
+    } catch (IOException | RuntimeException e) {
+      store.letGo();
+      throw e;
+    }
+    store.backgroundTasks.start(settings);
+    health.addListener(store::failed);
+    if (settings.isInCluster()) {
+      health.watch();
+      around
+          .scheduler()
+          .every(
+              settings.replicas().orElseThrow().checkpointIntervalMs(), store::saveReplicaOffsets);
+    }
+    store.compactor.goBy(settings.cleaner());
+    store.space.lookFromNowOn(around.scheduler());
+    return store;
+  }
+
+  private void openReplicas() throws IOException {
+    Set<Long> epochs = new HashSet<>();
+    for (DataDirectory directory : directories) {
+      epochs.add(directory.openReplicas());
+    }
+    boolean isWhole =
+        !health.hasOfflineDirectory()
+            && logs.values().stream()
+                .noneMatch(log -> log.isClosed() || !LogHealing.of(log).ranges().isEmpty());
+    previousBrokerEpoch = isWhole && epochs.size() == 1 ? epochs.iterator().next() : -1;
+    if (!isWhole) {
+      for (DataDirectory directory : directories) {
+        directory.markFsyncEpoch(-1);
+      }
+    }
+  }
+
+  private List<DataDirectory> online() {
+    return DataDirectory.online(directories);
+  }
+
+  private void failed(Path directory) {
+    if (settings.isInCluster()) {
+      registeredAs(-1);
+    }
+    directories.stream().filter(each -> !each.isOnline()).forEach(DataDirectory::endCheckpoints);
+    closeLogsIn(directory);
+  }
+
+  /** The logs stay in the store, so that no partition is created again in another directory. */
+  private void closeLogsIn(Path offline) {
+    for (PartitionLog log : partitions()) {
+      if (log.directory().getParent().equals(offline)) {
+        try {
+          log.abandon();
+        } catch (IOException closedAllTheSame) {
+          // The failure of its directory has been reported.
+        }
+      }
+    }
+  }
+
+  private void saveReplicaOffsets() {
+    for (DataDirectory directory : online()) {
+      try {
+        directory.saveReplicaOffsets();
+      } catch (IOException reportedWithTheOtherCheckpoints) {
+        // An old high watermark is safe, and the next run tries again.
+      }
+    }
+  }
+
+  private void refreshCheckpoints() throws IOException {
+    // A moved partition's new entries must be durable before its old ones are removed.
+    List<DataDirectory> adoptersFirst = new ArrayList<>(directories);
+    adoptersFirst.sort((a, b) -> Boolean.compare(b.hasAdopted(), a.hasAdopted()));
+    for (DataDirectory directory : adoptersFirst) {
+      directory.reportMissing();
+      if (directory.hasStaleCheckpoints()) {
+        space.payOrOwe(directory::rewriteCheckpoints);
+      }
+    }
+  }
+
+  /** The data directories, in the order given. */
+  public List<Path> directories() {
+    return directories.stream().map(DataDirectory::path).toList();
+  }
+
+  /** Knows which directories are offline. */
+  public DirectoryHealth health() {
+    return health;
+  }
+
+  /** Whether the last shutdown was clean. False for a new directory. */
+  public boolean wasStoppedCleanly() {
+    return directories.stream().allMatch(DataDirectory::wasStoppedCleanly);
+  }
+
+  /** Tracks free disk space and the writes that wait for it. */
+  public DiskSpace space() {
+    return space;
+  }
+
+  /** How much of its {@link FileLimits} the store uses. */
+  public FileUsage fileUsage() {
+    return new FileUsage(
+        fileCache.openSegments(),
+        settings.files().maxOpenSegments(),
+        fileCache.segmentOpens(),
+        fileCache.segmentEvictions(),
+        fileCache.indexBytes(),
+        settings.files().maxIndexBytes(),
+        fileCache.indexPageReads(),
+        fileCache.indexMaps(),
+        fileCache.indexLookups(FileCache.Source.MAP),
+        fileCache.indexLookups(FileCache.Source.CACHE),
+        fileCache.indexLookups(FileCache.Source.READ));
+  }
+
+  /** The background tasks that wait for a retry. */
+  public Collection<TaskFailure> taskFailures() {
+    return failures.all();
+  }
+
+  /** Sets the broker epoch that the clean-shutdown marker records. The default is -1. */
+  public void registeredAs(long brokerEpoch) {
+    // An offline directory may be empty at the next startup, which must then count as a loss.
+    long epoch = settings.isInCluster() && health.hasOfflineDirectory() ? -1 : brokerEpoch;
+    directories.forEach(directory -> directory.registeredAs(epoch));
+    if (settings.isInCluster()) {
+      boolean isFsync = settings.replicas().orElseThrow().isFsync();
+      for (DataDirectory directory : online()) {
+        try {
+          directory.markFsyncEpoch(isFsync ? epoch : -1);
+        } catch (IOException e) {
+          around
+              .events()
+              .happened(
+                  StoreEvents.Kind.FAILED,
+                  "The broker epoch could not be saved, so a crash will count as a loss of data: "
+                      + e.getMessage());
+        }
+      }
+    }
+  }
+
+  /**
+   * The broker epoch to register with, by which the controller knows that the replicas have all the
+   * records that they had in it. That is so after a clean shutdown, and after a crash in fsync
+   * mode, unless recovery found a corrupt or missing range. Otherwise it is -1.
+   */
+  public long previousBrokerEpoch() {
+    return previousBrokerEpoch;
+  }
+
+  /**
+   * Creates an empty partition in the data directory with the fewest partitions. When this returns
+   * it is durable.
+   *
+   * @throws FileAlreadyExistsException if it exists
+   */
+  public PartitionLog create(TopicPartition partition, TopicId topicId, LogSettings logSettings)
+      throws IOException {
+    createAll(List.of(new NewPartition(partition, topicId, logSettings)));
+    return find(partition).orElseThrow();
+  }
+
+  /** Creates several partitions in parallel: all of them, or none. */
+  public synchronized void createAll(Collection<NewPartition> wanted) throws IOException {
+    createAll(wanted, partition -> 0);
+  }
+
+  /** Creates logs that start at these offsets, which are durable after {@link #saveCheckpoints}. */
+  public synchronized void createAll(
+      Collection<NewPartition> wanted, ToLongFunction<TopicPartition> starts) throws IOException {
+    requireOpen();
+    for (DataDirectory directory : online()) {
+      directory.requireForgotten(wanted);
+    }
+    List<NewPartitions.Placed> places = new ArrayList<>();
+    Placing.Round round = placing.round(space);
+    for (NewPartition log : wanted) {
+      TopicPartition partition = log.partition();
+      places.add(
+          new NewPartitions.Placed(log, round.next(partition), starts.applyAsLong(partition)));
+    }
+    new NewPartitions(around.disk(), logSurroundings, sharedSync())
+        .create(places, waitingThreads(places.size()))
+        .forEach(this::serve);
+    // A directory may have gone offline meanwhile.
+    directories().stream().filter(health::isOffline).forEach(this::closeLogsIn);
+  }
+
+  private void serve(PartitionLog log) {
+    decisions.apply(log.topicPartition().topic()).ifPresent(log.transactions()::syncDecisions);
+    logs.put(log.topicPartition(), log);
+    changes.follow(log);
+  }
+
+  private SharedSync sharedSync() {
+    return new SharedSync(around.disk(), around.platform(), settings.recoveryThreads());
+  }
+
+  /** A single recovery thread gives tests a deterministic order of disk calls. */
+  private int waitingThreads(int partitions) {
+    return settings.recoveryThreads() == 1 ? 1 : Math.min(partitions, MOST_WAITING_THREADS);
+  }
+
+  public Optional<PartitionLog> find(TopicPartition partition) {
+    return Optional.ofNullable(logs.get(partition));
+  }
+
+  /** All partitions' logs, in no order. */
+  public Collection<PartitionLog> partitions() {
+    return List.copyOf(logs.values());
+  }
+
+  /** Lets a periodic task visit only the logs on which it has work. */
+  public LogChanges changes() {
+    return changes;
+  }
+
+  /**
+   * Puts every open transaction in doubt, now and whenever a log may have lost a marker, and passes
+   * it to a resolver; see {@link PartitionLog#doubtTransactions}.
+   */
+  public void resolveTransactionsWith(Consumer<DoubtedTransaction> resolver) {
+    ((StoreHost) logSurroundings.host()).setResolver(resolver);
+    partitions().forEach(one -> one.transactions().doubtTransactions());
+  }
+
+  /**
+   * Makes the logs {@linkplain PartitionLog#syncDecisions sync their decisions}. A broker calls it
+   * once, before the first append.
+   *
+   * @param ofTopic the decisions in a topic of this name; empty to sync none
+   * @param coversTransactions whether they include all decisions of transactions
+   */
+  public synchronized void syncDecisions(
+      Function<String, Optional<Decisions>> ofTopic, boolean coversTransactions)
+      throws IOException {
+    decisions = ofTopic;
+    partitions().forEach(this::serve);
+    // A killed process leaves records in the page cache, and a single node has committed them.
+    List<PartitionLog> unsynced =
+        partitions().stream()
+            .filter(log -> !log.isClosed() && !log.isReplica() && log.syncs().awaitsSync())
+            .toList();
+    try (ParallelWork work =
+        ParallelWork.start(around.platform(), waitingThreads(unsynced.size()))) {
+      for (PartitionLog log : unsynced) {
+        work.add(log.syncs()::flushHere);
+      }
+    }
+    for (DataDirectory directory : online()) {
+      directory.markDecisions(coversTransactions);
+    }
+  }
+
+  /** How long a sync usually takes in each data directory where clients wait for syncs. */
+  public Map<Path, Long> usualSyncMs() {
+    return logSurroundings.host().syncService().usualMs();
+  }
+
+  /** How long the oldest pending sync of each data directory has waited, if it has one. */
+  public Map<Path, Long> pendingSyncsMs() {
+    return logSurroundings.host().syncService().pendingMs();
+  }
+
+  /** Starts checking all logs in the background at this rate; 0 disables it. */
+  public void scrub(long bytesPerSecond) {
+    new Scrub(around, failures, logs, bytesPerSecond).start();
+  }
+
+  /** Looks for idle producers more often than the default, which is every ten minutes. */
+  public void expireProducersEvery(long intervalMs) {
+    if (intervalMs < BackgroundTasks.PRODUCER_EXPIRY_INTERVAL_MS) {
+      backgroundTasks.expireProducersEvery(intervalMs);
+    }
+  }
+
+  /**
+   * Starts moving a partition to another data directory while it is in use. The move ends early if
+   * the partition is deleted, the store is closed, or the copy fails (reported as an event). A move
+   * to the current directory only cancels a running move. Has no effect on an unknown partition.
+   *
+   * @param directory one of {@link #directories}
+   * @param moved runs in the background when the partition is in its new place, durably
+   * @throws IllegalArgumentException if there is no such directory
+   */
+  public synchronized void move(TopicPartition partition, Path directory, Runnable moved) {
+    requireOpen();
+    DataDirectory target = placing.at(directory);
+    find(partition).ifPresent(log -> moves.start(log, target, moved));
+    compactor.stop(partition);
+  }
+
+  /** Reports the compaction state of logs and compacts them on request. */
+  public Compactor compactor() {
+    return compactor;
+  }
+
+  /**
+   * Passes each move that the last shutdown or crash interrupted, with its target, to an action.
+   */
+  public void forEachInterruptedMove(BiConsumer<TopicPartition, Path> action) {
+    for (DataDirectory target : online()) {
+      target.interruptedMoves.forEach(partition -> action.accept(partition, target.path()));
+    }
+  }
+
+  /** The moves in progress. */
+  public Collection<MovingLog> moving() {
+    return moves.running();
+  }
+
+  /** Limits all moves together to a positive rate. */
+  public void throttleMoves(long bytesPerSecond) {
+    moves.throttle.limitTo((double) bytesPerSecond);
+  }
+
+  /**
+   * Chooses the directory for a partition that does not exist yet. The store keeps the latest
+   * 10,000 such requests in memory.
+   *
+   * @param directory one of {@link #directories}
+   */
+  public void place(TopicPartition partition, Path directory) {
+    placing.wish(partition, placing.at(directory));
+  }
+
+  /** Keeps new partitions out of the directories that pass this test, while another is online. */
+  public void cordon(Predicate<Path> isCordoned) {
+    placing.cordon(isCordoned);
+  }
+
+  /**
+   * Closes a partition and durably renames its directory. Its files are deleted after
+   * file.delete.delay.ms. Has no effect on an unknown partition.
+   */
+  public void delete(TopicPartition partition) throws IOException {
+    deleteAll(List.of(partition));
+  }
+
+  /** As {@link #delete} for several partitions. */
+  public synchronized void deleteAll(Collection<TopicPartition> partitions) throws IOException {
+    requireOpen();
+    forget(partitions);
+    removal.delete(partitions.stream().map(logs::get).filter(Objects::nonNull).toList());
+  }
+
+  /**
+   * Like {@link #delete}, but keeps the files in a directory whose name ends in "-stray", and
+   * returns that directory.
+   */
+  public synchronized Path setAside(PartitionLog log) throws IOException {
+    if (logs.get(log.topicPartition()) != log) {
+      throw new IllegalArgumentException(log + " is not in this store");
+    }
+    return setAsideAll(List.of(log)).get(log);
+  }
+
+  /** As {@link #setAside} for several logs of this store. */
+  public synchronized Map<PartitionLog, Path> setAsideAll(List<PartitionLog> strays)
+      throws IOException {
+    requireOpen();
+    forget(strays.stream().map(PartitionLog::topicPartition).toList());
+    return removal.setAside(strays);
+  }
+
+  /** Deletes a directory that {@link #setAside} has returned, if it still exists. */
+  public void deleteAside(Path aside) throws IOException {
+    if (around.disk().exists(aside)) {
+      DeletedFolder.remove(around.disk(), aside);
+    }
+  }
+
+  private void forget(Collection<TopicPartition> gone) throws IOException {
+    compactor.forget(gone);
+    failures.forget(gone);
+    try {
+      cleanOffsets.saveIfStale();
+    } catch (DiskFullException triedAgainWithTheCheckpoints) {
+      // A deletion must not wait for free space.
+    }
+  }
+
+  /** The disk and the clock that the store was opened with. */
+  public Surroundings surroundings() {
+    return around;
+  }
+
+  /** Runs retention now, as the background does every log.retention.check.interval.ms. */
+  public void enforceRetention() {
+    backgroundTasks.enforceRetention();
+  }
+
+  /** Runs retention now on one log, unless it is being compacted. */
+  public void enforceRetention(PartitionLog log) {
+    enforceRetentionOf(List.of(log));
+  }
+
+  /** The segment at which the last run of retention has stopped because of a future timestamp. */
+  public Optional<FutureSegment> futureSegmentOf(PartitionLog log) {
+    return retentionPass.futureSegmentOf(log);
+  }
+
+  private void enforceRetentionOf(List<PartitionLog> some) {
+    backgroundTasks.enforceRetentionOf(some);
+  }
+
+  /**
+   * Writes the changed checkpoint files now, as the background does every
+   * log.flush.offset.checkpoint.interval.ms.
+   */
+  public void saveCheckpoints() throws IOException {
+    online().forEach(DataDirectory::retestAll);
+    saveMarkedCheckpoints();
+  }
+
+  private void saveMarkedCheckpoints() throws IOException {
+    cleanOffsets.saveIfStale();
+    for (DataDirectory directory : online()) {
+      directory.saveCheckpoints();
+    }
+  }
+
+  /** Makes the recovery point of one log durable. */
+  public void saveRecoveryPoint(PartitionLog log) throws IOException {
+    placing.of(log).saveOnlyRecoveryPointOf(log);
+  }
+
+  /**
+   * Shuts down cleanly: flushes everything, then writes the clean-shutdown marker. There is no
+   * marker if a log could not be closed.
+   */
+  @Override
+  public synchronized void close() throws IOException {
+    if (closed) {
+      return;
+    }
+    closed = true;
+    around.scheduler().close();
+    moves.close();
+    compactor.close();
+    try {
+      locks.renew();
+      closeLogs();
+      cleanOffsets.saveIfStale();
+      for (DataDirectory directory : online()) {
+        directory.saveForShutdown();
+      }
+      for (DataDirectory directory : online()) {
+        directory.markStopped();
+      }
+      locks.requireNoIntrusion();
+    } finally {
+      letGo();
+    }
+  }
+
+  /** Closes all logs in parallel, even if some fail. */
+  private void closeLogs() throws IOException {
+    List<FinalFlush> changed = new ArrayList<>();
+    for (PartitionLog log : partitions()) {
+      FinalFlush flush = new FinalFlush(log);
+      if (flush.isNeeded()) {
+        changed.add(flush);
+      }
+    }
+    sharedSync().attempt(changed, FinalFlush.SAVED_SYNCS);
+    changed.removeIf(flush -> !flush.isNeeded());
+    new SharedSync(around.disk(), around.platform(), waitingThreads(changed.size()))
+        .attemptWithFsyncs(changed);
+    Queue<IOException> failures = new ConcurrentLinkedQueue<>();
+    try (ParallelWork work = ParallelWork.start(around.platform(), waitingThreads(logs.size()))) {
+      for (PartitionLog log : partitions()) {
+        work.add(() -> {
+          try {
+            log.close();
+          } catch (IOException e) {
+            failures.add(e);
+          }
+        });
+      }
+    }
+    if (!failures.isEmpty()) {
+      throw failures.remove();
+    }
+  }
+
+  private void letGo() throws IOException {
+    closed = true;
+    compactor.close();
+    for (PartitionLog log : partitions()) {
+      log.abandon();
+    }
+    validations.close();
+    for (DataDirectory directory : directories) {
+      directory.close();
+    }
+  }
+
+  private void requireOpen() {
+    if (closed) {
+      throw new IllegalStateException("The store is closed");
+    }
+  }
+}

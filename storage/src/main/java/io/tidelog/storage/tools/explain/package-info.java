@@ -1,0 +1,15 @@
+/**
+ * Job: answers questions about the files of a data directory, with the reasons: why a segment is
+ * still here, whether compaction is due, what holds the last stable offset, where an offset is
+ * stored, what a byte means. Reads only, takes no lock, and may be used while a broker runs on the
+ * directory.
+ *
+ * <p>Start reading at: {@link io.tidelog.storage.tools.explain.PartitionOnDisk}, then {@link
+ * io.tidelog.storage.tools.explain.RetentionExplanation}.
+ *
+ * <p>Uses: readonly, compaction, retention, recovery, log, segment, producer, checkpoint, record,
+ * record.compress, disk, text.
+ *
+ * <p>Threads: one for each question.
+ */
+package io.tidelog.storage.tools.explain;

@@ -1,0 +1,13 @@
+/**
+ * Job: repairs a damaged data directory from its valid batches. It lists every step and every lost
+ * offset first, keeps a copy of all that it removes or replaces, and can be interrupted and run
+ * again.
+ *
+ * <p>Start reading at: {@link io.tidelog.storage.tools.repair.Repair}, then {@link
+ * io.tidelog.storage.tools.repair.PartitionRepair} and {@link io.tidelog.storage.tools.repair.SegmentRepair}.
+ *
+ * <p>Uses: verify, recovery, log, segment, producer, checkpoint, record, disk.
+ *
+ * <p>Threads: one, which holds the directory's lock while it changes files.
+ */
+package io.tidelog.storage.tools.repair;
