@@ -5,7 +5,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.activity.Activity}.
  *
- * <p>Uses: log, feature, metrics, protocol, replica, security.acl, Kafka's message classes.
+ * <p>Uses: feature, metrics, protocol, replica, security.acl, storage.view, Kafka's message
+ * classes.
  *
  * <p>Threads: the event loops write, and any thread reads. A request locks only its own client or
  * group. The first request of a connection, topic or partition also locks the table.

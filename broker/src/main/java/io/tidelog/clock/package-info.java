@@ -4,8 +4,9 @@
  *
  * <p>Start reading at: {@link io.tidelog.clock.PeerClocks}.
  *
- * <p>Uses: checkpoint, config, disk, feature, health, log, metadata, replica, security.acl, store,
- * text, Kafka's metadata image and request classes, slf4j.
+ * <p>Uses: config, disk, feature, health, metadata, replica, security.acl, storage.config,
+ * storage.ids, storage.log, storage.runtime, storage.store, storage.text, Kafka's metadata image
+ * and request classes, slf4j.
  *
  * <p>Threads: the background threads ask, and a network thread records the responses. Any thread
  * may check a time.

@@ -5,8 +5,8 @@
  * <p>Start reading at: {@link io.tidelog.config.BrokerConfigDef}, the table of settings, then
  * {@link io.tidelog.config.ConfigLookup}.
  *
- * <p>Uses: disk, text, limit, store, log, checkpoint, Kafka's config definitions and metadata
- * image.
+ * <p>Uses: disk, storage.checkpoint, storage.config, storage.limit, storage.runtime, storage.store,
+ * storage.text, Kafka's config definitions and metadata image.
  *
  * <p>Threads: one thread fills a {@link io.tidelog.config.GivenSettings}. Everything else may be
  * used on any thread.

@@ -7,8 +7,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.controller.Controller}, then {@code ControllerEventQueue}.
  *
- * <p>Uses: limit, checkpoint, config, disk, log, metadata, protocol, store, Kafka's image classes,
- * slf4j.
+ * <p>Uses: config, disk, metadata, protocol, storage.checkpoint, storage.ids, storage.limit,
+ * storage.log, storage.runtime, Kafka's image classes, slf4j.
  *
  * <p>Threads: any thread may submit a change. One thread decides, writes and publishes all changes
  * in order and completes their futures, so no event loop waits for the disk.

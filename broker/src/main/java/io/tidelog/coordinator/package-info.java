@@ -8,7 +8,8 @@
  * <p>Start reading at: {@link io.tidelog.coordinator.LazyCoordinator}, then {@link
  * io.tidelog.coordinator.StateLoader} and {@link io.tidelog.coordinator.StateWriter}.
  *
- * <p>Uses: checkpoint, config, limit, log, producer, protocol, record, replica, segment, store,
+ * <p>Uses: config, protocol, record, replica, storage.append, storage.config, storage.ids,
+ * storage.limit, storage.log, storage.producer, storage.runtime, storage.scan, storage.view,
  * Kafka's runtime classes, slf4j.
  *
  * <p>Threads: the threads of Kafka's runtime own the state and append to the logs. Each coordinator

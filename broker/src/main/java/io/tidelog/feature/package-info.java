@@ -5,8 +5,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.feature.NodeFeature}.
  *
- * <p>Uses: config, disk, coordinator.group, coordinator.txn, log, health, replica, security.acl,
- * store, checkpoint, Kafka's message classes.
+ * <p>Uses: config, coordinator.group, coordinator.txn, disk, health, replica, security.acl,
+ * storage.append, storage.config, storage.ids, storage.store, storage.txn, Kafka's message classes.
  *
  * <p>Threads: the thread that starts the broker, and the disk workers for calls.
  */

@@ -7,7 +7,7 @@
  *
  * <p>Uses: config, coordinator.group, coordinator.txn, handler.admin, handler.common,
  * handler.config, handler.fetch, handler.group, handler.produce, handler.share, handler.token,
- * handler.txn, protocol, replica, security.acl, store, Kafka's message and request classes.
+ * handler.txn, protocol, replica, security.acl, storage.store, Kafka's message and request classes.
  *
  * <p>Threads: all event loops call the one dispatcher, which is immutable.
  */

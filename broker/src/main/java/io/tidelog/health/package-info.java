@@ -6,9 +6,10 @@
  *
  * <p>Start reading at: {@link io.tidelog.health.Facts}, then {@link io.tidelog.health.Diagnosis}.
  *
- * <p>Uses: checkpoint, controller, coordinator.txn, config, disk, limit, log, metadata, metrics,
- * metrics.snapshot, producer, replica, replication, retention, store, text, Kafka's message and
- * request classes.
+ * <p>Uses: config, controller, coordinator.txn, disk, metadata, metrics, metrics.snapshot, replica,
+ * replication, storage.heal, storage.ids, storage.limit, storage.log, storage.producer,
+ * storage.retention, storage.runtime, storage.store, storage.text, storage.view, Kafka's message
+ * and request classes.
  *
  * <p>Threads: a survey blocks its caller. A scrape starts one on {@code tidelog-health}, which ends
  * when it is idle. Nothing runs until somebody asks, except a single node's look for stalled

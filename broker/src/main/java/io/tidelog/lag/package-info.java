@@ -7,8 +7,9 @@
  * <p>Start reading at: {@link io.tidelog.lag.Lag} and {@link io.tidelog.lag.GroupFacts}, then
  * {@link io.tidelog.lag.Explanation}.
  *
- * <p>Uses: metadata, producer, activity, coordinator, coordinator.group, feature, health, log,
- * member, record, replica, security.acl, segment, store, text, Kafka's message and record classes,
+ * <p>Uses: activity, coordinator, coordinator.group, feature, health, member, metadata, record,
+ * replica, security.acl, storage.config, storage.log, storage.producer, storage.runtime,
+ * storage.scan, storage.store, storage.text, storage.view, Kafka's message and record classes,
  * RE2/J, slf4j.
  *
  * <p>Threads: surveys block on {@code tidelog-lag-}, whose threads end when no group is followed. A

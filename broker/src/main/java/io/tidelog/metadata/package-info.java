@@ -8,8 +8,9 @@
  * <p>Start reading at: {@link io.tidelog.metadata.MetadataLog}, then {@link
  * io.tidelog.metadata.StartupValidator}.
  *
- * <p>Uses: checkpoint, config, disk, limit, log, producer, protocol, record, record.compress,
- * retention, segment, store, verify, Kafka's image classes, slf4j.
+ * <p>Uses: config, disk, protocol, record, record.compress, storage.append, storage.checkpoint,
+ * storage.config, storage.ids, storage.limit, storage.log, storage.producer, storage.retention,
+ * storage.scan, storage.store, storage.tools.verify, storage.view, Kafka's image classes, slf4j.
  *
  * <p>Threads: startup reads on the caller's thread. Afterwards only the controller's thread uses
  * the log. Images and identities are immutable.

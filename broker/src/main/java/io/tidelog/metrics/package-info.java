@@ -5,7 +5,7 @@
  *
  * <p>Start reading at: {@link io.tidelog.metrics.BrokerMetrics}, then {@code LoopMetrics}.
  *
- * <p>Uses: net, protocol, store, disk, Kafka's message, image and metrics classes, slf4j.
+ * <p>Uses: disk, net, protocol, storage.store, Kafka's message, image and metrics classes, slf4j.
  *
  * <p>Threads: each event loop is the only writer of its own counters, and takes no lock. All loops
  * share the counters of a topic. Any thread may read; a reading is not atomic across counters.

@@ -8,7 +8,9 @@
  * <p>Start reading at: {@code LeaderRules}, then {@link io.tidelog.replication.Leader} and {@link
  * io.tidelog.replication.Follower}. For healing: {@link io.tidelog.replication.HealingRound}.
  *
- * <p>Uses: checkpoint, disk, log, producer, record, segment, Kafka's message classes, slf4j.
+ * <p>Uses: disk, record, storage.checkpoint, storage.epoch, storage.heal, storage.ids, storage.log,
+ * storage.loss, storage.replica, storage.scan, storage.txn, storage.view, Kafka's message classes,
+ * slf4j.
  *
  * <p>Threads: any thread may call a {@code Leader}. A {@code Follower} belongs to one thread at a
  * time, its fetcher or a job of its log, but any thread may close it.

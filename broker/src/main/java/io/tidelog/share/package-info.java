@@ -7,9 +7,10 @@
  *
  * <p>Start reading at: {@code InFlightRecords}, then {@link io.tidelog.share.SharePartition}.
  *
- * <p>Uses: checkpoint, config, coordinator.share, disk, feature, limit, log, metrics, pace,
- * protocol, record, record.compress, replica, segment, store, health, security.acl, Kafka's message
- * and record classes, slf4j.
+ * <p>Uses: config, coordinator.share, disk, feature, health, metrics, protocol, record,
+ * record.compress, replica, security.acl, storage.ids, storage.limit, storage.pace,
+ * storage.runtime, storage.segment, storage.store, storage.view, Kafka's message and record
+ * classes, slf4j.
  *
  * <p>Threads: none of its own. Each share partition has a lock, and is called from event loops, the
  * share coordinator and the scheduler. Cold reads run on a disk worker.

@@ -4,11 +4,11 @@
  *
  * <p>Start reading at: {@link io.tidelog.cli.Tidelog}.
  *
- * <p>Uses: broker, checkpoint, cli.backup, cli.client, cli.cluster, cli.configs, cli.dump,
- * cli.explain, cli.groups, cli.records, cli.repair, cli.schemas, cli.security, cli.terminal,
- * cli.testapi, cli.topics, cli.transactions, cli.verify, config, console, console.metrics,
- * console.testing, disk, faults, feature, http.access, lag, metadata, metrics.snapshot, protocol,
- * quota, registry, replica, text, picocli, slf4j.
+ * <p>Uses: broker, cli.backup, cli.client, cli.cluster, cli.configs, cli.dump, cli.explain,
+ * cli.groups, cli.records, cli.repair, cli.schemas, cli.security, cli.terminal, cli.testapi,
+ * cli.topics, cli.transactions, cli.verify, config, console, console.metrics, console.testing,
+ * disk, faults, feature, http.access, lag, metadata, metrics.snapshot, protocol, quota, registry,
+ * replica, storage.checkpoint, storage.text, picocli, slf4j.
  *
  * <p>Threads: each command runs on the main thread. A signal is handled on a thread of the JVM.
  * {@code serve} also starts a short-lived thread, {@code ServeWarmUp}.

@@ -6,7 +6,8 @@
  *
  * <p>Uses: broker, config, console.backend, console.bytes, console.metrics, console.pages,
  * console.records, console.testing, disk, faults, http, http.access, http.server, metadata,
- * metrics, net, protocol, quota, registry, replica, security.acl, store, slf4j.
+ * metrics, net, protocol, quota, registry, replica, security.acl, storage.runtime, storage.store,
+ * slf4j.
  *
  * <p>Threads: one thread starts and closes a console. Its servers have threads of their own.
  */

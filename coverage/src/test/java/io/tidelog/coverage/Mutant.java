@@ -24,9 +24,11 @@ record Mutant(String module, MutationDetails details) {
       Pattern.compile(
           String.join(
               "|",
-              "(log|compaction|retention|recovery|producer|replication|handler/produce)/.*",
-              "segment/(Segment|SegmentSwap|TornWrite|TxnIndex)",
-              "store/(CompactionRun|InterruptedMoves|Removal|RetentionPass)",
+              "storage/(append|config|epoch|heal|log|loss|move|replica|tier|txn|view)/.*",
+              "storage/(compaction|retention|recovery|producer)/.*",
+              "(replication|handler/produce)/.*",
+              "storage/(segment/(Segment|SegmentSwap|TxnIndex)|scan/TornWrite)",
+              "storage/store/(CompactionRun|InterruptedMoves|Removal|RetentionPass)",
               "replica/(FollowerReplica|HighWatermarkWaiter|LeaderReplica|Pruning|SoleReplica)",
               "tiered/log/(AbandonedSegments|DeletedTopics|Deleter|TierPlanner)"));
   private static final List<String> MUTATORS =

@@ -1,6 +1,7 @@
 package io.tidelog.tidy;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMembers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.ArchConfiguration;
@@ -30,17 +31,26 @@ class ArrowsTest {
   /** The packages by level, the lowest first. A package may use those of lower levels. */
   private static final List<Set<String>> LEVELS =
       List.of(
-          Set.of("text", "pace", "security.certificate"),
+          Set.of("storage.text", "storage.pace", "security.certificate"),
           Set.of("schemas.format", "schemas.source"),
           Set.of("schemas", "registry.store"),
-          Set.of("disk", "record", "limit", "embedded.bridge", "testkit.fuzz"),
-          Set.of("record.compress", "checkpoint"),
-          Set.of("segment", "producer", "testkit"),
-          Set.of("log", "testkit.security", "testkit.kafka"),
-          Set.of("recovery", "retention", "compaction", "testkit.device"),
-          Set.of("readonly"),
-          Set.of("store", "explain", "verify", "member"),
-          Set.of("repair", "library", "protocol", "config", "inspect"),
+          Set.of("disk", "record", "storage.limit", "embedded.bridge", "testkit.fuzz"),
+          Set.of("record.compress", "storage.ids", "storage.runtime"),
+          Set.of("storage.checkpoint", "storage.config"),
+          Set.of("storage.scan"),
+          Set.of("storage.filecache"),
+          Set.of("storage.segment", "storage.producer", "storage.epoch", "testkit"),
+          Set.of("storage.view"),
+          Set.of("storage.txn", "storage.loss"),
+          Set.of("storage.append"),
+          Set.of("storage.log", "testkit.security", "testkit.kafka"),
+          Set.of("storage.heal"),
+          Set.of("storage.replica", "storage.move"),
+          Set.of("storage.tier"),
+          Set.of("storage.recovery", "storage.retention", "storage.compaction", "testkit.device"),
+          Set.of("storage.readonly"),
+          Set.of("storage.store", "storage.tools.explain", "storage.tools.verify", "member"),
+          Set.of("storage.tools.repair", "library", "protocol", "config", "inspect"),
           Set.of("metadata", "net", "security.acl", "cli.terminal"),
           Set.of("controller", "metadata.repair", "metrics", "replication"),
           Set.of("replica"),
@@ -93,23 +103,10 @@ class ArrowsTest {
           Set.of("cli"));
 
   private static final String[] WITHOUT_KAFKA = {
-    "io.tidelog.storage.text..",
-    "io.tidelog.storage.pace..",
+    "io.tidelog.storage..",
     "io.tidelog.disk..",
     "io.tidelog.record..",
-    "io.tidelog.storage.checkpoint..",
-    "io.tidelog.storage.segment..",
-    "io.tidelog.storage.producer..",
-    "io.tidelog.storage.log..",
-    "io.tidelog.storage.recovery..",
-    "io.tidelog.storage.retention..",
-    "io.tidelog.storage.tools.verify..",
-    "io.tidelog.storage.compaction..",
-    "io.tidelog.storage.store..",
     "io.tidelog.library..",
-    "io.tidelog.storage.tools.explain..",
-    "io.tidelog.storage.readonly..",
-    "io.tidelog.storage.tools.repair..",
     "io.tidelog.testkit",
     "io.tidelog.testkit.fuzz",
     "io.tidelog.testkit.security",
@@ -220,6 +217,24 @@ class ArrowsTest {
   }
 
   @Test
+  void only_the_engine_changes_a_log_through_its_handle() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackage(
+            "io.tidelog.storage.[log|heal|replica|tier|move|compaction|store]")
+        .should()
+        .dependOnClassesThat()
+        .haveNameMatching("io.tidelog.storage.log.(LogHandle|LogTruncation)")
+        .check(classes);
+  }
+
+  @Test
+  void nothing_is_kept_only_for_old_programs() {
+    noClasses().should().beAnnotatedWith(Deprecated.class).check(classes);
+    noMembers().should().beAnnotatedWith(Deprecated.class).check(classes);
+  }
+
+  @Test
   void only_the_coordinator_knows_kafkas_coordinators() {
     noClasses()
         .that()
@@ -238,7 +253,7 @@ class ArrowsTest {
         .should()
         .dependOnClassesThat()
         .haveNameMatching(
-            "io.tidelog.(log.PartitionLog|replication.(Leader|Follower)|replica.[A-Za-z]+Replica)")
+            "io.tidelog.(storage.log.PartitionLog|replication.(Leader|Follower)|replica.[A-Za-z]+Replica)")
         .orShould()
         .callMethod("io.tidelog.replica.Partition", "log")
         .check(classes);

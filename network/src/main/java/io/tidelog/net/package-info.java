@@ -6,7 +6,7 @@
  *
  * <p>Start reading at: {@link io.tidelog.net.Server}, then {@link io.tidelog.net.Connection}.
  *
- * <p>Uses: disk, limit, protocol, Kafka's {@code ApiMessage}, {@code ApiKeys} and {@code
+ * <p>Uses: disk, protocol, storage.limit, Kafka's {@code ApiMessage}, {@code ApiKeys} and {@code
  * SslTransportLayer}, slf4j.
  *
  * <p>Threads: one thread at a time owns a loop's selector, connections and timers. It never hands a

@@ -7,7 +7,8 @@
  * <p>Start reading at: {@link io.tidelog.protocol.RequestHandler}, then {@link
  * io.tidelog.protocol.Responder}.
  *
- * <p>Uses: text, limit, log, store, Kafka's message and request classes, slf4j.
+ * <p>Uses: storage.limit, storage.runtime, storage.text, storage.view, Kafka's message and request
+ * classes, slf4j.
  *
  * <p>Threads: a request is decoded and dispatched on the event loop of its connection. Any thread
  * may call a {@link io.tidelog.protocol.Responder} or {@link

@@ -6,8 +6,8 @@
  * <p>Start reading at: {@link io.tidelog.tiered.TierProvider}, then {@link
  * io.tidelog.tiered.log.Tier}.
  *
- * <p>Uses: config, metadata, replica, store, tiered.layout, tiered.log, feature, checkpoint, log,
- * Kafka's storage API.
+ * <p>Uses: config, feature, metadata, replica, storage.config, storage.ids, storage.store,
+ * tiered.layout, tiered.log, Kafka's storage API.
  *
  * <p>Threads: the thread that starts the broker.
  */

@@ -15,7 +15,7 @@
  *
  * <p>Start reading at: {@link io.tidelog.backup.client.Cutter}.
  *
- * <p>Uses: backup.format, checkpoint, config, metadata, pace, record, text.
+ * <p>Uses: backup.format, config, metadata, record, storage.checkpoint, storage.pace, storage.text.
  *
  * <p>Threads: the caller's. The transport receives the next fetch meanwhile.
  */

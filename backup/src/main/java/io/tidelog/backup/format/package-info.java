@@ -4,7 +4,8 @@
  * <p>Start reading at: {@link io.tidelog.backup.format.Point}, then {@link
  * io.tidelog.backup.format.Archive}.
  *
- * <p>Uses: disk, objectstore, metadata, config, checkpoint, record, objectstore.owner.
+ * <p>Uses: config, disk, metadata, objectstore, objectstore.owner, record, storage.checkpoint,
+ * storage.ids.
  *
  * <p>Threads: none.
  */

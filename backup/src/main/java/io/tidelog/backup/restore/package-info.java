@@ -5,8 +5,10 @@
  *
  * <p>Start reading at: {@link io.tidelog.backup.restore.Restore}.
  *
- * <p>Uses: backup.format, metadata, config, inspect, store, log, producer, checkpoint, record,
- * disk, record.compress, objectstore.owner, segment, retention.
+ * <p>Uses: backup.format, config, disk, inspect, metadata, objectstore.owner, record,
+ * record.compress, storage.checkpoint, storage.config, storage.heal, storage.ids, storage.log,
+ * storage.producer, storage.replica, storage.retention, storage.runtime, storage.segment,
+ * storage.store, storage.txn, storage.view.
  *
  * <p>Threads: the caller's, a pool that downloads ahead of it, and one that flushes behind it.
  */

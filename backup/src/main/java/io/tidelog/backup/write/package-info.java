@@ -19,9 +19,10 @@
  *
  * <p>Start reading at: {@link io.tidelog.backup.write.Backup}.
  *
- * <p>Uses: backup.client, backup.format, health, coordinator.txn, pace, replica, metrics, metadata,
- * config, store, log, segment, checkpoint, record, disk, feature, security.acl, objectstore.owner,
- * objectstore, producer, replication.
+ * <p>Uses: backup.client, backup.format, config, coordinator.txn, disk, feature, health, metadata,
+ * metrics, objectstore, objectstore.owner, record, replica, replication, security.acl,
+ * storage.checkpoint, storage.config, storage.epoch, storage.heal, storage.ids, storage.log,
+ * storage.pace, storage.runtime, storage.scan, storage.store, storage.txn, storage.view.
  *
  * <p>Threads: one, {@code tidelog-backup}, does all reading and uploading for points, and {@code
  * tidelog-backup-read-0} the downloads for healing. The steps of the barrier also run on the

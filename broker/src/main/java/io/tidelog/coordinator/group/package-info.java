@@ -6,9 +6,9 @@
  *
  * <p>Start reading at: {@link io.tidelog.coordinator.group.Groups}, then {@code RunningGroups}.
  *
- * <p>Uses: limit, config, controller, coordinator, coordinator.share, coordinator.txn, disk, log,
- * metadata, metrics, producer, protocol, replica, security.acl, store, Kafka's group classes,
- * slf4j.
+ * <p>Uses: config, controller, coordinator, coordinator.share, coordinator.txn, disk, metadata,
+ * metrics, protocol, replica, security.acl, storage.ids, storage.limit, storage.log,
+ * storage.producer, storage.store, storage.view, Kafka's group classes, slf4j.
  *
  * <p>Threads: every call returns a future at once. {@code EventQueues} gives the state of a
  * partition to one thread at a time: one of its pool, the caller of a small offset commit, a

@@ -8,8 +8,8 @@
  * <p>Start reading at: {@link io.tidelog.coordinator.share.ShareCoordination}, then {@code
  * StateCalls}.
  *
- * <p>Uses: config, controller, coordinator, disk, limit, log, metadata, pace, replica, store,
- * Kafka's share coordinator, slf4j.
+ * <p>Uses: config, controller, coordinator, disk, metadata, replica, storage.config, storage.limit,
+ * storage.pace, storage.runtime, storage.store, storage.txn, Kafka's share coordinator, slf4j.
  *
  * <p>Threads: every call returns a future at once. {@code EventQueues} gives the state of a
  * partition to one thread at a time: one of its pool, or the caller of a small write.

@@ -8,8 +8,9 @@
  * <p>Start reading at: {@link io.tidelog.coordinator.txn.Transactions}, then {@code
  * RunningTransactions}.
  *
- * <p>Uses: checkpoint, limit, config, controller, coordinator, log, metadata, pace, producer,
- * replica, store, verify, Kafka's runtime and transaction classes, slf4j.
+ * <p>Uses: config, controller, coordinator, metadata, replica, storage.heal, storage.ids,
+ * storage.limit, storage.log, storage.pace, storage.producer, storage.runtime, storage.store,
+ * storage.tools.verify, storage.txn, storage.view, Kafka's runtime and transaction classes, slf4j.
  *
  * <p>Threads: every call returns a future at once. {@code EventQueues} gives a shard to one thread
  * at a time: one of its pool, which makes all writes, or the caller of a read, or the thread that

@@ -6,8 +6,9 @@
  * <p>Start reading at: {@link io.tidelog.handler.admin.AdminApis}, then {@link
  * io.tidelog.handler.admin.MetadataHandler}.
  *
- * <p>Uses: checkpoint, config, controller, disk, handler.common, log, metadata, protocol, replica,
- * security.acl, store, Kafka's message and request classes.
+ * <p>Uses: config, controller, disk, handler.common, metadata, protocol, replica, security.acl,
+ * storage.config, storage.ids, storage.runtime, storage.store, storage.view, Kafka's message and
+ * request classes.
  *
  * <p>Threads: handlers are stateless and run on the event loops. The controller's thread completes
  * the response to a change. Work that waits for a disk runs on a background thread.

@@ -6,8 +6,9 @@
  * <p>Start reading at: {@link io.tidelog.handler.common.PartitionLookup}, then {@link
  * io.tidelog.handler.common.LogErrors}.
  *
- * <p>Uses: config, controller, coordinator, disk, limit, log, metadata, metrics, pace, producer,
- * protocol, record, replica, segment, Kafka's error and image classes, slf4j.
+ * <p>Uses: config, controller, coordinator, disk, metadata, metrics, protocol, record, replica,
+ * storage.config, storage.limit, storage.log, storage.pace, storage.producer, storage.scan,
+ * storage.view, Kafka's error and image classes, slf4j.
  *
  * <p>Threads: every class may be used from any thread.
  */

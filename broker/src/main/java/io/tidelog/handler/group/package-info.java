@@ -6,8 +6,8 @@
  * <p>Start reading at: {@link io.tidelog.handler.group.GroupApis}.
  *
  * <p>Uses: config, controller, coordinator, coordinator.group, coordinator.share, coordinator.txn,
- * handler.common, limit, metadata, protocol, replica, security.acl, Kafka's message and request
- * classes.
+ * handler.common, metadata, protocol, replica, security.acl, storage.limit, Kafka's message and
+ * request classes.
  *
  * <p>Threads: handlers are stateless and run on the event loops, or on a worker for a pattern. The
  * thread that runs the coordinator's event completes the response.

@@ -7,8 +7,8 @@
  *
  * <p>Start reading at: {@code ShareHandler}, then {@code ShareFetch}.
  *
- * <p>Uses: config, coordinator.share, handler.common, limit, metrics, protocol, replica,
- * security.acl, share, store, feature, health, Kafka's message and request classes.
+ * <p>Uses: config, coordinator.share, feature, handler.common, health, metrics, protocol, replica,
+ * security.acl, share, storage.limit, storage.store, Kafka's message and request classes.
  *
  * <p>Threads: a request runs on its event loop. A session may move between loops, so the sessions
  * have a lock.

@@ -4,8 +4,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.handler.txn.TransactionApis}.
  *
- * <p>Uses: controller, coordinator, coordinator.group, coordinator.txn, handler.common, producer,
- * protocol, replica, security.acl, Kafka's message and request classes.
+ * <p>Uses: controller, coordinator, coordinator.group, coordinator.txn, handler.common, protocol,
+ * replica, security.acl, storage.producer, Kafka's message and request classes.
  *
  * <p>Threads: handlers are stateless and run on the event loops. The thread that finishes the
  * coordinator's work completes the response.

@@ -8,8 +8,9 @@
  * <p>Start reading at: {@link io.tidelog.metadata.repair.SavedConfigs} and {@link
  * io.tidelog.metadata.repair.MetadataRebuilder}.
  *
- * <p>Uses: checkpoint, config, disk, log, metadata, record, recovery, repair, segment, store,
- * verify, Kafka's image classes.
+ * <p>Uses: config, disk, metadata, record, storage.checkpoint, storage.config, storage.ids,
+ * storage.recovery, storage.scan, storage.store, storage.tools.repair, storage.tools.verify,
+ * Kafka's image classes.
  *
  * <p>Threads: everything runs on the caller's thread. Catalogs are immutable and may be shared.
  */

@@ -3,9 +3,10 @@
  *
  * <p>Start reading at: {@link io.tidelog.cli.backup.RestoreCommand}.
  *
- * <p>Uses: backup, backup.client, backup.format, backup.write, backup.restore, cli.client,
- * cli.terminal, feature, health, config, repair, store, text, disk, metadata, tiered.inspect,
- * tiered.layout, objectstore.owner, objectstore, checkpoint, replica, picocli.
+ * <p>Uses: backup, backup.client, backup.format, backup.restore, backup.write, cli.client,
+ * cli.terminal, config, disk, feature, health, metadata, objectstore, objectstore.owner, replica,
+ * storage.checkpoint, storage.ids, storage.runtime, storage.store, storage.text,
+ * storage.tools.repair, tiered.inspect, tiered.layout, picocli.
  *
  * <p>Threads: the caller's, those of the downloads, and those of Kafka's clients.
  */

@@ -4,8 +4,9 @@
  * <p>Start reading at: {@link io.tidelog.cli.dump.DumpCommand}, then {@link
  * io.tidelog.cli.dump.LogDump}.
  *
- * <p>Uses: cli.remote, tiered.inspect, tiered.metadata, config, cli.decode, cli.terminal, inspect,
- * explain, log, segment, producer, checkpoint, record, record.compress, disk, picocli.
+ * <p>Uses: cli.decode, cli.remote, cli.terminal, config, disk, inspect, record, record.compress,
+ * storage.checkpoint, storage.ids, storage.producer, storage.scan, storage.segment,
+ * storage.tools.explain, storage.txn, tiered.inspect, tiered.metadata, picocli.
  *
  * <p>Threads: one.
  */

@@ -4,9 +4,10 @@
  * <p>Start reading at: {@link io.tidelog.cli.explain.ExplainCommand}, then {@link
  * io.tidelog.cli.explain.ExplainRetentionCommand}.
  *
- * <p>Uses: cli.remote, tiered.inspect, cli.client, cli.terminal, explain, readonly, verify,
- * compaction, retention, config, metadata.repair, store, log, producer, segment, checkpoint,
- * record, disk, Kafka's admin client, picocli.
+ * <p>Uses: cli.client, cli.remote, cli.terminal, config, disk, metadata.repair, record,
+ * storage.checkpoint, storage.compaction, storage.config, storage.ids, storage.readonly,
+ * storage.retention, storage.scan, storage.segment, storage.store, storage.tools.explain,
+ * storage.tools.verify, storage.txn, tiered.inspect, Kafka's admin client, picocli.
  *
  * <p>Threads: one.
  */

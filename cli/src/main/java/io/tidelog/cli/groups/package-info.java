@@ -4,8 +4,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.cli.groups.GroupsCommand}.
  *
- * <p>Uses: member, activity, lag, cli.client, cli.terminal, health, inspect, metrics, text, share,
- * Kafka's clients, picocli.
+ * <p>Uses: activity, cli.client, cli.terminal, health, inspect, lag, member, metrics, share,
+ * storage.text, Kafka's clients, picocli.
  *
  * <p>Threads: the main thread.
  */

@@ -3,8 +3,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.cli.records.ProduceCommand}.
  *
- * <p>Uses: store, text, schemas, schemas.format, schemas.source, cli.client, cli.terminal, Jackson,
- * Kafka's clients, picocli.
+ * <p>Uses: cli.client, cli.terminal, schemas, schemas.format, schemas.source, storage.runtime,
+ * storage.text, Jackson, Kafka's clients, picocli.
  *
  * <p>Threads: the main thread. The producer's thread reports acknowledgements, and a virtual thread
  * looks for open transactions.

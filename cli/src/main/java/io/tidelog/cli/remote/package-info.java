@@ -3,7 +3,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.cli.remote.RemoteOptions}.
  *
- * <p>Uses: tiered.inspect, cli.terminal, metadata.repair, verify, config, disk, picocli.
+ * <p>Uses: cli.terminal, config, disk, metadata.repair, storage.tools.verify, tiered.inspect,
+ * picocli.
  *
  * <p>Threads: none.
  */

@@ -3,8 +3,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.cli.repair.RepairCommand}.
  *
- * <p>Uses: cli.terminal, cli.verify, metadata.repair, repair, text, verify, producer, checkpoint,
- * disk, cli.backup, picocli.
+ * <p>Uses: cli.backup, cli.terminal, cli.verify, disk, metadata.repair, storage.checkpoint,
+ * storage.ids, storage.text, storage.tools.repair, storage.tools.verify, picocli.
  *
  * <p>Threads: one; a check uses threads of its own.
  */

@@ -4,7 +4,7 @@
  * <p>Start reading at: {@link io.tidelog.cli.schemas.SchemasCommand}.
  *
  * <p>Uses: cli.client, cli.terminal, config, http.access, protocol, registry, registry.node,
- * registry.store, schemas, schemas.format, schemas.source, text.
+ * registry.store, schemas, schemas.format, schemas.source, storage.text.
  *
  * <p>Threads: the caller's.
  */

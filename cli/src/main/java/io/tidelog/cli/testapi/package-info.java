@@ -3,7 +3,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.cli.testapi.TestDirectories}.
  *
- * <p>Uses: broker, cli.client, cli.terminal, config, disk, faults, feature, health, store, picocli.
+ * <p>Uses: broker, cli.client, cli.terminal, config, disk, faults, feature, health, storage.store,
+ * picocli.
  *
  * <p>Threads: the thread that starts or resets the node, or that runs the command.
  */

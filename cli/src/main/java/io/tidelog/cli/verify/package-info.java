@@ -3,8 +3,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.cli.verify.VerifyCommand}.
  *
- * <p>Uses: cli.remote, text, tiered.inspect, cli.terminal, coordinator.txn, metadata.repair,
- * verify, checkpoint, producer, disk, picocli.
+ * <p>Uses: cli.remote, cli.terminal, coordinator.txn, disk, metadata.repair, storage.checkpoint,
+ * storage.ids, storage.text, storage.tools.verify, tiered.inspect, picocli.
  *
  * <p>Threads: the main thread; the verifier threads report their progress.
  */

@@ -7,8 +7,9 @@
  *
  * <p>Start reading at: {@link io.tidelog.cluster.broker.KraftControl}.
  *
- * <p>Uses: broker, checkpoint, cluster.net, cluster.raft, config, controller, disk, log, metadata,
- * pace, protocol, replica, replication, store, Kafka's image and request classes, slf4j.
+ * <p>Uses: broker, cluster.net, cluster.raft, config, controller, disk, metadata, protocol,
+ * replica, replication, storage.heal, storage.ids, storage.log, storage.pace, storage.runtime,
+ * storage.store, storage.view, Kafka's image and request classes, slf4j.
  *
  * <p>Threads: metadata is applied on the loader's thread. Responses arrive on the threads of the
  * senders, and retries start on the timer. The threads for syncs probe the voters' ports.

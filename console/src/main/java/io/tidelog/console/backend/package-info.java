@@ -5,10 +5,11 @@
  *
  * <p>Start reading at: {@link io.tidelog.console.backend.Cluster}.
  *
- * <p>Uses: activity, feature, lag, member, metrics, quota, http, broker, controller, replica,
- * replication, metrics.snapshot, metadata, config, security.acl, protocol, inspect, readonly,
- * recovery, log, segment, producer, checkpoint, record, record.compress, disk, share, Kafka's
- * messages.
+ * <p>Uses: activity, broker, config, controller, disk, feature, http, inspect, lag, member,
+ * metadata, metrics, metrics.snapshot, protocol, quota, record, record.compress, replica,
+ * replication, security.acl, share, storage.checkpoint, storage.config, storage.ids, storage.log,
+ * storage.producer, storage.readonly, storage.recovery, storage.scan, storage.segment,
+ * storage.view, Kafka's messages.
  *
  * <p>Threads: the console's request threads. Request handlers of the broker run on {@code
  * tidelog-console-client}, which starts on first use, and never on a listener's event loop.

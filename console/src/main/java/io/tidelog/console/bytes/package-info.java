@@ -6,10 +6,11 @@
  * <p>Start reading at: {@link io.tidelog.console.bytes.BytesRoutes}, then {@link
  * io.tidelog.console.bytes.ByteView} and {@link io.tidelog.console.bytes.StoredBatches}.
  *
- * <p>Uses: metrics, replica, console.backend, http, console.records, schemas, schemas.format,
- * broker, handler.common, security.acl, checkpoint, compaction, explain, log, producer, readonly,
- * segment, store, verify, record, record.compress, disk, Kafka's error codes and compression
- * streams, slf4j.
+ * <p>Uses: broker, console.backend, console.records, disk, handler.common, http, metrics, record,
+ * record.compress, replica, schemas, schemas.format, security.acl, storage.checkpoint,
+ * storage.compaction, storage.config, storage.ids, storage.log, storage.producer, storage.readonly,
+ * storage.scan, storage.segment, storage.store, storage.tools.explain, storage.tools.verify,
+ * storage.view, Kafka's error codes and compression streams, slf4j.
  *
  * <p>Threads: a request runs on a console thread and opens segment files for itself. At most one
  * verification and one replay of producer state run, each on a thread of its own.

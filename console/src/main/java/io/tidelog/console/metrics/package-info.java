@@ -4,9 +4,9 @@
  *
  * <p>Start reading at: {@link io.tidelog.console.metrics.MetricsRoutes}, then {@code Scraper}.
  *
- * <p>Uses: lag, log, net, protocol, security.acl, text, http, broker, health, metrics,
- * metrics.snapshot, quota, replica, store, checkpoint, disk, registry.node, registry.store, the
- * JDK's management beans.
+ * <p>Uses: broker, disk, health, http, lag, metrics, metrics.snapshot, net, protocol, quota,
+ * registry.node, registry.store, replica, security.acl, storage.config, storage.ids, storage.log,
+ * storage.store, storage.text, storage.view, the JDK's management beans.
  *
  * <p>Threads: {@code MBeans} samples on a thread of its own. A scrape runs on the console's thread
  * that serves the request, and starts a survey of the other nodes.

@@ -7,7 +7,7 @@
  * io.tidelog.console.records.TopicScan}.
  *
  * <p>Uses: config, console.backend, http, inspect, record, record.compress, schemas,
- * schemas.format, schemas.source, security.acl, store.
+ * schemas.format, schemas.source, security.acl, storage.runtime.
  *
  * <p>Threads: the console's request threads; at most two read records at a time.
  */

@@ -4,8 +4,9 @@
  *
  * <p>Start reading at: {@link io.tidelog.console.testing.LocalClient}.
  *
- * <p>Uses: activity, broker, config, console.backend, disk, feature, lag, log, metadata, protocol,
- * record, record.compress, replica, security.acl, segment, text, Kafka's clients.
+ * <p>Uses: activity, broker, config, console.backend, disk, feature, lag, metadata, protocol,
+ * record, record.compress, replica, security.acl, storage.segment, storage.text, storage.view,
+ * Kafka's clients.
  *
  * <p>Threads: a call waits on its caller's thread, and reads and writes on a thread of the broker.
  */

@@ -5,7 +5,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.objectstore.owner.Ownership}.
  *
- * <p>Uses: checkpoint, disk, metadata, controller, replica, store, objectstore, slf4j.
+ * <p>Uses: controller, disk, metadata, objectstore, replica, storage.checkpoint, storage.runtime,
+ * slf4j.
  *
  * <p>Threads: those that call the store.
  */

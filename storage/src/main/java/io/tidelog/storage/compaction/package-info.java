@@ -5,7 +5,8 @@
  * <p>Start reading at: {@link io.tidelog.storage.compaction.CompactionPlan}, then {@link
  * io.tidelog.storage.compaction.LogCompaction}.
  *
- * <p>Uses: log, segment, record, record.compress, disk.
+ * <p>Uses: disk, record, record.compress, storage.checkpoint, storage.config, storage.heal,
+ * storage.ids, storage.log, storage.loss, storage.scan, storage.segment, storage.txn, storage.view.
  *
  * <p>Threads: one for each compaction; the plan is pure.
  */

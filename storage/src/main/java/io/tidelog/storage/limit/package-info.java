@@ -4,7 +4,7 @@
  *
  * <p>Start reading at: {@link io.tidelog.storage.limit.Limit}.
  *
- * <p>Uses: pace.
+ * <p>Uses: storage.pace.
  *
  * <p>Threads: any thread may use a limit. Only the shares of clients take a lock.
  */

@@ -6,7 +6,7 @@
  * <p>Start reading at: {@link io.tidelog.storage.producer.ProducerStates}, then {@link
  * io.tidelog.storage.producer.ProducerSnapshots}.
  *
- * <p>Uses: limit, checkpoint, record, disk.
+ * <p>Uses: disk, record, storage.ids, storage.limit.
  *
  * <p>Threads: the states of a partition are used under its lock. {@link
  * io.tidelog.storage.producer.ProducerSnapshots#sync} may be called without it.

@@ -3,7 +3,7 @@
  *
  * <p>Start reading at: {@link io.tidelog.storage.retention.Retention}.
  *
- * <p>Uses: log, segment.
+ * <p>Uses: storage.config, storage.segment, storage.view.
  *
  * <p>Threads: none of its own, no state.
  */

@@ -6,8 +6,9 @@
  *
  * <p>Start reading at: {@link io.tidelog.tiered.inspect.RemoteTier}.
  *
- * <p>Uses: tiered.read, tiered.layout, tiered.metadata, objectstore, objectstore.owner, metadata,
- * config, verify, recovery, segment, producer, checkpoint, record, disk, text.
+ * <p>Uses: config, disk, metadata, objectstore, objectstore.owner, record, storage.checkpoint,
+ * storage.ids, storage.recovery, storage.scan, storage.segment, storage.text, storage.tools.verify,
+ * tiered.layout, tiered.metadata, tiered.read.
  *
  * <p>Threads: the caller's.
  */

@@ -26,9 +26,11 @@
  * <p>Start reading at: {@link io.tidelog.tiered.log.Tier}, then {@code TierPlanner} and {@code
  * Lineage}.
  *
- * <p>Uses: checkpoint, config, log, metadata, metrics, pace, producer, replica, retention, segment,
- * store, tiered.layout, tiered.metadata, tiered.read, objectstore, feature, health, security.acl,
- * objectstore.owner, replication, Kafka's storage API, slf4j.
+ * <p>Uses: config, feature, health, metadata, metrics, objectstore, objectstore.owner, replica,
+ * replication, security.acl, storage.checkpoint, storage.config, storage.epoch, storage.heal,
+ * storage.ids, storage.log, storage.pace, storage.producer, storage.retention, storage.runtime,
+ * storage.scan, storage.segment, storage.store, storage.tier, storage.view, tiered.layout,
+ * tiered.metadata, tiered.read, Kafka's storage API, slf4j.
  *
  * <p>Threads: the broker's background threads decide and change local logs, one plan at a time. The
  * store is called on {@code tidelog-remote-copy-N}, {@code tidelog-remote-delete-N} and the

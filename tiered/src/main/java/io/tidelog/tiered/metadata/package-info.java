@@ -6,7 +6,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.tiered.metadata.RemoteMetadata}.
  *
- * <p>Uses: limit, pace, replica, controller, config, store.
+ * <p>Uses: config, controller, replica, storage.limit, storage.pace, storage.runtime,
+ * storage.store.
  *
  * <p>Threads: {@code tidelog-remote-metadata} reads and writes the topic. Any thread may look up
  * segments.

@@ -4,7 +4,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.tiered.read.RemoteReader}.
  *
- * <p>Uses: store, segment, record, record.compress, disk, tiered.layout, objectstore.
+ * <p>Uses: disk, objectstore, record, record.compress, storage.runtime, storage.scan,
+ * storage.segment, tiered.layout.
  *
  * <p>Threads: {@code tidelog-remote-read-N} run the reads, and {@code tidelog-remote-ahead-N}
  * download ahead of them. A read waits only for a download that is running.

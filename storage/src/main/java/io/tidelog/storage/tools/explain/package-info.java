@@ -7,8 +7,9 @@
  * <p>Start reading at: {@link io.tidelog.storage.tools.explain.PartitionOnDisk}, then {@link
  * io.tidelog.storage.tools.explain.RetentionExplanation}.
  *
- * <p>Uses: readonly, compaction, retention, recovery, log, segment, producer, checkpoint, record,
- * record.compress, disk, text.
+ * <p>Uses: disk, record, record.compress, storage.checkpoint, storage.compaction, storage.config,
+ * storage.ids, storage.producer, storage.readonly, storage.recovery, storage.retention,
+ * storage.scan, storage.segment, storage.text, storage.view.
  *
  * <p>Threads: one for each question.
  */

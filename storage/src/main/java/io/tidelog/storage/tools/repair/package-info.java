@@ -4,9 +4,12 @@
  * again.
  *
  * <p>Start reading at: {@link io.tidelog.storage.tools.repair.Repair}, then {@link
- * io.tidelog.storage.tools.repair.PartitionRepair} and {@link io.tidelog.storage.tools.repair.SegmentRepair}.
+ * io.tidelog.storage.tools.repair.PartitionRepair} and {@link
+ * io.tidelog.storage.tools.repair.SegmentRepair}.
  *
- * <p>Uses: verify, recovery, log, segment, producer, checkpoint, record, disk.
+ * <p>Uses: disk, record, storage.checkpoint, storage.config, storage.epoch, storage.ids,
+ * storage.loss, storage.producer, storage.recovery, storage.scan, storage.segment,
+ * storage.tools.verify, storage.txn.
  *
  * <p>Threads: one, which holds the directory's lock while it changes files.
  */
