@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.DescribeConfigsRequest;
 import org.apache.kafka.common.requests.DescribeConfigsResponse;
@@ -24,11 +27,19 @@ public record LineCall(String key, String kind, Permission permission) {
     return new DescribeConfigsRequest.Builder(ReportConfigs.request(brokerId, keys));
   }
 
-  /** The results; none from a broker that does not serve the call, or not for this client. */
+  /**
+   * The results; none from a broker that does not serve the call, or not for this client.
+   *
+   * @throws ApiException if the broker is over its budget or shuts down. Callers take an empty list
+   *     for a broker that lacks the call, and do not ask again.
+   */
   public List<String> results(AbstractResponse response) {
-    return Fields.in(((DescribeConfigsResponse) response).data().results().get(0).configs(), kind)
-        .map(Fields::text)
-        .toList();
+    var result = ((DescribeConfigsResponse) response).data().results().getFirst();
+    Errors error = Errors.forCode(result.errorCode());
+    if (error == Errors.POLICY_VIOLATION || error.exception() instanceof RetriableException) {
+      throw error.exception(result.errorMessage());
+    }
+    return Fields.in(result.configs(), kind).map(Fields::text).toList();
   }
 
   /** The broker's side. */
