@@ -154,7 +154,7 @@ public final class NodeRegistry implements NodeFeature, SchemaIds {
   private static Problem problemWith(Unsupported found) {
     return new Problem(
         RegistrySpec.SCHEMAS_UNSUPPORTED,
-        View.topicOf(found.subject()),
+        found.topic(),
         "the schema registry does not support %s in %s"
             .formatted(OneLine.of(found.feature()), OneLine.of(found.subject())),
         "Another registry has stored this in _schemas. `tidelog schemas inspect` lists each case with its effect.");

@@ -17,6 +17,7 @@ import java.util.stream.Stream;
  * @param effect what clients get
  */
 public record Unsupported(String subject, String feature, String effect) {
+  private static final String GLOBAL = "(global)";
   private static final String NO_NEW_VERSIONS = "new versions are rejected";
   private static final String NO_REQUESTS = "requests are rejected";
 
@@ -26,6 +27,11 @@ public record Unsupported(String subject, String feature, String effect) {
   /** The configs that decide what a new version means, or whether it is compatible. */
   private static final Set<String> BLOCKING_CONFIGS =
       Set.of("compatibilityGroup", "compatibilityPolicy", "defaultRuleSet", "overrideRuleSet");
+
+  /** The topic whose ACLs hide it; empty for a global setting, which belongs to no subject. */
+  public String topic() {
+    return subject.equals(GLOBAL) ? "" : View.topicOf(subject);
+  }
 
   private static Stream<String> configsIn(JsonNode config) {
     return config
@@ -71,7 +77,7 @@ public record Unsupported(String subject, String feature, String effect) {
         .forEach(context -> found.add(new Unsupported(context, "a named context", NO_REQUESTS)));
     all.settings()
         .forEach((key, value) -> {
-          String subject = key.subject().isEmpty() ? "(global)" : key.subject();
+          String subject = key.subject().isEmpty() ? GLOBAL : key.subject();
           if (key.type().equals(Key.CONFIG)) {
             configsIn(value)
                 .forEach(name -> found.add(new Unsupported(subject, name, effectOf(name))));

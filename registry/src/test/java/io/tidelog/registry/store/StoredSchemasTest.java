@@ -156,6 +156,10 @@ class StoredSchemasTest {
             ":.team: a named context",
             "old alias",
             "twice a second schema with id 1");
+    assertThat(Unsupported.in(registry.store.catchUp()))
+        .as("health shows a global setting without Describe on a topic")
+        .map(Unsupported::topic)
+        .containsExactly("", "", ":.team:", "old", "twice");
   }
 
   @Test
