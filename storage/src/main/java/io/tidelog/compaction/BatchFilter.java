@@ -48,8 +48,9 @@ final class BatchFilter {
    * @param first the first offset that the key scan covered
    * @param latest the last offset that the key scan covered
    * @param nowMs when the run began
-   * @param isConfirmed whether {@link ClockCheck} has confirmed that time. Otherwise no horizon
-   *     passes, and no batch gets its first one, which a clock that is behind would set too early.
+   * @param expiryMs the time by which horizons pass, from {@link ClockCheck#expiryMs}
+   * @param setsHorizons whether a batch gets its first horizon, which a clock that is behind would
+   *     set too early
    * @param deleteRetentionMs how far from now a new delete horizon is
    * @param isReplica whether the log may have copied batches that another replica has compacted
    * @param keepsKeyless whether the log has the library's options. They delete only superseded
@@ -60,7 +61,8 @@ final class BatchFilter {
       long first,
       long latest,
       long nowMs,
-      boolean isConfirmed,
+      long expiryMs,
+      boolean setsHorizons,
       long deleteRetentionMs,
       boolean isReplica,
       boolean keepsKeyless) {
@@ -76,12 +78,16 @@ final class BatchFilter {
         ClockCheck clock,
         boolean isReplica) {
       long retentionMs = settings.compaction().deleteRetentionMs();
+      long expiryMs = clock.expiryMs(nowMs);
+      // Each run after downtime is ahead of the accepted time, and a short one is never confirmed.
+      boolean isAhead = 0 < expiryMs && expiryMs < nowMs;
       return new Rules(
           start,
           plan.firstDirtyOffset(),
           scan.latest(),
           nowMs,
-          clock.confirms(nowMs),
+          expiryMs,
+          isAhead || clock.confirms(nowMs),
           retentionMs,
           isReplica,
           disk.exists(directory.resolve(StoredOptions.FILE_NAME)));
@@ -96,7 +102,7 @@ final class BatchFilter {
     }
 
     boolean isPast(RecordBatch batch) {
-      return isConfirmed && hasHorizon(batch) && batch.baseTimestamp() <= nowMs;
+      return hasHorizon(batch) && batch.baseTimestamp() <= expiryMs;
     }
 
     /** Negative if the sum overflows, which means never. */
@@ -205,7 +211,7 @@ final class BatchFilter {
   private void write(OpenSegment source, SegmentDraft target) throws IOException {
     RecordBatch batch = source.batch();
     boolean needsHorizon =
-        ((rules.isConfirmed && (!tombstones.isEmpty() || isOfNothing)) || batch.hasDeleteHorizon())
+        ((rules.setsHorizons && (!tombstones.isEmpty() || isOfNothing)) || batch.hasDeleteHorizon())
             && !rules.hasHorizon(batch)
             && rules.newHorizonMs() >= 0;
     long offset = Math.max(batch.baseOffset(), rules.start);

@@ -81,7 +81,9 @@ public final class ClockSteps implements ClockCheck {
       trustedOriginMs = stepMs + WAIT_MS - elapsedMs;
       waitedMs = 0;
     }
-    if (!agrees(startupOriginMs)) {
+    if (agrees(startupOriginMs)) {
+      trustedOriginMs = startupOriginMs; // Or quick restarts would add up to a step.
+    } else {
       step = new Step(startupOriginMs, elapsedMs - waitedMs);
       announce(step);
     }

@@ -88,7 +88,11 @@ final class RetentionPass {
     if (log.healing().holdsProducers()) {
       return; // A new leader is restoring ranges, whose records may not have expired.
     }
-    log.deletedSegments().checkOldest();
+    try {
+      log.deletedSegments().checkOldest();
+    } catch (DiskFullException full) {
+      // The deleted file may still be open. Only retention can free space then.
+    }
     rollIfDeletedFrom(log);
     LogView view = log.view();
     List<SegmentInfo> segments = log.segmentInfos();
@@ -98,9 +102,10 @@ final class RetentionPass {
     LogSettings settings = retentionOf.apply(log);
     List<Verdict> condemned =
         Retention.deletable(segments, sizeBytes, view.offsets(), settings, nowMs);
+    // By the wall clock: the time of expiration is behind while a new time waits.
     Optional<FutureSegment> future =
         condemned.size() < segments.size()
-            ? FutureSegment.of(segments.get(condemned.size()), settings, nowMs)
+            ? FutureSegment.of(segments.get(condemned.size()), settings, around.clock().millis())
             : Optional.empty();
     futureSegments.compute(log, (_, _) -> future.orElse(null));
     int count = 0;

@@ -2,6 +2,7 @@ package io.tidelog.store;
 
 import static io.tidelog.store.ClockSteps.WAIT_MS;
 import static io.tidelog.testkit.SimClock.START_MS;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.checkpoint.ClockCheckpoint;
@@ -10,9 +11,14 @@ import io.tidelog.library.Log;
 import io.tidelog.library.LogDirectory;
 import io.tidelog.library.LogOptions;
 import io.tidelog.library.NewRecord;
+import io.tidelog.log.AppendSource;
+import io.tidelog.log.PartitionLog;
+import io.tidelog.record.RecordBatchWriter;
+import io.tidelog.record.compress.KafkaCodecs;
 import io.tidelog.testkit.SimClock;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -51,6 +57,13 @@ class ClockAtStartupTest {
   }
 
   @Test
+  void quick_restarts_do_not_add_up_to_a_step() throws IOException {
+    for (long atMs = 0; atMs < WAIT_MS / 4; atMs += 120_000) {
+      assertThat(run(atMs, 0)).isEqualTo(new End(atMs, false));
+    }
+  }
+
+  @Test
   void a_night_waits_without_a_warning_and_a_week_waits_for_an_hour() throws IOException {
     run(0, 0);
     assertThat(run(DAY_MS / 2, 0)).isEqualTo(new End(0, false));
@@ -76,6 +89,46 @@ class ClockAtStartupTest {
       assertThat(run(day * DAY_MS, 0).expiryMs).isEqualTo((day - 1) * DAY_MS + WAIT_MS);
     }
     assertThat(run(400 * DAY_MS, 0)).isEqualTo(new End(4 * DAY_MS + WAIT_MS, true));
+  }
+
+  @Test
+  void short_runs_remove_a_tombstone_by_the_time_of_the_run_before() throws IOException {
+    run(0, 0);
+    for (int day = 1; day <= 4; day++) {
+      try (Lab lab = resume(day * DAY_MS, Map.of("cleanup.policy", "compact"))) {
+        PartitionLog log = lab.orders();
+        if (day == 1) {
+          log.append(tombstone(lab.clock.millis()), 0, AppendSource.CLIENT);
+        }
+        Lab.append(log, lab.clock.millis(), "kept:" + day);
+        log.rollIfNotEmpty();
+        log.flush();
+        lab.compact();
+        assertThat(Lab.entries(log, 4096).getFirst().key()).isEqualTo(day < 3 ? "gone" : "kept");
+      }
+    }
+  }
+
+  @Test
+  void a_new_record_after_a_holiday_has_no_future_timestamp() throws IOException {
+    run(0, 0);
+    try (Lab lab = resume(14 * DAY_MS, Map.of("retention.ms", "" + 7 * DAY_MS))) {
+      Lab.append(lab.orders(), lab.clock.millis(), "new");
+      lab.store.enforceRetention(lab.orders());
+      assertThat(lab.store.futureSegmentOf(lab.orders())).isEmpty();
+    }
+  }
+
+  private Lab resume(long atMs, Map<String, String> settings) throws IOException {
+    return Lab.resume(disk, DATA, new SimClock(START_MS + atMs), settings);
+  }
+
+  private static ByteBuffer tombstone(long timestampMs) {
+    try (KafkaCodecs codecs = KafkaCodecs.create()) {
+      RecordBatchWriter writer = new RecordBatchWriter(codecs).begin();
+      writer.append(timestampMs, UTF_8.encode("gone"), null);
+      return Lab.copy(writer.finish());
+    }
   }
 
   @Test

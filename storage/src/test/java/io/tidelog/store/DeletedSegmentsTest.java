@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tidelog.log.ColdCheck;
 import io.tidelog.log.PartitionLog;
 import io.tidelog.log.RangeRestore.Method;
+import io.tidelog.log.ReadUpTo;
 import io.tidelog.producer.EndTransactionMarker.Outcome;
 import io.tidelog.producer.OffsetRange;
 import io.tidelog.producer.TransactionProtocol;
@@ -112,6 +113,29 @@ class DeletedSegmentsTest {
 
       lab.scheduler.advanceMs(2 * HOUR_MS);
       assertThat(lab.orders().view().start()).isEqualTo(9);
+    }
+  }
+
+  @Test
+  void retention_frees_a_full_disk_although_the_loss_cannot_be_recorded() throws IOException {
+    try (Lab lab = write(Outcome.COMMIT, 100)) {
+      delete(0, ".");
+      disk.limitSpace(1000);
+      lab.scheduler.advanceMs(2 * HOUR_MS);
+      assertThat(lab.orders().view().localStart()).isGreaterThanOrEqualTo(8);
+      disk.limitSpace(1 << 30);
+    }
+  }
+
+  @Test
+  void a_reader_gets_no_aborted_record_before_the_deletion_of_its_marker_is_noticed()
+      throws IOException {
+    write(Outcome.ABORT, 1).close();
+    try (Lab lab = Lab.open(disk, DATA, SETTINGS, new FileLimits(1, 1 << 20)).harmed()) {
+      delete(4, ".");
+      assertThatThrownBy(() ->
+              CommittedReader.honest().fetch(lab.orders(), 3, 1000, ReadUpTo.LAST_STABLE_OFFSET))
+          .isInstanceOf(IOException.class);
     }
   }
 

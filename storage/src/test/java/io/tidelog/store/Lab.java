@@ -5,6 +5,7 @@ import io.tidelog.checkpoint.TopicPartition;
 import io.tidelog.disk.Disk;
 import io.tidelog.log.AppendSource;
 import io.tidelog.log.Appended;
+import io.tidelog.log.ClockCheck;
 import io.tidelog.log.LogSettings;
 import io.tidelog.log.LogSlice;
 import io.tidelog.log.PartitionLog;
@@ -30,6 +31,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.function.Function;
 
 /**
  * A store on a disk of the test's choice, with a clock and background work that the test moves, and
@@ -69,12 +71,36 @@ public final class Lab implements AutoCloseable {
 
   private Lab(Disk disk, List<Path> directories, SimClock clock, LogSettings settings, Work work)
       throws IOException {
+    this(disk, directories, clock, settings, work, _ -> ClockCheck.NONE);
+  }
+
+  private Lab(
+      Disk disk,
+      List<Path> directories,
+      SimClock clock,
+      LogSettings settings,
+      Work work,
+      Function<Surroundings, ClockCheck> clockCheck)
+      throws IOException {
     this.disk = disk;
     this.directory = directories.get(0);
     this.directories = directories;
     this.settings = settings;
     this.clock = clock;
     this.scheduler = new ManualScheduler(clock);
+    Surroundings around =
+        new Surroundings(
+            disk,
+            clock,
+            new SplittableRandom(7),
+            scheduler,
+            (kind, sentence) -> {
+              // Startup only completes a deletion that the test has asked for.
+              if (kind != StoreEvents.Kind.DELETED
+                  || !sentence.contains("below the log start offset")) {
+                events.add(kind + " " + sentence);
+              }
+            });
     this.store =
         LogStore.open(
             directories,
@@ -82,18 +108,24 @@ public final class Lab implements AutoCloseable {
                 .withReservedBytes(work.reservedBytes)
                 .withCleaner(work.cleaner)
                 .withFileLimits(work.files),
-            new Surroundings(
-                disk,
-                clock,
-                new SplittableRandom(7),
-                scheduler,
-                (kind, sentence) -> {
-                  // Startup only completes a deletion that the test has asked for.
-                  if (kind != StoreEvents.Kind.DELETED
-                      || !sentence.contains("below the log start offset")) {
-                    events.add(kind + " " + sentence);
-                  }
-                }));
+            around,
+            clockCheck.apply(around));
+  }
+
+  /** Opens a store that checks its clock against the last run, as a single node does. */
+  static Lab resume(Disk disk, Path directory, SimClock clock, Map<String, String> settings)
+      throws IOException {
+    List<Path> directories = List.of(directory);
+    Lab lab =
+        new Lab(
+            disk,
+            directories,
+            clock,
+            LogSettings.of(settings),
+            Work.USUAL,
+            around -> ClockSteps.resume(around, directories));
+    ((ClockSteps) lab.store.clockCheck()).saveIn(lab.store);
+    return lab;
   }
 
   public static Lab open(Disk disk, Path directory, Map<String, String> settings)
