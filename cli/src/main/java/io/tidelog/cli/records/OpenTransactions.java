@@ -2,6 +2,7 @@ package io.tidelog.cli.records;
 
 import io.tidelog.cli.client.BrokerAdmin;
 import io.tidelog.cli.client.Partitions;
+import io.tidelog.cli.client.StartingPoint;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -99,6 +100,12 @@ final class OpenTransactions {
       ends.putAll(lookup.offsets(unknown, OffsetSpec.latest()));
     }
     return ends;
+  }
+
+  /** The offsets of a position, also where they are behind an open transaction. */
+  Map<TopicPartition, Long> uncommittedOffsets(
+      Collection<TopicPartition> partitions, StartingPoint position) {
+    return lookup.resolve(partitions, position);
   }
 
   /** The end of the log, given the end that the consumer sees. */

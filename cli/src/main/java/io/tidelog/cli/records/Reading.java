@@ -246,6 +246,17 @@ final class Reading {
           long position = positionIfWanted(end.getKey());
           return position < 0 || position >= end.getValue();
         });
+    if (until.to() != null && until.to().kind() == StartingPoint.Kind.TIME) {
+      // A transaction that began after that time hides nothing that is wanted.
+      transactions
+          .uncommittedOffsets(
+              held.keySet().stream().filter(limits::containsKey).toList(), until.to())
+          .forEach((partition, limit) -> {
+            if (consumer.position(partition) >= limit) {
+              held.remove(partition);
+            }
+          });
+    }
     return held;
   }
 

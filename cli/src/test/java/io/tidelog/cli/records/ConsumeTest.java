@@ -135,6 +135,20 @@ class ConsumeTest {
   }
 
   @Test
+  void reading_to_a_time_does_not_wait_for_a_transaction_that_began_later() throws Exception {
+    Instant to = Instant.now().minusSeconds(60);
+    try (var plain = TestClients.producer(cli.address(), Map.of());
+        var producer = TestClients.producer(cli.address(), Map.of("transactional.id", topic))) {
+      plain.send(new ProducerRecord<>(topic, 0, to.toEpochMilli() - 1000, null, "old")).get();
+      producer.initTransactions();
+      producer.beginTransaction();
+      producer.send(new ProducerRecord<>(topic, "open")).get();
+
+      assertThat(consume("--to " + to)).isEqualTo("old\n");
+    }
+  }
+
+  @Test
   void a_topic_that_is_created_like_another_has_its_partitions_and_configs() {
     cli.ok(
         "topics create prices -p 2 --config cleanup.policy=compact,delete --config retention.ms=-1"
