@@ -49,9 +49,11 @@ public final class ClockWatch implements NodeFeature {
   /**
    * The wall clock of the broker that responds.
    *
+   * @param waits whether it has yet to accept that time; null from 0.8
    * @param retention its static retention settings; null from 0.8
    */
-  public record Reading(long nowMs, @Nullable Map<String, String> retention) {}
+  public record Reading(
+      long nowMs, @Nullable Boolean waits, @Nullable Map<String, String> retention) {}
 
   private final CombinedNode node;
   private final PeerClocks clocks;
@@ -126,7 +128,7 @@ public final class ClockWatch implements NodeFeature {
 
   /** Kafka and earlier releases report their retention only as configs. */
   private CompletableFuture<Void> heard(int broker, Optional<Reading> reading) {
-    heardClock(broker, reading.map(Reading::nowMs));
+    heardClock(broker, reading);
     Optional<Map<String, String>> settings = reading.map(Reading::retention);
     if (settings.isEmpty()) {
       var request = ReportConfigs.request(broker, PeerRetention.SETTINGS).setIncludeSynonyms(true);
@@ -136,8 +138,8 @@ public final class ClockWatch implements NodeFeature {
     return CompletableFuture.completedFuture(null);
   }
 
-  private void heardClock(int broker, Optional<Long> clockMs) {
-    clocks.heard(broker, clockMs);
+  private void heardClock(int broker, Optional<Reading> reading) {
+    clocks.heard(broker, reading.map(Reading::nowMs), reading.map(Reading::waits).orElse(false));
     Optional<String> problem = clocks.disagreement(clock.millis());
     if (hasWarned.getAndSet(problem.isPresent()) != problem.isPresent()) {
       problem.ifPresentOrElse(
@@ -148,9 +150,12 @@ public final class ClockWatch implements NodeFeature {
 
   @Override
   public List<NodeCall> calls() {
-    return List.of(
-        CALL.servedBy((_, _) ->
-            CompletableFuture.completedFuture(new Reading(clock.millis(), retention.own()))));
+    return List.of(CALL.servedBy((_, _) -> CompletableFuture.completedFuture(reading())));
+  }
+
+  private Reading reading() {
+    long nowMs = clock.millis();
+    return new Reading(nowMs, clocks.waits(nowMs), retention.own());
   }
 
   @Override

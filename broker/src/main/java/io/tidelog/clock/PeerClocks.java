@@ -28,7 +28,7 @@ import org.jspecify.annotations.NullMarked;
  *   <li>A broker that has not responded since startup counts as disagreeing, but only for {@link
  *       #PATIENCE_MS}. A broker that cannot report its clock does not count.
  *   <li>{@link ClockSteps} must confirm it too, because one time server can step all clocks. A step
- *       to the time that most other brokers reported first is a repair, and does not wait.
+ *       to the time that most other brokers had accepted first is a repair, and does not wait.
  * </ol>
  *
  * Thread-safe.
@@ -71,7 +71,7 @@ public final class PeerClocks implements ClockCheck {
   @GuardedBy("this")
   private final Map<Integer, Long> originsMs = new TreeMap<>();
 
-  /** The same for each broker's first report. */
+  /** The same for each broker's first report of a time that it has accepted. */
   @GuardedBy("this")
   private final Map<Integer, Long> firstOriginsMs = new TreeMap<>();
 
@@ -113,14 +113,25 @@ public final class PeerClocks implements ClockCheck {
     return unheard.contains(broker) && elapsedMs() < patientUntilMs;
   }
 
-  /** Takes a response. Without a time it keeps any earlier one, because it may be an error. */
-  synchronized void heard(int broker, Optional<Long> clockMs) {
+  /**
+   * Takes a response. Without a time it keeps any earlier one, because it may be an error.
+   *
+   * @param waits whether that broker has yet to accept its own time
+   */
+  synchronized void heard(int broker, Optional<Long> clockMs, boolean waits) {
     unheard.remove(broker);
     if (peers.contains(broker) && clockMs.isPresent()) {
       long originMs = clockMs.get() - elapsedMs();
       originsMs.put(broker, originMs);
-      firstOriginsMs.putIfAbsent(broker, originMs);
+      if (!waits) {
+        firstOriginsMs.putIfAbsent(broker, originMs);
+      }
     }
+  }
+
+  /** Whether this reading waits after a step or downtime, so that it is no evidence for others. */
+  synchronized boolean waits(long nowMs) {
+    return !stepsAt(nowMs).confirms(nowMs);
   }
 
   @Override
@@ -139,7 +150,7 @@ public final class PeerClocks implements ClockCheck {
   private ClockSteps stepsAt(long nowMs) {
     long ownMs = nowMs - elapsedMs();
     long agreeing = firstOriginsMs.values().stream().filter(first -> agree(ownMs, first)).count();
-    if (2 * agreeing > firstOriginsMs.size()) {
+    if (2 * agreeing > originsMs.size()) {
       steps.accept(nowMs);
     }
     return steps;

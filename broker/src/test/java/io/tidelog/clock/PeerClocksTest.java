@@ -28,7 +28,7 @@ class PeerClocksTest {
   }
 
   private void hear(int broker, long aheadMs) {
-    clocks.heard(broker, Optional.of(nowMs() + aheadMs));
+    clocks.heard(broker, Optional.of(nowMs() + aheadMs), false);
   }
 
   @Test
@@ -44,6 +44,16 @@ class PeerClocksTest {
     hear(2, DAY_MS);
     hear(3, DAY_MS);
     assertThat(clocks.confirms(nowMs())).isFalse();
+    assertThat(clocks.confirms(nowMs() + DAY_MS)).isTrue();
+  }
+
+  @Test
+  void a_broker_that_waits_itself_ends_no_wait() {
+    clocks.heard(2, Optional.of(nowMs() + DAY_MS), true);
+    hear(3, DAY_MS);
+    assertThat(clocks.waits(nowMs() + DAY_MS)).isTrue();
+    assertThat(clocks.expiryMs(nowMs() + DAY_MS)).isEqualTo(nowMs());
+    hear(2, DAY_MS);
     assertThat(clocks.confirms(nowMs() + DAY_MS)).isTrue();
   }
 
@@ -84,7 +94,7 @@ class PeerClocksTest {
     hear(2, 0);
     hear(3, DAY_MS);
     time.advanceMs(30 * DAY_MS);
-    clocks.heard(2, Optional.empty());
+    clocks.heard(2, Optional.empty(), false);
     assertThat(clocks.confirms(nowMs())).isTrue();
     assertThat(clocks.disagreement(nowMs() - 2 * DAY_MS))
         .contains(
@@ -94,7 +104,7 @@ class PeerClocksTest {
   @Test
   void a_tie_confirms_nothing_until_the_other_broker_is_unregistered() {
     hear(2, -DAY_MS);
-    clocks.heard(3, Optional.empty());
+    clocks.heard(3, Optional.empty(), false);
     assertThat(clocks.confirms(nowMs())).isFalse();
     clocks.setBrokers(Set.of(1, 3));
     assertThat(clocks.confirms(nowMs())).isTrue();

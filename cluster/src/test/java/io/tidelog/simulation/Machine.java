@@ -15,6 +15,7 @@ import io.tidelog.store.LogStore;
 import io.tidelog.store.Surroundings;
 import io.tidelog.testkit.DiskCall;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -229,6 +230,20 @@ final class Machine {
       end(Ending.POWER_CUT);
     } else if (components != null) {
       sim.observe(this);
+    }
+  }
+
+  /** Only while its logs are open. */
+  void deleteFromDataDirectories(String name) {
+    LogStore store = components.store();
+    for (Path directory : store.directories()) {
+      try {
+        if (store.surroundings().disk().exists(directory.resolve(name))) {
+          store.surroundings().disk().delete(directory.resolve(name));
+        }
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
     }
   }
 

@@ -2,6 +2,7 @@ package io.tidelog.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.checkpoint.ClockCheckpoint;
 import io.tidelog.simulation.Scenario.Extra;
 import java.time.Duration;
 import java.util.List;
@@ -40,6 +41,7 @@ class WrongClockTest {
       boolean transactionalIds) {}
 
   private boolean arePeersOld;
+  private boolean losesCheckpoint;
   private final Flaw brokers =
       new Flaw() {
         @Override
@@ -49,6 +51,14 @@ class WrongClockTest {
               "producer.id.expiration.check.interval.ms", "500",
               "offsets.retention.check.interval.ms", "500",
               "transaction.remove.expired.transaction.cleanup.interval.ms", "500");
+        }
+
+        /** Without the file, a restart accepts any time. No seed lasts as long as the wait. */
+        @Override
+        public void afterEvent(Simulation running, Machine machine) {
+          if (losesCheckpoint) {
+            machine.deleteFromDataDirectories(ClockCheckpoint.FILE_NAME);
+          }
         }
 
         /** Kafka and older releases take the call for a request of a config that they lack. */
@@ -109,9 +119,7 @@ class WrongClockTest {
       fill();
       sim.machine(3).staysDown = true;
       sim.machine(3).shutDown();
-      sim.machines.forEach(machine -> machine.shiftClock(EIGHT_DAYS));
-      restart(sim.machine(2));
-      restart(first);
+      acceptNewTime(2, 1);
       assertThat(keptAfterAWhile()).isEqualTo(NOTHING);
     });
   }
@@ -123,6 +131,8 @@ class WrongClockTest {
       sim.machines.forEach(machine -> machine.shiftClock(EIGHT_DAYS));
       restart(sim.machine(3)); // The others then ask for the clocks again.
       assertThat(keptAfterAWhile().records).isTrue();
+      restart(first); // It has never heard another time from the others.
+      assertThat(keptAfterAWhile().records).isTrue();
     });
   }
 
@@ -131,8 +141,7 @@ class WrongClockTest {
     sim.run(() -> {
       sim.controller.configure(plain().topic, "retention.ms", "-1");
       fill();
-      sim.machines.forEach(machine -> machine.shiftClock(EIGHT_DAYS));
-      List.of(1, 3, 2).forEach(id -> restart(sim.machine(id)));
+      acceptNewTime(1, 3, 2);
       sim.await(
           "the election",
           () -> {
@@ -150,12 +159,15 @@ class WrongClockTest {
   }
 
   @Test
-  void a_broker_trusts_its_clock_after_a_restart_if_the_others_cannot_report_theirs() {
+  void a_broker_trusts_its_clock_after_the_wait_if_the_others_cannot_report_theirs() {
     arePeersOld = true;
     sim.run(() -> {
       fill();
       first.shiftClock(EIGHT_DAYS);
       assertThat(keptAfterAWhile()).isEqualTo(ALL);
+      restart(first);
+      assertThat(keptAfterAWhile()).isEqualTo(ALL);
+      first.shiftClock(EIGHT_DAYS.plusHours(1));
       restart(first);
       assertThat(keptAfterAWhile().records).isFalse();
     });
@@ -164,6 +176,7 @@ class WrongClockTest {
   @Test
   void the_seeds_find_what_a_wrong_clock_deletes_without_the_comparison() {
     arePeersOld = true;
+    losesCheckpoint = true;
     FlawsAreFoundTest.requireFound(
         Extra.WRONG_CLOCK,
         brokers,
@@ -211,6 +224,16 @@ class WrongClockTest {
 
   private History compacted() {
     return sim.partitions.get(1);
+  }
+
+  /** The wait for a new time also passes between two runs, which is quicker to simulate. */
+  private void acceptNewTime(int... brokers) {
+    for (Duration shift : List.of(EIGHT_DAYS, EIGHT_DAYS.plusHours(1))) {
+      sim.machines.forEach(machine -> machine.shiftClock(shift));
+      for (int id : brokers) {
+        restart(sim.machine(id));
+      }
+    }
   }
 
   private void restart(Machine machine) {
