@@ -75,7 +75,7 @@ class ClockAtStartupTest {
   void a_wrong_clock_that_is_corrected_leaves_no_trace() throws IOException {
     run(0, 0);
     for (int restart = 0; restart < 5; restart++) {
-      assertThat(run(400 * DAY_MS + restart * 60_000, 0)).isEqualTo(new End(0, true));
+      assertThat(run(400 * DAY_MS + restart * 60_000L, 0)).isEqualTo(new End(0, true));
     }
     assertThat(run(2 * WAIT_MS, 0)).isEqualTo(new End(0, false));
     assertThat(run(3 * WAIT_MS, 0)).isEqualTo(new End(3 * WAIT_MS, false));
