@@ -48,7 +48,7 @@ class ReadOnlyAbortsTest {
       throws IOException {
     Log log = write(16_000);
     disk.countOnly(INDEX::equals);
-    log.read(0).orElseThrow();
+    assertThat(log.read(0)).isPresent();
     assertThat(disk.take().readBytes()).isGreaterThan(400_000);
 
     for (int n = 1; n < 16_000; n += 799) {

@@ -15,6 +15,7 @@ import io.tidelog.storage.producer.EndTransactionMarker.Outcome;
 import io.tidelog.storage.producer.TransactionProtocol;
 import io.tidelog.storage.replica.LogReplica;
 import io.tidelog.storage.scan.LostOffsetsException;
+import io.tidelog.storage.view.ReadUpTo;
 import io.tidelog.testkit.SimDisk;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -116,6 +117,29 @@ class DeletedSegmentsTest {
 
       lab.scheduler.advanceMs(2 * HOUR_MS);
       assertThat(lab.orders().view().start()).isEqualTo(9);
+    }
+  }
+
+  @Test
+  void retention_frees_a_full_disk_although_the_loss_cannot_be_recorded() throws IOException {
+    try (Lab lab = write(Outcome.COMMIT, 100)) {
+      delete(0, ".");
+      disk.limitSpace(1000);
+      lab.scheduler.advanceMs(2 * HOUR_MS);
+      assertThat(lab.orders().view().localStart()).isGreaterThanOrEqualTo(8);
+      disk.limitSpace(1 << 30);
+    }
+  }
+
+  @Test
+  void a_reader_gets_no_aborted_record_before_the_deletion_of_its_marker_is_noticed()
+      throws IOException {
+    write(Outcome.ABORT, 1).close();
+    try (Lab lab = Lab.open(disk, DATA, SETTINGS, new FileLimits(1, 1 << 20)).harmed()) {
+      delete(4, ".");
+      assertThatThrownBy(() ->
+              CommittedReader.honest().fetch(lab.orders(), 3, 1000, ReadUpTo.LAST_STABLE_OFFSET))
+          .isInstanceOf(IOException.class);
     }
   }
 
