@@ -1,5 +1,6 @@
 package io.tidelog.replica;
 
+import io.tidelog.replication.Replica;
 import io.tidelog.storage.log.PartitionLog;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.metadata.PartitionRegistration;
@@ -18,7 +19,7 @@ record ElectedReplica(
     AtomicBoolean isSettled,
     boolean isForced,
     RemoteLogs remote)
-    implements Partition {
+    implements Partition, Replica.Elected {
   @Override
   public boolean isBecomingLeader() {
     return !log.isClosed();

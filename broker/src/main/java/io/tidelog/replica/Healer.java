@@ -7,7 +7,10 @@ import io.tidelog.replica.HealingRules.Role;
 import io.tidelog.replica.HealingRules.Silence;
 import io.tidelog.replica.HealingRules.Verdict;
 import io.tidelog.replication.EndSearch;
+import io.tidelog.replication.HealingHost;
+import io.tidelog.replication.HealingHost.HostedTopic;
 import io.tidelog.replication.HealingRound;
+import io.tidelog.replication.Replica;
 import io.tidelog.replication.ReplicaReader;
 import io.tidelog.replication.RestoreSource;
 import io.tidelog.replication.StoredCopy;
@@ -125,7 +128,7 @@ public final class Healer {
   private record Situation(
       List<OffsetRange> lost, int leaderEpoch, boolean isElected, List<Integer> up) {}
 
-  private record Idle(Topic topic, Partition partition, Task task) {}
+  private record Idle(HostedTopic topic, Replica partition, Task task) {}
 
   private static final class Task {
     final List<Order> orders = new ArrayList<>();
@@ -137,7 +140,7 @@ public final class Healer {
     volatile boolean haveAllResponded;
   }
 
-  private final MetadataCache cache;
+  private final HealingHost host;
   private final LogChanges changes;
   private final Scheduler scheduler;
   private final LongSupplier nowMs;
@@ -160,27 +163,27 @@ public final class Healer {
    * @param giveRoles lets the elected replicas of a topic lead
    */
   Healer(
-      MetadataCache cache,
+      HealingHost host,
       LogChanges changes,
       ClusterControl control,
       Scheduler scheduler,
       LongSupplier nowMs,
       Consumer<Uuid> giveRoles) {
-    this.cache = cache;
+    this.host = host;
     this.changes = changes;
     this.scheduler = scheduler;
     this.nowMs = nowMs;
     this.readers = new ReplicaReaders(control, scheduler::execute, this::isUp);
     this.giveRoles = giveRoles;
     this.isAlone = control == null;
-    this.nodeId = cache.node().nodeId();
+    this.nodeId = host.node().nodeId();
   }
 
   /**
    * For a single node. It only serves {@link #giveUp} until {@link #ask} gives it stored copies.
    */
-  static Healer alone(MetadataCache cache, LogChanges changes, Surroundings around) {
-    return new Healer(cache, changes, null, around.scheduler(), around::elapsedMs, topic -> {});
+  static Healer alone(HealingHost host, LogChanges changes, Surroundings around) {
+    return new Healer(host, changes, null, around.scheduler(), around::elapsedMs, topic -> {});
   }
 
   /** Sets the sources besides the replicas. The logs that have such a copy wait for this call. */
@@ -202,15 +205,15 @@ public final class Healer {
 
   /** The local replicas with offsets that no reachable replica has, and at which reads fail. */
   public List<Unavailable> unavailable() {
-    return collect(cache, Healer::unavailableIn);
+    return collect(host, Healer::unavailableIn);
   }
 
   /** What an operator can give up: the unavailable offsets, and those that consumers skip. */
-  public static List<Unavailable> toGiveUp(MetadataCache cache) {
-    return collect(cache, Healer::toGiveUpIn);
+  public static List<Unavailable> toGiveUp(HealingHost host) {
+    return collect(host, Healer::toGiveUpIn);
   }
 
-  private static Optional<Unavailable> toGiveUpIn(Partition partition) {
+  private static Optional<Unavailable> toGiveUpIn(Replica partition) {
     if (!partition.isLocal() || partition.isClosed()) {
       return Optional.empty();
     }
@@ -229,10 +232,10 @@ public final class Healer {
   }
 
   private static List<Unavailable> collect(
-      MetadataCache cache, Function<Partition, Optional<Unavailable>> of) {
+      HealingHost host, Function<Replica, Optional<Unavailable>> of) {
     List<Unavailable> all = new ArrayList<>();
-    for (Topic topic : cache.all()) {
-      for (Partition partition : topic.partitions()) {
+    for (HostedTopic topic : host.all()) {
+      for (Replica partition : topic.partitions()) {
         of.apply(partition).ifPresent(all::add);
       }
     }
@@ -241,13 +244,13 @@ public final class Healer {
   }
 
   /** The offsets of one replica that no reachable source has, if there are any. */
-  public static Optional<Unavailable> unavailableIn(Partition partition) {
+  public static Optional<Unavailable> unavailableIn(Replica partition) {
     if (!needsHealing(partition)) {
       return Optional.empty();
     }
     LogHealing healing = LogHealing.of(partition.log());
     LogHealing.Search search = healing.search();
-    boolean isElected = partition instanceof ElectedReplica;
+    boolean isElected = partition instanceof Replica.Elected;
     List<OffsetRange> ranges =
         lacksEnd(partition) || (healing.isSole() && !healing.hasCopy())
             ? lostOf(partition)
@@ -264,14 +267,14 @@ public final class Healer {
     return givenUpOffsets.sum();
   }
 
-  private static List<OffsetRange> lostOf(Partition partition) {
+  private static List<OffsetRange> lostOf(Replica partition) {
     LogHealing healing = LogHealing.of(partition.log());
     if (!lacksEnd(partition)) {
       return healing.ranges();
     }
     return (healing.awaitsEnd() || healing.search().ranges().isEmpty())
             && !healing.search().silent().isEmpty()
-        ? List.of(OffsetRange.from(partition.offsets().end()))
+        ? List.of(OffsetRange.from(partition.log().view().end()))
         : List.of();
   }
 
@@ -282,8 +285,8 @@ public final class Healer {
    * @return the offsets that were given up
    */
   public CompletableFuture<List<OffsetRange>> giveUp(TopicPartition name, OffsetRange range) {
-    Partition partition =
-        cache.find(name.topic()).flatMap(topic -> topic.partition(name.partition())).orElse(null);
+    Replica partition =
+        host.find(name.topic()).flatMap(topic -> topic.partition(name.partition())).orElse(null);
     if (partition == null || !partition.isLocal() || partition.isClosed()) {
       return CompletableFuture.failedFuture(
           new NotLeaderOrFollowerException("This broker has no usable replica of " + name + "."));
@@ -296,24 +299,24 @@ public final class Healer {
     return order.givenUp;
   }
 
-  private static boolean needsHealing(Partition partition) {
+  private static boolean needsHealing(Replica partition) {
     return partition.isLocal()
         && !partition.isClosed()
         && (lacksEnd(partition) || !LogHealing.of(partition.log()).ranges().isEmpty());
   }
 
-  private static boolean lacksEnd(Partition partition) {
-    return partition instanceof ElectedReplica || LogHealing.of(partition.log()).awaitsEnd();
+  private static boolean lacksEnd(Replica partition) {
+    return partition instanceof Replica.Elected || LogHealing.of(partition.log()).awaitsEnd();
   }
 
-  private static boolean holdsProducers(Partition partition) {
+  private static boolean holdsProducers(Replica partition) {
     return partition.isLeader()
         && !partition.isClosed()
         && LogHealing.of(partition.log()).holdsProducers();
   }
 
   private boolean needsTask(PartitionLog log) {
-    return cache.replicaOf(log).filter(one -> needsHealing(one) || holdsProducers(one)).isPresent();
+    return host.replicaOf(log).filter(one -> needsHealing(one) || holdsProducers(one)).isPresent();
   }
 
   /** Adds a task for each of these logs that has none, and starts the rounds that are due. */
@@ -324,8 +327,8 @@ public final class Healer {
       tasks.entrySet().removeIf(entry -> isObsolete(entry.getKey(), entry.getValue()));
       List<Idle> idle = new ArrayList<>();
       tasks.forEach((log, task) -> {
-        Topic topic = cache.find(log.topicPartition().topic()).orElse(null);
-        Partition partition = cache.replicaOf(log).orElse(null);
+        HostedTopic topic = host.find(log.topicPartition().topic()).orElse(null);
+        Replica partition = host.replicaOf(log).orElse(null);
         if (topic != null && partition != null && !task.isRunning) {
           idle.add(new Idle(topic, partition, task));
         }
@@ -343,8 +346,8 @@ public final class Healer {
     return log.isClosed();
   }
 
-  private void startIfDue(Topic topic, Partition partition, Task task) {
-    boolean isElected = partition instanceof ElectedReplica;
+  private void startIfDue(HostedTopic topic, Replica partition, Task task) {
+    boolean isElected = partition instanceof Replica.Elected;
     LogHealing healing = LogHealing.of(partition.log());
     if (holdsProducers(partition) && !isElected && healing.awaited().isEmpty()) {
       healing.admitProducers();
@@ -377,7 +380,7 @@ public final class Healer {
   }
 
   @SuppressWarnings("FutureReturnValueIgnored") // the callback handles both outcomes
-  private void run(Topic topic, Partition partition, Task task, List<Order> orders) {
+  private void run(HostedTopic topic, Replica partition, Task task, List<Order> orders) {
     long startMs = nowMs.getAsLong();
     Situation before = situationOf(partition);
     List<OffsetRange> ordered = orders.stream().map(Order::range).toList();
@@ -385,7 +388,7 @@ public final class Healer {
     CompletableFuture.completedFuture(null)
         .thenCompose(
             step(none ->
-                partition instanceof ElectedReplica
+                partition instanceof Replica.Elected
                     ? settleEnd(topic, partition, reader, ordered)
                     : heal(topic, partition, task, reader, ordered)))
         .whenComplete((givenUp, failure) -> {
@@ -398,25 +401,25 @@ public final class Healer {
             }
           }
           ended(partition, task, before, startMs, cause);
-          if (!(partition instanceof ElectedReplica)) {
+          if (!(partition instanceof Replica.Elected)) {
             scan(Set.of());
           }
         });
   }
 
   private CompletableFuture<List<OffsetRange>> settleEnd(
-      Topic topic, Partition partition, ReplicaReader reader, List<OffsetRange> ordered) {
+      HostedTopic topic, Replica partition, ReplicaReader reader, List<OffsetRange> ordered) {
     LogHealing healing = LogHealing.of(partition.log());
     EndSearch search = new EndSearch(partition.log(), reader, partition.leaderEpoch());
     return search
         .ask(sourcesOf(partition.state()))
         .thenCompose(
             step(silent -> {
-              if (search.truncateDiverged(((ElectedReplica) partition).isForced())) {
+              if (search.truncateDiverged(((Replica.Elected) partition).isForced())) {
                 LOG.info(
                     "{}: truncated to offset {}, because another replica has a later leader epoch there",
                     partition.topicPartition(),
-                    partition.offsets().end());
+                    partition.log().view().end());
                 return settleEnd(topic, partition, reader, ordered);
               }
               Set<Silence> why = EnumSet.noneOf(Silence.class);
@@ -424,7 +427,7 @@ public final class Healer {
               if (HealingRules.mayLead(healing.end(), why, consent(topic, ordered))) {
                 return search
                     .settle()
-                    .thenCompose(gained -> lead(topic, (ElectedReplica) partition, gained));
+                    .thenCompose(gained -> lead(topic, (Replica.Elected) partition, gained));
               }
               List<SourceId> ids = silent.stream().<SourceId>map(SourceId.Replica::new).toList();
               healing.searched(new LogHealing.Search(List.of(), ids, -1));
@@ -433,7 +436,7 @@ public final class Healer {
   }
 
   private CompletableFuture<List<OffsetRange>> lead(
-      Topic topic, ElectedReplica elected, OffsetRange gained) {
+      HostedTopic topic, Replica.Elected elected, OffsetRange gained) {
     if (gained.end() > gained.start()) {
       LOG.warn(
           "{} was elected without {}, and restores them from another replica",
@@ -441,7 +444,7 @@ public final class Healer {
           gained.describe());
     }
     LogHealing.of(elected.log()).searched(LogHealing.Search.NONE);
-    return settleRemote(elected)
+    return host.settleRemote(elected.log(), elected.leaderEpoch())
         .thenApply(
             step(settled -> {
               LogHealing.of(elected.log()).endIsKnown();
@@ -451,15 +454,12 @@ public final class Healer {
             }));
   }
 
-  /** The remote store may have records that no reachable replica has. */
-  private CompletableFuture<Void> settleRemote(Partition partition) {
-    return cache.remote().covers(partition.log())
-        ? cache.remote().call(tier -> tier.settle(partition.log(), partition.leaderEpoch()))
-        : CompletableFuture.completedFuture(null);
-  }
-
   private CompletableFuture<List<OffsetRange>> heal(
-      Topic topic, Partition partition, Task task, ReplicaReader reader, List<OffsetRange> ordered)
+      HostedTopic topic,
+      Replica partition,
+      Task task,
+      ReplicaReader reader,
+      List<OffsetRange> ordered)
       throws IOException {
     LogHealing healing = LogHealing.of(partition.log());
     // A range that a read finds during the round may not be asked of every replica.
@@ -504,7 +504,7 @@ public final class Healer {
             }));
   }
 
-  private static Role roleOf(Partition partition) {
+  private static Role roleOf(Replica partition) {
     Role amongSeveral = partition.isLeader() ? Role.LEADER : Role.FOLLOWER;
     return LogHealing.of(partition.log()).isSole() ? Role.SOLE : amongSeveral;
   }
@@ -526,7 +526,7 @@ public final class Healer {
     if (isUp(brokerId)) {
       return hasResponded ? Silence.ERROR : Silence.NO_RESPONSE;
     }
-    ClusterImage cluster = cache.image().cluster();
+    ClusterImage cluster = host.image().cluster();
     boolean isLater = cluster.brokerEpoch(brokerId) > cluster.brokerEpoch(nodeId);
     return isLater && !cluster.broker(brokerId).inControlledShutdown()
         ? Silence.STARTING
@@ -540,16 +540,16 @@ public final class Healer {
         : started.stream().flatMap(copy -> copy.sourceFor(log).stream()).toList();
   }
 
-  private Consent consent(Topic topic, List<OffsetRange> ordered) {
-    ConfigurationsImage configs = cache.image().configs();
+  private Consent consent(HostedTopic topic, List<OffsetRange> ordered) {
+    ConfigurationsImage configs = host.image().configs();
     Map<String, String> own = configs.configMapForResource(ConfigLookup.topic(topic.name()));
-    return new Consent(ordered, cache.configs().allowsUncleanElection(configs, own));
+    return new Consent(ordered, host.configs().allowsUncleanElection(configs, own));
   }
 
   private synchronized void ended(
-      Partition partition, Task task, Situation before, long startMs, Throwable failure) {
+      Replica partition, Task task, Situation before, long startMs, Throwable failure) {
     task.isRunning = false;
-    rounds -= partition instanceof ElectedReplica ? 0 : 1;
+    rounds -= partition instanceof Replica.Elected ? 0 : 1;
     if (partition.isStillLeader() && !(failure instanceof LogChangedException)) {
       LogHealing.of(partition.log()).admitProducers();
     }
@@ -621,11 +621,11 @@ public final class Healer {
             .formatted(silent.contains(SourceId.Copy.BACKUP) ? "backup" : "remote store");
   }
 
-  private Situation situationOf(Partition partition) {
+  private Situation situationOf(Replica partition) {
     return new Situation(
         LogHealing.of(partition.log()).ranges(),
         partition.leaderEpoch(),
-        partition instanceof ElectedReplica,
+        partition instanceof Replica.Elected,
         sourcesOf(partition.state()).stream().sorted().filter(this::isUp).toList());
   }
 
@@ -641,7 +641,7 @@ public final class Healer {
   }
 
   private boolean isUp(int brokerId) {
-    BrokerRegistration broker = cache.image().cluster().broker(brokerId);
+    BrokerRegistration broker = host.image().cluster().broker(brokerId);
     return broker != null && !broker.fenced();
   }
 

@@ -7,6 +7,7 @@ import io.tidelog.config.TierSettings;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.metadata.RetentionHold;
 import io.tidelog.metrics.TopicTraffic;
+import io.tidelog.replication.HealingHost;
 import io.tidelog.storage.log.PartitionLog;
 import io.tidelog.storage.store.LogStore;
 import java.util.Collection;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -29,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * What request handlers and coordinators read: the metadata image, and the topics with their local
  * logs. Any thread may read; the values are immutable, and topic and image lookups take no lock.
  */
-public final class MetadataCache {
+public final class MetadataCache implements HealingHost {
   private static final int REMEMBERED_DELETIONS = 1_000;
 
   private final NodeIdentity node;
@@ -63,6 +65,7 @@ public final class MetadataCache {
     this.configs = new ConfigLookup(settings.explicit(), node.nodeId());
   }
 
+  @Override
   public Optional<Topic> find(String name) {
     return Optional.ofNullable(byName.get(name));
   }
@@ -84,6 +87,7 @@ public final class MetadataCache {
   }
 
   /** The local replica that has this log. */
+  @Override
   public Optional<Partition> replicaOf(PartitionLog log) {
     return find(log.topicPartition().topic())
         .flatMap(topic -> topic.partition(log.topicPartition().partition()))
@@ -96,6 +100,7 @@ public final class MetadataCache {
   }
 
   /** All topics, including the internal ones, in no particular order. */
+  @Override
   public Collection<Topic> all() {
     return List.copyOf(byName.values());
   }
@@ -109,6 +114,7 @@ public final class MetadataCache {
    * The published state of the metadata log: topics, configs and features. It has a new topic and
    * its configs before {@link #find} does.
    */
+  @Override
   public MetadataImage image() {
     return image;
   }
@@ -125,8 +131,16 @@ public final class MetadataCache {
     partitionsVersion.incrementAndGet();
   }
 
+  @Override
   public NodeIdentity node() {
     return node;
+  }
+
+  @Override
+  public CompletableFuture<Void> settleRemote(PartitionLog log, int leaderEpoch) {
+    return remote.covers(log)
+        ? remote.call(tier -> tier.settle(log, leaderEpoch))
+        : CompletableFuture.completedFuture(null);
   }
 
   public ServerSettings settings() {
@@ -143,6 +157,7 @@ public final class MetadataCache {
     return limits;
   }
 
+  @Override
   public ConfigLookup configs() {
     return configs;
   }

@@ -4,6 +4,7 @@ import io.tidelog.disk.WouldBlockException;
 import io.tidelog.replication.FollowerProgress;
 import io.tidelog.replication.Leader;
 import io.tidelog.replication.LostRangeTag;
+import io.tidelog.replication.Replica;
 import io.tidelog.replication.SkippingFetches;
 import io.tidelog.storage.append.Appended;
 import io.tidelog.storage.append.Appender;
@@ -48,11 +49,13 @@ import org.apache.kafka.metadata.PartitionRegistration;
  * <p>The defaults describe a replica that does not lead. A method without a comment works like the
  * method of the same name in {@link PartitionLog}.
  */
-public sealed interface Partition
+public sealed interface Partition extends Replica
     permits SoleReplica, LeaderReplica, FollowerReplica, ElectedReplica, IdleReplica, NotHosted {
+  @Override
   int index();
 
   /** Its leader, replicas and ISR in the metadata. */
+  @Override
   PartitionRegistration state();
 
   /**
@@ -61,16 +64,19 @@ public sealed interface Partition
    *
    * @throws NotLeaderOrFollowerException this broker has no replica
    */
+  @Override
   PartitionLog log();
 
   // ---- Role
 
   /** The epoch for appends and for validating a client's epoch. */
+  @Override
   default int leaderEpoch() {
     return state().leaderEpoch;
   }
 
   /** Whether this broker has a replica. */
+  @Override
   default boolean isLocal() {
     return true;
   }
@@ -81,6 +87,7 @@ public sealed interface Partition
   }
 
   /** Whether this broker was the leader in this value's image. */
+  @Override
   default boolean isLeader() {
     return false;
   }
@@ -94,6 +101,7 @@ public sealed interface Partition
    * Whether this broker still leads in this value's epoch. If so, the log was not truncated since
    * the epoch began, so ask after a read.
    */
+  @Override
   default boolean isStillLeader() {
     return false;
   }
@@ -140,6 +148,7 @@ public sealed interface Partition
 
   // ---- The local replica
 
+  @Override
   default TopicPartition topicPartition() {
     return log().topicPartition();
   }
@@ -156,6 +165,7 @@ public sealed interface Partition
     return log().sizeBytes();
   }
 
+  @Override
   default boolean isClosed() {
     return log().isClosed();
   }

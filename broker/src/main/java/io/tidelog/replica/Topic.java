@@ -1,6 +1,7 @@
 package io.tidelog.replica;
 
 import io.tidelog.metrics.TopicTraffic;
+import io.tidelog.replication.HealingHost;
 import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.Uuid;
@@ -13,7 +14,8 @@ import org.apache.kafka.common.Uuid;
  * @param partitions ordered by index, from 0 without gaps, also those on other brokers
  * @param traffic its counters, which all views of the topic share
  */
-public record Topic(String name, Uuid id, List<Partition> partitions, TopicTraffic traffic) {
+public record Topic(String name, Uuid id, List<Partition> partitions, TopicTraffic traffic)
+    implements HealingHost.HostedTopic {
   public Topic {
     partitions = List.copyOf(partitions);
   }
@@ -38,6 +40,7 @@ public record Topic(String name, Uuid id, List<Partition> partitions, TopicTraff
   }
 
   /** The partition with this index, if it exists. */
+  @Override
   public Optional<Partition> partition(int index) {
     return index >= 0 && index < partitions.size()
         ? Optional.of(partitions.get(index))
