@@ -36,11 +36,11 @@ final class AdvertisedListeners {
     for (Listener listener : advertised) {
       String host = listener.address().getHostString();
       if (!names.contains(listener.name())) {
-        throw InvalidSettingException.of(
+        throw InvalidSetting.of(
             SETTING, value, "listener " + listener.name() + " is not in listeners; add it there");
       }
       if (host.equals("0.0.0.0")) {
-        throw InvalidSettingException.of(
+        throw InvalidSetting.of(
             SETTING, value, "expected a host that clients can connect to, not 0.0.0.0");
       }
       byName.put(
@@ -64,12 +64,13 @@ final class AdvertisedListeners {
     try {
       return InetAddress.getLocalHost().getCanonicalHostName();
     } catch (UnknownHostException e) {
-      throw InvalidSettingException.of(
+      throw InvalidSetting.withCause(
+          InvalidSetting.of(
               SETTING,
               value,
               "an empty host means this machine's name, which does not resolve (%s); write a host"
-                  .formatted(e.getMessage()))
-          .causedBy(new NotYetAvailableException(e.toString(), e));
+                  .formatted(e.getMessage())),
+          new NotYetAvailableException(e.toString(), e));
     }
   }
 }

@@ -35,7 +35,7 @@ final class Authorization {
    *
    * @throws InvalidSettingException if it cannot be created or rejects its settings
    */
-  static AccessControl open(BrokerSettings settings, Parts parts) {
+  static AccessControl open(NodeSettings settings, Parts parts) {
     String className = settings.explicit().getOrDefault(CLASS_NAME, "");
     if (className.isEmpty()) {
       return AccessControl.OPEN;
@@ -57,13 +57,13 @@ final class Authorization {
     }
   }
 
-  static boolean isCustom(BrokerSettings settings) {
+  static boolean isCustom(NodeSettings settings) {
     return !List.of("", STANDARD).contains(settings.explicit().getOrDefault(CLASS_NAME, ""));
   }
 
   private static void checkSuperUsers(String value) {
     if (ConfigProviders.hasReference(value)) {
-      throw new InvalidSettingException(
+      throw InvalidSetting.of(
           StartupError.INVALID_SETTING,
           "super.users holds a reference that no config provider resolves. Check the reference and config.providers.");
     }
@@ -75,7 +75,7 @@ final class Authorization {
             Printable.of(user));
       }
       if (!user.isBlank() && !user.contains(":")) {
-        throw InvalidSettingException.of(
+        throw InvalidSetting.of(
             "super.users",
             value,
             "expected principals separated by semicolons, such as User:admin;User:ops");
@@ -84,7 +84,7 @@ final class Authorization {
   }
 
   /** Starts the authorizer, if there is one, and waits until it is ready for all listeners. */
-  static void start(AccessControl access, BrokerSettings settings, NodeIdentity node) {
+  static void start(AccessControl access, NodeSettings settings, NodeIdentity node) {
     if (!access.isEnforced()) {
       return;
     }
@@ -113,7 +113,7 @@ final class Authorization {
     private ControllerServer() {}
 
     /** Does not wait: the ACLs can be loaded only through the listeners that it protects. */
-    static AccessControl openAndStart(BrokerSettings settings, Parts parts, NodeIdentity node) {
+    static AccessControl openAndStart(NodeSettings settings, Parts parts, NodeIdentity node) {
       AccessControl access = open(settings, parts);
       if (access.isEnforced()) {
         var unused =
@@ -126,8 +126,8 @@ final class Authorization {
     }
   }
 
-  private static InvalidSettingException invalid(BrokerSettings settings, String problem) {
-    return InvalidSettingException.of(CLASS_NAME, settings.explicit().get(CLASS_NAME), problem);
+  private static InvalidSettingException invalid(NodeSettings settings, String problem) {
+    return InvalidSetting.of(CLASS_NAME, settings.explicit().get(CLASS_NAME), problem);
   }
 
   /** The listeners are not bound yet, so the endpoints have the configured ports. */
@@ -138,7 +138,7 @@ final class Authorization {
       Endpoint interBrokerEndpoint)
       implements AuthorizerServerInfo {
     static AuthorizerServerInfo of(
-        BrokerSettings settings, List<Listener> listeners, NodeIdentity node) {
+        NodeSettings settings, List<Listener> listeners, NodeIdentity node) {
       List<Endpoint> endpoints = new ArrayList<>();
       for (Listener listener : listeners) {
         String name = listener.name();

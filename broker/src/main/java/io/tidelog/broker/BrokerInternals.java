@@ -52,19 +52,20 @@ public record BrokerInternals(
 
   /** HOST:PORT of the first listener as it is advertised, or else as it is bound. */
   public String firstAddress() {
-    Listener first = settings.listeners().get(0);
-    InetSocketAddress named = settings.advertised().getOrDefault(first.name(), first.address());
+    Listener first = settings.parsed().listeners().get(0);
+    InetSocketAddress named =
+        settings.parsed().advertised().getOrDefault(first.name(), first.address());
     Server server = components.metrics().servers().get(first.name());
     int port =
         named.getPort() == 0 && server != null ? server.address().getPort() : named.getPort();
-    return Broker.hostAndPort(InetSocketAddress.createUnresolved(named.getHostString(), port));
+    return Listener.hostAndPort(InetSocketAddress.createUnresolved(named.getHostString(), port));
   }
 
   /** The security protocol of each listener, by name, in the order of the settings. */
   public static Map<String, String> protocolsOf(BrokerSettings settings) {
     Map<String, String> protocols = new LinkedHashMap<>();
-    for (Listener listener : settings.listeners()) {
-      protocols.put(listener.name(), settings.protocols().protocolOf(listener.name()));
+    for (Listener listener : settings.parsed().listeners()) {
+      protocols.put(listener.name(), settings.parsed().protocols().protocolOf(listener.name()));
     }
     return protocols;
   }
@@ -72,14 +73,16 @@ public record BrokerInternals(
   /** Whether the node has an authorizer, or any listener with TLS or SASL. */
   public static boolean isSecured(BrokerSettings settings) {
     return !settings.explicit().getOrDefault("authorizer.class.name", "").isEmpty()
-        || Stream.concat(settings.listeners().stream(), settings.controllerListeners().stream())
-            .anyMatch(
-                listener -> !settings.protocols().protocolOf(listener.name()).equals("PLAINTEXT"));
+        || Stream.concat(
+                settings.parsed().listeners().stream(),
+                settings.parsed().controllerListeners().stream())
+            .anyMatch(listener ->
+                !settings.parsed().protocols().protocolOf(listener.name()).equals("PLAINTEXT"));
   }
 
   /** Where a program on this host reaches a listener. */
   public static Optional<InetSocketAddress> addressOf(BrokerSettings settings, String name) {
-    return settings.listeners().stream()
+    return settings.parsed().listeners().stream()
         .filter(listener -> listener.name().equals(name))
         .findFirst()
         .map(BrokerInternals::fromHere);
@@ -87,16 +90,17 @@ public record BrokerInternals(
 
   /** The address of the first controller listener, as it is advertised. */
   public static Optional<InetSocketAddress> controllerAddressOf(BrokerSettings settings) {
-    if (settings.cluster() != null) {
-      return settings.cluster().controllerEndpoints().stream()
+    if (settings.parsed().cluster() != null) {
+      return settings.parsed().cluster().controllerEndpoints().stream()
           .findFirst()
           .map(first -> InetSocketAddress.createUnresolved(first.host(), first.port()));
     }
     return Stream.concat(
-            settings.controllerListeners().stream(),
-            settings.optionalControllerListeners().stream())
+            settings.parsed().controllerListeners().stream(),
+            settings.parsed().optionalControllerListeners().stream())
         .findFirst()
-        .map(first -> settings.advertisedControllers().getOrDefault(first.name(), fromHere(first)));
+        .map(first ->
+            settings.parsed().advertisedControllers().getOrDefault(first.name(), fromHere(first)));
   }
 
   private static InetSocketAddress fromHere(Listener listener) {
@@ -108,7 +112,7 @@ public record BrokerInternals(
   /** The host names that the settings advertise to clients. */
   public static List<String> advertisedHostsOf(BrokerSettings settings) {
     List<String> hosts = new ArrayList<>();
-    for (InetSocketAddress address : settings.advertised().values()) {
+    for (InetSocketAddress address : settings.parsed().advertised().values()) {
       hosts.add(address.getHostString());
     }
     return hosts;

@@ -50,9 +50,10 @@ public final class ClusterGrowth {
     this.single = single;
     this.controllerAddress = controllerAddress;
     try {
-      var validator = new StartupValidator(disk, single.dataDirectories(), single.server());
+      var validator =
+          new StartupValidator(disk, single.dataDirectories(), single.parsed().server());
       validator.admit(single.nodeId());
-      StoredSecurity.requireEnforced(single, validator.image());
+      StoredSecurity.requireEnforced(single.parsed(), validator.image());
       identity =
           IdentityFiles.read(
                   disk,
@@ -65,15 +66,15 @@ public final class ClusterGrowth {
                           + single.dataDirectories()
                           + ", so there is nothing to grow."));
     } catch (IOException e) {
-      throw BrokerStartException.because(e);
+      throw StartFailures.of(e);
     }
     String name =
-        ClusterSettings.items(single.server().text("controller.listener.names")).stream()
+        ClusterSettings.items(single.parsed().server().text("controller.listener.names")).stream()
             .findFirst()
             .orElse(LISTENER);
     StringJoiner listeners = new StringJoiner(",");
-    for (Listener listener : single.listeners()) {
-      listeners.add(listener.name() + "://" + Broker.hostAndPort(listener.address()));
+    for (Listener listener : single.parsed().listeners()) {
+      listeners.add(listener.name() + "://" + Listener.hostAndPort(listener.address()));
     }
     added.put("listeners", listeners.add(name + "://" + controllerAddress).toString());
     added.put("cluster.id", identity.clusterId());
@@ -94,13 +95,13 @@ public final class ClusterGrowth {
   /** Whether the controller would be the node's first listener that admits any other host. */
   public boolean opensNode() {
     BrokerSettings grown = withStaticQuorum();
-    return admitsAnyone(grown, grown.controllerListeners())
-        && !admitsAnyone(single, single.listeners());
+    return admitsAnyone(grown, grown.parsed().controllerListeners())
+        && !admitsAnyone(single, single.parsed().listeners());
   }
 
   private static boolean admitsAnyone(BrokerSettings settings, List<Listener> listeners) {
     return listeners.stream()
-        .filter(listener -> !settings.protocols().authenticates(listener.name()))
+        .filter(listener -> !settings.parsed().protocols().authenticates(listener.name()))
         .map(Listener::toBind)
         .anyMatch(address -> address.isUnresolved() || !address.getAddress().isLoopbackAddress());
   }
@@ -136,7 +137,13 @@ public final class ClusterGrowth {
   private static void recordVoter(Broker node) throws IOException {
     try (node) {
       raise(node, KRaftVersion.FEATURE_NAME);
-      if (node.topics().image().features().metadataVersionOrThrow().isElrSupported()) {
+      if (node.internals()
+          .node()
+          .cache()
+          .image()
+          .features()
+          .metadataVersionOrThrow()
+          .isElrSupported()) {
         raise(node, EligibleLeaderReplicasVersion.FEATURE_NAME);
       }
     }
@@ -151,7 +158,7 @@ public final class ClusterGrowth {
                 .setFeature(feature)
                 .setMaxVersionLevel((short) 1)
                 .setUpgradeType(FeatureUpdate.UpgradeType.UPGRADE.code()));
-    ClusterControl control = node.node().cluster().orElseThrow();
+    ClusterControl control = node.internals().node().cluster().orElseThrow();
     if (feature.equals(KRaftVersion.FEATURE_NAME) && control.kraftVersion() > 0) {
       return;
     }

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 public final class ClusterHost {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterHost.class);
 
-  private final BrokerSettings settings;
+  private final NodeSettings settings;
   private final Surroundings around;
   private final Limits limits;
   private final BrokerHooks hooks;
@@ -45,7 +45,7 @@ public final class ClusterHost {
 
   /** Loads the key stores of the controller listeners, and changes no file. */
   ClusterHost(
-      BrokerSettings settings,
+      NodeSettings settings,
       Surroundings around,
       Limits limits,
       BrokerHooks hooks,
@@ -76,7 +76,7 @@ public final class ClusterHost {
             ServiceLoader.load(ClusterMember.Provider.class, ClusterHost.class.getClassLoader())
                 .findFirst())
         .orElseThrow(() ->
-            new InvalidSettingException(
+            InvalidSetting.of(
                 StartupError.UNSUPPORTED_REPLICATION,
                 "The settings describe a node of a cluster, but tidelog-cluster is not on the class path."))
         .create(this);

@@ -212,7 +212,7 @@ final class ClusterParser {
     String name = server.text(setting).toUpperCase(Locale.ROOT);
     List<String> names = brokerListeners.stream().map(Listener::name).toList();
     if (!names.contains(name)) {
-      throw new InvalidSettingException(
+      throw InvalidSetting.of(
           StartupError.INVALID_SETTING,
           "Brokers would reach each other on listener %s, which is not a broker listener. Set %s to one of %s."
               .formatted(Printable.of(name), INTER_BROKER, names));
@@ -291,11 +291,11 @@ final class ClusterParser {
   }
 
   private InvalidSettingException invalid(String setting, String problem) {
-    return InvalidSettingException.of(server, setting, problem);
+    return InvalidSetting.of(server, setting, problem);
   }
 
   private InvalidSettingException incomplete(String missing) {
-    return new InvalidSettingException(
+    return InvalidSetting.of(
         StartupError.UNSUPPORTED_REPLICATION,
         "%s=%s makes this a node of a cluster, which also needs %s. See docs/operate/cluster.md."
             .formatted(cause, Printable.of(server.text(cause)), missing));

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * User:ANONYMOUS} as a super user. The two ports share one {@code ListenerSecurity}, so JAAS files
  * and dynamic configs cannot make them differ, and this class need not inspect any ACL.
  */
-record ControllerPort(BrokerSettings settings, Listeners clients) {
+record ControllerPort(NodeSettings settings, Listeners clients) {
   private static final Logger LOG = LoggerFactory.getLogger(Broker.class);
 
   /** Logs why a listener stays closed, and never fails the startup. */

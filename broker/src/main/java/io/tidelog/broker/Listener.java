@@ -49,11 +49,11 @@ public record Listener(String name, InetSocketAddress address) {
     for (String text : value.split(",", -1)) {
       Matcher form = FORM.matcher(text.trim());
       if (!form.matches() || Integer.parseInt(form.group(3)) > MAX_PORT) {
-        throw InvalidSettingException.of(setting, value, EXPECTED);
+        throw InvalidSetting.of(setting, value, EXPECTED);
       }
       String name = form.group(1).toUpperCase(Locale.ROOT);
       if (!names.add(name)) {
-        throw InvalidSettingException.of(setting, value, "expected each listener name once");
+        throw InvalidSetting.of(setting, value, "expected each listener name once");
       }
       listeners.add(
           new Listener(
@@ -82,7 +82,7 @@ public record Listener(String name, InetSocketAddress address) {
         protocols.put(
             pair[0].trim().toUpperCase(Locale.ROOT), pair[1].trim().toUpperCase(Locale.ROOT));
       } else if (!text.isBlank()) {
-        throw InvalidSettingException.of(
+        throw InvalidSetting.of(
             setting, value, "expected a list of NAME:PROTOCOL, such as INTERNAL:PLAINTEXT");
       }
     }
@@ -125,5 +125,10 @@ public record Listener(String name, InetSocketAddress address) {
 
   private static String withoutBrackets(String host) {
     return host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
+  }
+
+  static String hostAndPort(InetSocketAddress address) {
+    String host = address.getHostString();
+    return (host.indexOf(':') < 0 ? host : "[" + host + "]") + ":" + address.getPort();
   }
 }

@@ -174,7 +174,7 @@ final class ListenerProtocols {
   }
 
   private InvalidSettingException unprotected(String setting, String reason) {
-    return new InvalidSettingException(
+    return InvalidSetting.of(
         StartupError.UNSUPPORTED_SECURITY,
         "%s=%s cannot be honored: %s. Correct listeners, or remove the setting."
             .formatted(setting, values.get(setting), reason));

@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
 final class Listeners implements Closeable {
   private static final Logger LOG = LoggerFactory.getLogger(Listeners.class);
 
-  private final BrokerSettings settings;
+  private final NodeSettings settings;
   private final List<Listener> listeners;
   private final ConnectionQuotas connections;
   private final ConnectionQuotas.Kind kind;
@@ -50,7 +50,7 @@ final class Listeners implements Closeable {
    * directory changes.
    */
   Listeners(
-      BrokerSettings settings,
+      NodeSettings settings,
       List<Listener> listeners,
       ConnectionQuotas connections,
       ConnectionQuotas.Kind kind,
@@ -208,7 +208,7 @@ final class Listeners implements Closeable {
       LOG.info(
           "Controller listener {} is bound to {}",
           net.listenerName(),
-          Broker.hostAndPort(server.address()));
+          Listener.hostAndPort(server.address()));
     }
     return server;
   }

@@ -20,7 +20,8 @@ import org.slf4j.LoggerFactory;
 
 /** Logs the changes of topics and configs. */
 final class LoggedChanges implements TopicsListener {
-  private static final Logger LOG = LoggerFactory.getLogger(LoggedChanges.class);
+  /** The manual gives operators this name. */
+  private static final Logger LOG = LoggerFactory.getLogger("io.tidelog.broker.LoggedChanges");
 
   /** The topic configs that have an effect only in a cluster. */
   private static final Set<String> OF_REPLICATION =

@@ -81,7 +81,7 @@ final class LoneBootstrapServer {
   /** Earlier releases ignored the address, so a directory may already be a single node's. */
   private static boolean hasRunAlone(ServerSettings settings) {
     Disk disk = new NioDisk();
-    for (Path data : BrokerSettings.parseDirectories(settings)) {
+    for (Path data : NodeSettings.parseDirectories(settings)) {
       MetadataDirectory log = MetadataDirectory.in(disk, data);
       if (disk.isDirectory(log.path())) {
         boolean hadRaftClient = disk.exists(log.path().resolve(MetadataDirectory.QUORUM_STATE));

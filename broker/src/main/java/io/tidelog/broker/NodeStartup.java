@@ -43,12 +43,12 @@ import org.slf4j.LoggerFactory;
 
 /** The steps of a broker's startup that differ between a single node and a node of a cluster. */
 abstract class NodeStartup {
-  final BrokerSettings settings;
+  final NodeSettings settings;
   final Surroundings around;
   final Limits limits;
   final Parts parts;
 
-  NodeStartup(BrokerSettings settings, Surroundings around, Limits limits, Parts parts) {
+  NodeStartup(NodeSettings settings, Surroundings around, Limits limits, Parts parts) {
     this.settings = settings;
     this.around = around;
     this.limits = limits;
@@ -127,7 +127,7 @@ abstract class NodeStartup {
     private Listeners ofBroker;
     private Listeners ofController;
 
-    Alone(BrokerSettings settings, Surroundings around, Limits limits, Parts parts) {
+    Alone(NodeSettings settings, Surroundings around, Limits limits, Parts parts) {
       super(settings, around, limits, parts);
     }
 
@@ -224,7 +224,7 @@ abstract class NodeStartup {
     private UntilUnfenced clients;
 
     InCluster(
-        BrokerSettings settings,
+        NodeSettings settings,
         ClusterHost host,
         ClusterMember member,
         NodeIdentity identity,

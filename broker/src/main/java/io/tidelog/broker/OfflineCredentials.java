@@ -58,9 +58,10 @@ public final class OfflineCredentials {
   public static Optional<Path> store(
       Disk disk,
       InstantSource clock,
-      BrokerSettings settings,
+      BrokerSettings given,
       List<ScramCredentialUpsertion> credentials)
       throws BrokerStartException {
+    NodeSettings settings = given.parsed();
     Surroundings around =
         new Surroundings(disk, clock, new SplittableRandom(), new Idle(), new LoggedEvents());
     try (Parts parts = new Parts()) {
@@ -79,16 +80,16 @@ public final class OfflineCredentials {
       }
       return Optional.empty();
     } catch (IOException e) {
-      throw BrokerStartException.because(e);
+      throw StartFailures.of(e);
     } catch (CompletionException e) {
-      throw BrokerStartException.because(new IOException(e.getCause().getMessage(), e));
+      throw StartFailures.of(new IOException(e.getCause().getMessage(), e));
     }
   }
 
   private static Path storeForNewCluster(
       Disk disk,
       InstantSource clock,
-      BrokerSettings settings,
+      NodeSettings settings,
       List<ScramCredentialUpsertion> credentials)
       throws IOException {
     if (!settings.cluster().isController()) {
@@ -116,7 +117,7 @@ public final class OfflineCredentials {
         .addUsers(credentials.stream().map(CredentialAlteration::recordOf).toList(), clock);
   }
 
-  private static Controller open(BrokerSettings settings, Surroundings around, Parts parts)
+  private static Controller open(NodeSettings settings, Surroundings around, Parts parts)
       throws IOException {
     ServerSettings server = settings.server();
     StartupValidator validator =

@@ -10,7 +10,7 @@ import org.apache.kafka.server.policy.CreateTopicPolicy;
 import org.slf4j.LoggerFactory;
 
 /** Creates the policies that the settings name, and adds them to the parts. */
-record PolicyLoader(BrokerSettings settings, Parts parts) {
+record PolicyLoader(NodeSettings settings, Parts parts) {
   /** Throws {@link InvalidSettingException} if a policy is missing or rejects its settings. */
   Policies load() {
     return new Policies(
@@ -35,12 +35,12 @@ record PolicyLoader(BrokerSettings settings, Parts parts) {
       policy.configure(new HashMap<>(settings.explicit()));
       return Optional.of(policy);
     } catch (ClassNotFoundException e) {
-      throw InvalidSettingException.of(
+      throw InvalidSetting.of(
           setting,
           className,
           "the class is not on the class path; put its jar in libs/ or in CLASSPATH");
     } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
-      throw InvalidSettingException.of(
+      throw InvalidSetting.of(
           setting,
           className,
           "expected a class that implements Kafka's %s and accepts the settings, but got %s"

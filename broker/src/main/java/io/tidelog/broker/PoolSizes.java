@@ -38,7 +38,7 @@ final class PoolSizes implements TopicsListener {
   }
 
   /** Applies what a node without the broker role uses too, and what cannot change at runtime. */
-  static void start(BrokerSettings settings, Scheduler scheduler) {
+  static void start(NodeSettings settings, Scheduler scheduler) {
     ServerSettings server = settings.server();
     scheduler.allowThreads(server.integer(ThreadCounts.BACKGROUND));
     scheduler

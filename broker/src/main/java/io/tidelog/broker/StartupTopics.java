@@ -144,6 +144,6 @@ final class StartupTopics {
   }
 
   private static InvalidSettingException invalid(String entry, String problem) {
-    return InvalidSettingException.of(SETTING, entry.strip(), problem);
+    return InvalidSetting.of(SETTING, entry.strip(), problem);
   }
 }

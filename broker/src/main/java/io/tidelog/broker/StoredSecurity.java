@@ -21,7 +21,7 @@ final class StoredSecurity {
   private StoredSecurity() {}
 
   /** Call it before the node opens its logs or its listeners for clients. */
-  static void requireEnforced(BrokerSettings settings, MetadataImage image)
+  static void requireEnforced(NodeSettings settings, MetadataImage image)
       throws BrokerStartException {
     Optional<String> unenforced = findUnenforced(settings, image);
     if (unenforced.isEmpty()) {
@@ -37,7 +37,7 @@ final class StoredSecurity {
   }
 
   /** Warns when the first ACL or user is added that would stop this node's next startup. */
-  static void watch(BrokerSettings settings, MetadataCache cache) {
+  static void watch(NodeSettings settings, MetadataCache cache) {
     if (settings.server().flag(CONSENT)) {
       return;
     }
@@ -56,7 +56,7 @@ final class StoredSecurity {
     });
   }
 
-  private static Optional<String> findUnenforced(BrokerSettings settings, MetadataImage image) {
+  private static Optional<String> findUnenforced(NodeSettings settings, MetadataImage image) {
     if (!settings.explicit().getOrDefault("authorizer.class.name", "").isBlank()) {
       return Optional.empty();
     }

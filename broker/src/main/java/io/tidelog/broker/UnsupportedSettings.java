@@ -23,7 +23,7 @@ final class UnsupportedSettings {
   static void checkSecurity(Map<String, String> values, List<String> withoutEffect) {
     for (String name : withoutEffect) {
       if (IgnoredSettings.nestsProtection(name, values.get(name))) {
-        throw new InvalidSettingException(
+        throw InvalidSetting.of(
             StartupError.UNSUPPORTED_SECURITY,
             IgnoredSettings.aboutNestedMap(name)
                 + " It asks for protection, so the node does not start without it.");
@@ -31,7 +31,7 @@ final class UnsupportedSettings {
     }
     String callback = values.getOrDefault("client.quota.callback.class", "");
     if (!callback.isEmpty()) {
-      throw new InvalidSettingException(
+      throw InvalidSetting.of(
           StartupError.UNSUPPORTED_SECURITY,
           "client.quota.callback.class=%s is not supported: its quotas would not be enforced. Remove the setting to run without this protection."
               .formatted(callback));
@@ -46,7 +46,7 @@ final class UnsupportedSettings {
             settings.explicit().getOrDefault("zookeeper.connect", "").isEmpty()
                 ? "%s=%s needs a cluster, but the settings name no other node. Set it to 1, or set tidelog.cluster.enable=true on the first node of a cluster; see docs/operate/cluster.md."
                 : "%s=%s and zookeeper.connect describe a cluster in ZooKeeper mode, which Tidelog does not have. Migrate the cluster to KRaft with Kafka 3.9, or copy it with `tidelog clone`; see docs/start/migration.md.";
-        throw new InvalidSettingException(
+        throw InvalidSetting.of(
             StartupError.UNSUPPORTED_REPLICATION, problem.formatted(name, settings.text(name)));
       }
     }

@@ -234,7 +234,8 @@ class BadBatchesAreRefusedTest extends WithBroker {
   @Test
   void clients_may_not_write_internal_topics() throws IOException {
     Topic offsets =
-        TestBroker.await(broker.broker().node().autoCreator().findOrCreate("__consumer_offsets"));
+        TestBroker.await(
+            broker.broker().internals().node().autoCreator().findOrCreate("__consumer_offsets"));
     assertThat(Errors.forCode(client.produce(offsets, 0, Batches.of("a")).errorCode()))
         .isEqualTo(Errors.INVALID_TOPIC_EXCEPTION);
     assertThat(broker.log(offsets, 0).view().end()).isZero();

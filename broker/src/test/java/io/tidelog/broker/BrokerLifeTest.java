@@ -86,7 +86,8 @@ class BrokerLifeTest {
         DataClient client = broker.dataClient()) {
       Topic topic = broker.topics().find("t").orElseGet(() -> broker.create("t"));
       client.produce(topic, 0, Batches.of("a"));
-      TestBroker.await(broker.broker().node().autoCreator().findOrCreate("__consumer_offsets"));
+      TestBroker.await(
+          broker.broker().internals().node().autoCreator().findOrCreate("__consumer_offsets"));
     }
   }
 

@@ -30,7 +30,12 @@ class BrokerSettingsTest {
   void the_longest_pause_reaches_the_listener(int micros) {
     BrokerSettings settings =
         BrokerSettings.of(Map.of("tidelog.network.coalesce.max.us", Integer.toString(micros)));
-    assertThat(settings.net(settings.listeners().get(0)).limits().maxCoalesceMicros())
+    assertThat(
+            settings
+                .parsed()
+                .net(settings.parsed().listeners().get(0))
+                .limits()
+                .maxCoalesceMicros())
         .isEqualTo(micros);
   }
 
@@ -38,13 +43,14 @@ class BrokerSettingsTest {
   void nothing_need_be_set() {
     BrokerSettings settings = BrokerSettings.defaults();
     assertThat(settings.dataDirectories()).containsExactly(Path.of("data"));
-    assertThat(settings.listeners())
+    assertThat(settings.parsed().listeners())
         .containsExactly(
             new Listener("PLAINTEXT", InetSocketAddress.createUnresolved("127.0.0.1", 9092)));
     assertThat(settings.nodeId()).isEmpty();
     assertThat(settings.withoutEffect()).isEmpty();
-    assertThat(settings.fetchMaxBytes()).isEqualTo(57_671_680);
-    assertThat(settings.store(partition -> LogSettings.DEFAULTS).retentionCheckIntervalMs())
+    assertThat(settings.parsed().fetchMaxBytes()).isEqualTo(57_671_680);
+    assertThat(
+            settings.parsed().store(partition -> LogSettings.DEFAULTS).retentionCheckIntervalMs())
         .isEqualTo(300_000);
   }
 
@@ -134,7 +140,7 @@ class BrokerSettingsTest {
     BrokerSettings settings =
         BrokerSettings.of(Map.of("listener.security.protocol.map", "PLAINTEXT:SSL"));
 
-    assertThat(settings.protocols().secured()).hasToString("{PLAINTEXT=SSL}");
+    assertThat(settings.parsed().protocols().secured()).hasToString("{PLAINTEXT=SSL}");
   }
 
   private static void assertRejected(Map<String, String> values, StartupError error, String text) {
@@ -165,8 +171,8 @@ class BrokerSettingsTest {
                 "process.roles", "broker",
                 "controller.listener.names", "CONTROLLER",
                 "controller.quorum.voters", "2@127.0.0.1:9093"));
-    assertThat(node.with("replica.fetch.wait.max.ms", "30000").warnings()).isEmpty();
-    assertThat(node.with("replica.fetch.wait.max.ms", "30001").warnings())
+    assertThat(node.with("replica.fetch.wait.max.ms", "30000").parsed().warnings()).isEmpty();
+    assertThat(node.with("replica.fetch.wait.max.ms", "30001").parsed().warnings())
         .singleElement()
         .asString()
         .contains("replica.lag.time.max.ms=30000", "leave the ISR");
@@ -184,7 +190,7 @@ class BrokerSettingsTest {
                 "advertised.listeners",
                 " "));
     assertThat(settings.withoutEffect()).isEmpty();
-    assertThat(settings.advertised()).isEmpty();
+    assertThat(settings.parsed().advertised()).isEmpty();
   }
 
   @Test
@@ -235,7 +241,7 @@ class BrokerSettingsTest {
   @Test
   void the_table_agrees_with_the_network_layer() {
     BrokerSettings settings = BrokerSettings.defaults();
-    NetSettings net = settings.net(settings.listeners().get(0));
+    NetSettings net = settings.parsed().net(settings.parsed().listeners().get(0));
     assertThat(net.loops()).isEqualTo(NetSettings.listeningOn(net.listen()).loops());
     assertThat(BrokerConfigDef.find("queued.max.request.bytes").orElseThrow().range().min())
         .isEqualTo(NetLimits.LEAST_RECEIVE_MEMORY_BYTES);
@@ -252,9 +258,12 @@ class BrokerSettingsTest {
                 "advertised.listeners", "PLAINTEXT://broker.example:9092,CONTROLLER://x:9093",
                 "log.dirs", " /a , /b "));
     assertThat(settings.nodeId()).hasValue(7);
-    assertThat(settings.listeners()).extracting(Listener::name).containsExactly("PLAINTEXT");
+    assertThat(settings.parsed().listeners())
+        .extracting(Listener::name)
+        .containsExactly("PLAINTEXT");
     assertThat(settings.dataDirectories()).containsExactly(Path.of("/a"), Path.of("/b"));
-    assertThat(settings.advertised().get("PLAINTEXT").getHostString()).isEqualTo("broker.example");
+    assertThat(settings.parsed().advertised().get("PLAINTEXT").getHostString())
+        .isEqualTo("broker.example");
   }
 
   @Test
@@ -264,10 +273,11 @@ class BrokerSettingsTest {
             Map.of(
                 "listeners", "INSIDE://127.0.0.1:1,outside://[::1]:2",
                 "listener.security.protocol.map", "INSIDE:PLAINTEXT,OUTSIDE:PLAINTEXT"));
-    assertThat(settings.listeners())
+    assertThat(settings.parsed().listeners())
         .extracting(Listener::name)
         .containsExactly("INSIDE", "OUTSIDE");
-    assertThat(settings.listeners().get(1).address().getHostString()).isEqualTo("::1");
+    assertThat(settings.parsed().listeners().get(1).address().getHostString())
+        .isEqualTo("::1");
   }
 
   @ParameterizedTest
@@ -342,7 +352,7 @@ class BrokerSettingsTest {
     Map<String, String> values =
         Map.of("log", "map[dirs:/ssl retention:map[ms:-1]]", "authorizer.class.name", "a.Rules");
 
-    assertThat(BrokerSettings.of(values).warnings())
+    assertThat(BrokerSettings.of(values).parsed().warnings())
         .singleElement()
         .asString()
         .contains("The value of log is a nested map")
@@ -355,7 +365,10 @@ class BrokerSettingsTest {
         BrokerSettings.of(
             Map.of("config.providers.file.class", FileConfigProvider.class.getName()));
 
-    assertThat(settings.warnings()).singleElement().asString().contains("lacks this provider");
-    assertThat(settings.with("config.providers", " file").warnings()).isEmpty();
+    assertThat(settings.parsed().warnings())
+        .singleElement()
+        .asString()
+        .contains("lacks this provider");
+    assertThat(settings.with("config.providers", " file").parsed().warnings()).isEmpty();
   }
 }

@@ -32,7 +32,7 @@ class ClusterParserTest {
 
   @Test
   void a_node_advertises_its_listeners_and_its_address_among_the_voters() {
-    ClusterSettings cluster = BrokerSettings.of(combined()).cluster();
+    ClusterSettings cluster = BrokerSettings.of(combined()).parsed().cluster();
 
     assertThat(cluster.brokerEndpoints())
         .containsExactly(new Endpoint("PLAINTEXT", SecurityProtocol.PLAINTEXT, "127.0.0.1", 7001));
@@ -45,9 +45,10 @@ class ClusterParserTest {
   void settings_that_name_only_this_node_describe_a_single_node_unless_they_say_otherwise() {
     BrokerSettings alone = with("controller.quorum.voters", "1@node1:7002");
 
-    assertThat(alone.cluster()).isNull();
-    assertThat(alone.controllerListeners()).isEmpty();
-    assertThat(alone.with("tidelog.cluster.enable", "true").cluster().isController()).isTrue();
+    assertThat(alone.parsed().cluster()).isNull();
+    assertThat(alone.parsed().controllerListeners()).isEmpty();
+    assertThat(alone.with("tidelog.cluster.enable", "true").parsed().cluster().isController())
+        .isTrue();
   }
 
   @Test
@@ -58,8 +59,10 @@ class ClusterParserTest {
             .with("sasl.mechanism.controller.protocol", "PLAIN");
 
     assertThat(settings.withoutEffect()).isEmpty();
-    assertThat(settings.server().integer("offsets.topic.replication.factor")).isEqualTo(3);
-    assertThat(BrokerSettings.defaults().server().integer("offsets.topic.replication.factor"))
+    assertThat(settings.parsed().server().integer("offsets.topic.replication.factor"))
+        .isEqualTo(3);
+    assertThat(
+            BrokerSettings.defaults().parsed().server().integer("offsets.topic.replication.factor"))
         .isEqualTo(1);
   }
 
@@ -91,8 +94,8 @@ class ClusterParserTest {
 
     BrokerSettings settings = BrokerSettings.of(values);
 
-    assertThat(settings.cluster() != null).isEqualTo(joins);
-    assertThat(settings.server().isCluster()).isEqualTo(joins);
+    assertThat(settings.parsed().cluster() != null).isEqualTo(joins);
+    assertThat(settings.parsed().server().isCluster()).isEqualTo(joins);
   }
 
   @Test
@@ -105,7 +108,7 @@ class ClusterParserTest {
     values.put("inter.broker.listener.name", "INTERNAL");
     values.put("ssl.client.auth", "required");
 
-    assertThat(BrokerSettings.of(values).cluster().isBroker()).isFalse();
+    assertThat(BrokerSettings.of(values).parsed().cluster().isBroker()).isFalse();
   }
 
   @ParameterizedTest

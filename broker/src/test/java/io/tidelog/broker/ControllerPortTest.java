@@ -96,17 +96,17 @@ class ControllerPortTest {
             "ssl.keystore.certificate.chain=" + NODE.certificatePem(),
             "sasl.enabled.mechanisms=SCRAM-SHA-512",
             setting == null ? "node.id=1" : setting);
-    Listener controller = settings.optionalControllerListeners().get(0);
+    Listener controller = settings.parsed().optionalControllerListeners().get(0);
     try (Listeners clients =
         new Listeners(
-            settings,
-            settings.listeners(),
+            settings.parsed(),
+            settings.parsed().listeners(),
             null,
             ConnectionQuotas.Kind.BROKER,
             InstantSource.system())) {
-      ControllerPort rule = new ControllerPort(settings, clients);
+      ControllerPort rule = new ControllerPort(settings.parsed(), clients);
       assertThat(
-              settings.listeners().stream()
+              settings.parsed().listeners().stream()
                   .flatMap(client -> rule.addressBeside(controller, client).stream())
                   .map(address -> address.getAddress().getHostAddress())
                   .findFirst()

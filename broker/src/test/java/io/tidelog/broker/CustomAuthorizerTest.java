@@ -287,9 +287,14 @@ class CustomAuthorizerTest {
   @Test
   void only_a_setting_that_resembles_one_of_kafkas_is_called_unknown() {
     BrokerSettings settings = settings().with("own.topic", "a").with("log.retention.hour", "1");
-    assertThat(settings.warnings()).singleElement().asString().contains("log.retention.hours");
-    assertThat(settings.leftToPlugins()).contains("own.topic").doesNotContain("log.retention.hour");
-    assertThat(settings.with("authorizer.class.name", "").warnings()).hasSize(2);
+    assertThat(settings.parsed().warnings())
+        .singleElement()
+        .asString()
+        .contains("log.retention.hours");
+    assertThat(settings.parsed().leftToPlugins())
+        .contains("own.topic")
+        .doesNotContain("log.retention.hour");
+    assertThat(settings.with("authorizer.class.name", "").parsed().warnings()).hasSize(2);
   }
 
   @ParameterizedTest

@@ -61,7 +61,8 @@ class DeleteRecordsTest extends WithBroker {
 
   @Test
   void internal_and_unknown_topics_are_refused() throws IOException {
-    TestBroker.await(broker.broker().node().autoCreator().findOrCreate("__consumer_offsets"));
+    TestBroker.await(
+        broker.broker().internals().node().autoCreator().findOrCreate("__consumer_offsets"));
     assertResult(delete("__consumer_offsets", 0), Errors.INVALID_TOPIC_EXCEPTION, -1);
     assertResult(delete("nowhere", 0), Errors.UNKNOWN_TOPIC_OR_PARTITION, -1);
   }

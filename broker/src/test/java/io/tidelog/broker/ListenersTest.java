@@ -53,12 +53,12 @@ class ListenersTest {
     try (CapturedLog log = CapturedLog.start();
         Listeners listeners =
             new Listeners(
-                settings,
-                settings.listeners(),
+                settings.parsed(),
+                settings.parsed().listeners(),
                 null,
                 ConnectionQuotas.Kind.BROKER,
                 InstantSource.system())) {
-      listeners.secure(settings.net(settings.listeners().get(0)));
+      listeners.secure(settings.parsed().net(settings.parsed().listeners().get(0)));
 
       assertThat(log.linesWith("without authentication")).hasSize(warnings);
     }

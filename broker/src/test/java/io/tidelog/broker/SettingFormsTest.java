@@ -42,7 +42,7 @@ class SettingFormsTest {
                 List.of(text), SocketServerConfigs.DEFAULT_NAME_TO_SECURITY_PROTO)
             .get(0);
 
-    Listener ours = BrokerSettings.of(Map.of("listeners", text)).listeners().get(0);
+    Listener ours = BrokerSettings.of(Map.of("listeners", text)).parsed().listeners().get(0);
 
     assertThat(ours.name()).isEqualTo(kafkas.listener());
     assertThat(ours.address().getHostString())
@@ -55,7 +55,7 @@ class SettingFormsTest {
     BrokerSettings settings =
         BrokerSettings.of(Map.of("advertised.listeners", "PLAINTEXT://:9092"));
 
-    assertThat(settings.advertised())
+    assertThat(settings.parsed().advertised())
         .containsEntry(
             "PLAINTEXT",
             InetSocketAddress.createUnresolved(
@@ -111,7 +111,7 @@ class SettingFormsTest {
                 "num.partitions",
                 "${file:" + file + ":count}"));
 
-    assertThat(settings.server().partitions()).isEqualTo(12);
+    assertThat(settings.parsed().server().partitions()).isEqualTo(12);
     assertThat(settings.withoutEffect()).isEmpty();
     assertThatThrownBy(() -> settings.with("log.dirs", "${file:" + file + ":missing}"))
         .isInstanceOf(InvalidSettingException.class)

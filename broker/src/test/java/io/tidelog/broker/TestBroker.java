@@ -124,11 +124,11 @@ final class TestBroker implements Closeable {
   }
 
   Controller controller() {
-    return broker.node().controller();
+    return broker.internals().node().controller();
   }
 
   MetadataCache topics() {
-    return broker.topics();
+    return broker.internals().node().cache();
   }
 
   /** Creates a topic with one partition. */

@@ -106,7 +106,7 @@ class ThreadSettingsTest {
   /** What leaves 16 descriptors for connections, beside one loop. */
   private long mostOpenSegments() {
     var settings = BrokerSettings.embedded(directory).with("num.network.threads", "1");
-    Limits limits = Limits.of(settings.server(), Platform.SYSTEM);
+    Limits limits = Limits.of(settings.parsed().server(), Platform.SYSTEM);
     return limits.openSegments() + limits.connectionDescriptors() - 16L;
   }
 
