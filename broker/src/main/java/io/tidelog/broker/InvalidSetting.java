@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /** What an {@link InvalidSettingException} reports. The factories word its message. */
 @NullMarked
 public record InvalidSetting(StartupError error, @Nullable String message) {
-  static InvalidSettingException of(StartupError error, @Nullable String message) {
+  public static InvalidSettingException of(StartupError error, @Nullable String message) {
     return new InvalidSettingException(new InvalidSetting(error, message));
   }
 
@@ -32,7 +32,8 @@ public record InvalidSetting(StartupError error, @Nullable String message) {
         : of(StartupError.INVALID_SETTING, name + " is not set: " + problem);
   }
 
-  static InvalidSettingException withCause(InvalidSettingException failure, Exception cause) {
+  public static InvalidSettingException withCause(
+      InvalidSettingException failure, Exception cause) {
     failure.initCause(cause);
     return failure;
   }

@@ -63,7 +63,7 @@ public final class NodeSettings {
   private final Map<String, String> origins;
   private final boolean ignoresBootstrapServer;
 
-  NodeSettings(Map<String, String> given, Map<String, String> origins) {
+  public NodeSettings(Map<String, String> given, Map<String, String> origins) {
     KafkaClientsVersion.require();
     this.origins = Map.copyOf(origins);
     Map<String, String> values = new TreeMap<>();
@@ -179,7 +179,7 @@ public final class NodeSettings {
   }
 
   /** One line for each setting that cannot work, or that has no effect and is not for a plugin. */
-  List<String> warnings() {
+  public List<String> warnings() {
     List<String> warnings = new ArrayList<>();
     for (String name : withoutEffect) {
       if (IgnoredSettings.isNestedMap(explicit().get(name))) {
@@ -204,7 +204,7 @@ public final class NodeSettings {
   }
 
   /** The names that only a plugin could use. */
-  List<String> leftToPlugins() {
+  public List<String> leftToPlugins() {
     return withoutEffect.stream()
         .filter(name -> IgnoredSettings.mayBeOfPlugin(name, explicit()))
         .toList();
@@ -228,7 +228,7 @@ public final class NodeSettings {
         : OptionalInt.of(Integer.parseInt(id));
   }
 
-  ServerSettings server() {
+  public ServerSettings server() {
     return server;
   }
 

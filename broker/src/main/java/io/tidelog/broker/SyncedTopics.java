@@ -11,10 +11,10 @@ import org.apache.kafka.common.internals.Topic;
  * The decisions that the owners of topics have declared. They hold on every replica, also on a node
  * that does not run the owner.
  */
-final class SyncedTopics {
+public final class SyncedTopics {
   private SyncedTopics() {}
 
-  static Optional<Decisions> decisionsIn(String topic, boolean syncsTransactions) {
+  public static Optional<Decisions> decisionsIn(String topic, boolean syncsTransactions) {
     return switch (topic) {
       case Topic.SHARE_GROUP_STATE_TOPIC_NAME -> Optional.of(ShareStateDecisions.SNAPSHOTS);
       case RegistrySpec.TOPIC -> Optional.of(RegistrySpec.DECISIONS);

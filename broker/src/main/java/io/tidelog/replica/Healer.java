@@ -162,7 +162,7 @@ public final class Healer {
   /**
    * @param giveRoles lets the elected replicas of a topic lead
    */
-  Healer(
+  public Healer(
       HealingHost host,
       LogChanges changes,
       ClusterControl control,
@@ -182,7 +182,7 @@ public final class Healer {
   /**
    * For a single node. It only serves {@link #giveUp} until {@link #ask} gives it stored copies.
    */
-  static Healer alone(HealingHost host, LogChanges changes, Surroundings around) {
+  public static Healer alone(HealingHost host, LogChanges changes, Surroundings around) {
     return new Healer(host, changes, null, around.scheduler(), around::elapsedMs, topic -> {});
   }
 
@@ -194,11 +194,11 @@ public final class Healer {
     }
   }
 
-  ReplicaReaders readers() {
+  public ReplicaReaders readers() {
     return readers;
   }
 
-  void watch() {
+  public void watch() {
     LogSelection damaged = changes.select("healing", Scope.CONDITION, this::needsTask);
     scheduler.every(SCAN_MS, () -> scan(damaged.current()));
   }

@@ -27,7 +27,7 @@ import org.apache.kafka.common.requests.FetchResponse;
  * replica id of a future replica, for which any replica of Tidelog or Kafka reads to its log end.
  * Thread-safe.
  */
-final class ReplicaReaders {
+public final class ReplicaReaders {
   private static final int FETCH_BYTES = 1 << 20;
 
   private record Key(Uuid topicId, int index) {}
@@ -58,7 +58,7 @@ final class ReplicaReaders {
     this.isUp = isUp;
   }
 
-  ReplicaReader of(Uuid topicId, int index) {
+  public ReplicaReader of(Uuid topicId, int index) {
     Key key = new Key(topicId, index);
     return new ReplicaReader() {
       @Override

@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * of its event loops has made a blocking disk call. By default it has four loops, as with eight
  * processors.
  */
-final class TestBroker implements Closeable {
+public final class TestBroker implements Closeable {
   private static final String LOOPS = "num.network.threads";
   private static final int PATIENCE_S = 20;
 
@@ -55,7 +55,7 @@ final class TestBroker implements Closeable {
     return start(BrokerSettings.embedded(directory));
   }
 
-  static TestBroker start(BrokerSettings settings) throws IOException {
+  public static TestBroker start(BrokerSettings settings) throws IOException {
     return start(settings, InstantSource.system());
   }
 
@@ -119,7 +119,7 @@ final class TestBroker implements Closeable {
     return this;
   }
 
-  Broker broker() {
+  public Broker broker() {
     return broker;
   }
 
@@ -154,7 +154,7 @@ final class TestBroker implements Closeable {
     return topic.partition(partition).orElseThrow().log();
   }
 
-  RawClient connect() throws IOException {
+  public RawClient connect() throws IOException {
     return RawClient.connect(broker.address());
   }
 

@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
       "  tidelog serve server.properties --set log.retention.hours=24",
       "  KAFKA_NUM_PARTITIONS=3 tidelog serve --env --log-format json"
     })
-final class ServeCommand implements Callable<Integer> {
+public final class ServeCommand implements Callable<Integer> {
   private final Streams streams;
   private final StopRequest stop;
 
@@ -130,12 +130,12 @@ final class ServeCommand implements Callable<Integer> {
       description = "text (default), or json for one object per line.")
   private String logFormat;
 
-  ServeCommand(Streams streams, StopRequest stop) {
+  public ServeCommand(Streams streams, StopRequest stop) {
     this.streams = streams;
     this.stop = stop;
   }
 
-  ServeOptions options() {
+  public ServeOptions options() {
     if (file != null && config != null) {
       throw CommandException.usage(
           "Two settings files are given, " + file + " and --config " + config + "; expected one.");

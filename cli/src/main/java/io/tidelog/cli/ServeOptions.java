@@ -21,7 +21,7 @@ import java.util.Optional;
  * @param registry the address of the schema registry, empty for the default one, or null
  * @param testApi the address of the test API, empty for the default one, or null
  */
-record ServeOptions(
+public record ServeOptions(
     String data,
     String listen,
     String config,
@@ -66,7 +66,7 @@ record ServeOptions(
    *
    * @return what the parser would find, or empty
    */
-  static Optional<ServeOptions> ofPlain(String... args) {
+  public static Optional<ServeOptions> ofPlain(String... args) {
     if (args.length == 0 || !args[0].equals(SERVE)) {
       return Optional.empty();
     }

@@ -25,7 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Combines the settings file, the environment and the options, in rising order of precedence. */
-final class ServeSettings {
+public final class ServeSettings {
   private static final Logger LOG = LoggerFactory.getLogger(ServeSettings.class);
   private static final String LISTENERS = "listeners";
   private static final String ADVERTISED = "advertised.listeners";
@@ -39,7 +39,7 @@ final class ServeSettings {
   /**
    * @param container needed only with {@code --env}
    */
-  ServeSettings(ServeOptions options, Map<String, String> environment, Container container) {
+  public ServeSettings(ServeOptions options, Map<String, String> environment, Container container) {
     this.container = container;
     this.options = options;
     this.environment = environment;
@@ -50,7 +50,7 @@ final class ServeSettings {
    *
    * @throws CommandException if a source cannot be read or a setting is invalid
    */
-  BrokerSettings resolve() {
+  public BrokerSettings resolve() {
     GivenSettings given =
         options.config() == null ? new GivenSettings() : readFile(Path.of(options.config()));
     if (options.env()) {
@@ -101,7 +101,7 @@ final class ServeSettings {
   }
 
   /** The validated settings of a file alone. */
-  static BrokerSettings ofFile(Path file) {
+  public static BrokerSettings ofFile(Path file) {
     return validated(readFile(file));
   }
 
@@ -222,7 +222,7 @@ final class ServeSettings {
     return CommandException.unreachable(withCode(StartupError.UNREADABLE_SETTINGS_FILE, message));
   }
 
-  static String withCode(StartupError error, String message) {
+  public static String withCode(StartupError error, String message) {
     return "[" + error.code() + "] " + message;
   }
 }

@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /** The console, the metrics address and the schema registry of {@code tidelog serve}. */
-final class ServedConsole implements AutoCloseable {
+public final class ServedConsole implements AutoCloseable {
   /** Starting the console is CPU work, which would slow the clients that waited for the broker. */
   private static final long START_DELAY_MS = 150;
 
@@ -36,7 +36,7 @@ final class ServedConsole implements AutoCloseable {
    *
    * @throws CommandException if the console could not start
    */
-  ServedConsole(BrokerSettings broker) {
+  public ServedConsole(BrokerSettings broker) {
     settings = checked(() -> new ConsoleSettings(broker));
     isCluster = ClusterSettings.isCluster(broker.explicit());
   }
@@ -80,7 +80,7 @@ final class ServedConsole implements AutoCloseable {
   }
 
   /** Call it before the ready line, which tests wait for. */
-  void startRegistry(Broker broker) {
+  public void startRegistry(Broker broker) {
     try {
       registry =
           settings.registry().isEmpty()
@@ -96,7 +96,7 @@ final class ServedConsole implements AutoCloseable {
   }
 
   /** When this returns, the broker may be closed. */
-  void serveUntil(CountDownLatch asked, Broker broker) throws InterruptedException {
+  public void serveUntil(CountDownLatch asked, Broker broker) throws InterruptedException {
     try {
       serveConsoleUntil(asked, broker);
     } finally {

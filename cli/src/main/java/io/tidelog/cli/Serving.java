@@ -24,11 +24,11 @@ import java.util.function.Supplier;
 import org.slf4j.LoggerFactory;
 
 /** Runs a broker in the foreground until it is asked to stop. */
-final class Serving {
+public final class Serving {
   private final Streams streams;
   private final StopRequest stop;
 
-  Serving(Streams streams, StopRequest stop) {
+  public Serving(Streams streams, StopRequest stop) {
     this.streams = streams;
     this.stop = stop;
   }
@@ -39,7 +39,7 @@ final class Serving {
    * @return the exit code of a clean shutdown
    * @throws CommandException if startup or shutdown fails
    */
-  int run(ServeOptions given) {
+  public int run(ServeOptions given) {
     limitNameCache();
     ServeWarmUp.start();
     CountDownLatch asked = new CountDownLatch(1);
@@ -158,7 +158,7 @@ final class Serving {
    *
    * @param console null if there is none
    */
-  record Hooks(CountDownLatch asked, ServedConsole console) implements BrokerHooks {
+  public record Hooks(CountDownLatch asked, ServedConsole console) implements BrokerHooks {
     @Override
     public void gateOpened(ConnectionQuotas connections) {
       if (console != null) {
@@ -178,7 +178,7 @@ final class Serving {
   }
 
   /** The names are constants, so a broker without a console loads none of its classes. */
-  static boolean wantsConsole(Map<String, String> values) {
+  public static boolean wantsConsole(Map<String, String> values) {
     return !values.getOrDefault(ConsoleSettings.ADDRESS, "").isEmpty()
         || !values.getOrDefault(RegistrySettings.ADDRESS, "").isEmpty()
         || !values.getOrDefault(ConsoleSettings.METRICS_ADDRESS, "").isEmpty();

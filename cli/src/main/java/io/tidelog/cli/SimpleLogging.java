@@ -16,8 +16,8 @@ import org.slf4j.spi.SLF4JServiceProvider;
  * providers, and the logger reads {@code simplelogger.properties}, which together take more than a
  * tenth of startup.
  */
-final class SimpleLogging {
-  static final String PREFIX = "org.slf4j.simpleLogger.";
+public final class SimpleLogging {
+  public static final String PREFIX = "org.slf4j.simpleLogger.";
 
   /** The contents of {@code simplelogger.properties}, without the prefix. A test compares them. */
   static final Map<String, String> DEFAULTS =

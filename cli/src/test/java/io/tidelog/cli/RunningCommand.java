@@ -30,7 +30,7 @@ public final class RunningCommand implements AutoCloseable {
     return start(InputStream.nullInputStream(), args);
   }
 
-  static RunningCommand start(InputStream in, String... args) throws IOException {
+  public static RunningCommand start(InputStream in, String... args) throws IOException {
     PipedInputStream read = new PipedInputStream(1 << 20);
     PrintStream written =
         new PrintStream(new PipedOutputStream(read), false, StandardCharsets.UTF_8);
