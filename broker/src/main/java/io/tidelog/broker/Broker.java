@@ -1,5 +1,8 @@
 package io.tidelog.broker;
 
+import io.tidelog.broker.node.BrokerHooks;
+import io.tidelog.broker.node.BrokerInternals;
+import io.tidelog.broker.node.RunningNode;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.metrics.QuorumMetrics;
 import io.tidelog.storage.runtime.ThreadScheduler;

@@ -1,5 +1,7 @@
 package io.tidelog.broker;
 
+import io.tidelog.broker.node.InvalidSetting;
+import io.tidelog.broker.node.NodeSettings;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;

@@ -1,5 +1,7 @@
 package io.tidelog.broker;
 
+import io.tidelog.broker.node.InvalidSetting;
+
 /**
  * A setting has an invalid value, or asks for something that is not supported. The message is one
  * line with the name, the value and what to do.

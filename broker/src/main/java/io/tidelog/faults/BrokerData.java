@@ -1,8 +1,8 @@
 package io.tidelog.faults;
 
 import io.tidelog.broker.BrokerStartException;
-import io.tidelog.broker.Parts;
 import io.tidelog.broker.StartupError;
+import io.tidelog.broker.node.Parts;
 import io.tidelog.config.FeatureSpec;
 import io.tidelog.config.FeatureSpecs;
 import io.tidelog.config.ServerSettings;

@@ -1,6 +1,6 @@
 package io.tidelog.faults;
 
-import io.tidelog.broker.BrokerHooks;
+import io.tidelog.broker.node.BrokerHooks;
 import io.tidelog.metrics.RemoteProbe;
 import io.tidelog.metrics.ShareProbe;
 import io.tidelog.storage.log.PartitionLog;

@@ -1,6 +1,6 @@
 package io.tidelog.faults;
 
-import io.tidelog.broker.BrokerHooks;
+import io.tidelog.broker.node.BrokerHooks;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.net.Server;
 import io.tidelog.protocol.Dispatcher;

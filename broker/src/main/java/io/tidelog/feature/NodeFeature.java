@@ -45,7 +45,7 @@ public interface NodeFeature extends Reporting, Closeable {
     default void prepare(ServerSettings settings, List<Path> directories, Surroundings around)
         throws IOException {}
 
-    /** Whether the feature is a {@link io.tidelog.replication.StoredCopy} of a log. */
+    /** Whether the feature is a {@link io.tidelog.healing.StoredCopy} of a log. */
     default boolean copies(TopicPartition partition, LogSettings settings) {
       return false;
     }

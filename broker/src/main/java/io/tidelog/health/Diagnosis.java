@@ -1,5 +1,6 @@
 package io.tidelog.health;
 
+import io.tidelog.healing.Healer;
 import io.tidelog.health.Facts.Broker;
 import io.tidelog.health.Facts.Partition;
 import io.tidelog.health.Finding.Check;
@@ -10,7 +11,6 @@ import io.tidelog.health.NodeReport.Coverage;
 import io.tidelog.health.NodeReport.Damage;
 import io.tidelog.health.NodeReport.Directory;
 import io.tidelog.health.NodeReport.OpenTransaction;
-import io.tidelog.replica.Healer;
 import io.tidelog.storage.ids.TopicPartition;
 import io.tidelog.storage.text.Plural;
 import java.time.Duration;

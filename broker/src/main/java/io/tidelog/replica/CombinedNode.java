@@ -5,6 +5,7 @@ import io.tidelog.config.ServerSettings;
 import io.tidelog.controller.ClusterControl;
 import io.tidelog.controller.ControlPlane;
 import io.tidelog.controller.Controller;
+import io.tidelog.healing.Healer;
 import io.tidelog.metadata.MetadataLog;
 import io.tidelog.metadata.NodeIdentity;
 import io.tidelog.metrics.LoopStalls;

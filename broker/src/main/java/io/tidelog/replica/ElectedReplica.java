@@ -1,6 +1,7 @@
 package io.tidelog.replica;
 
-import io.tidelog.replication.Replica;
+import io.tidelog.healing.Healer;
+import io.tidelog.healing.Replica;
 import io.tidelog.storage.log.PartitionLog;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.metadata.PartitionRegistration;

@@ -1,8 +1,8 @@
 package io.tidelog.replica;
 
+import io.tidelog.healing.LostRangeTag;
 import io.tidelog.replication.FollowerProgress;
 import io.tidelog.replication.Leader;
-import io.tidelog.replication.LostRangeTag;
 import io.tidelog.replication.SkippingFetches;
 import io.tidelog.storage.epoch.EpochEnd;
 import io.tidelog.storage.heal.LogHealing;

@@ -1,10 +1,10 @@
 package io.tidelog.replica;
 
 import io.tidelog.disk.WouldBlockException;
+import io.tidelog.healing.LostRangeTag;
+import io.tidelog.healing.Replica;
 import io.tidelog.replication.FollowerProgress;
 import io.tidelog.replication.Leader;
-import io.tidelog.replication.LostRangeTag;
-import io.tidelog.replication.Replica;
 import io.tidelog.replication.SkippingFetches;
 import io.tidelog.storage.append.Appended;
 import io.tidelog.storage.append.Appender;

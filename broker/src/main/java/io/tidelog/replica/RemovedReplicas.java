@@ -1,10 +1,11 @@
 package io.tidelog.replica;
 
 import io.tidelog.disk.GuardedBy;
+import io.tidelog.healing.LostRangeTag;
+import io.tidelog.healing.ReplicaReader;
+import io.tidelog.healing.ReplicaReaders;
 import io.tidelog.metadata.Ids;
 import io.tidelog.record.InvalidBatchException;
-import io.tidelog.replication.LostRangeTag;
-import io.tidelog.replication.ReplicaReader;
 import io.tidelog.storage.heal.LogLosses;
 import io.tidelog.storage.ids.OffsetRange;
 import io.tidelog.storage.ids.TopicPartition;

@@ -2,6 +2,7 @@ package io.tidelog.replica;
 
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.controller.ClusterControl;
+import io.tidelog.healing.Healer;
 import io.tidelog.metadata.Ids;
 import io.tidelog.replication.Leader;
 import io.tidelog.storage.config.LogSettings;

@@ -1,7 +1,7 @@
 package io.tidelog.replica;
 
+import io.tidelog.healing.HealingHost;
 import io.tidelog.metrics.TopicTraffic;
-import io.tidelog.replication.HealingHost;
 import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.Uuid;

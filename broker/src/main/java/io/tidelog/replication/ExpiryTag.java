@@ -1,5 +1,6 @@
 package io.tidelog.replication;
 
+import io.tidelog.healing.LostRangeTag;
 import io.tidelog.storage.replica.CompactedCopy;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;

@@ -1,6 +1,6 @@
 package io.tidelog.replication;
 
-import static io.tidelog.replication.ReplicaReader.BEYOND_ANY_LOG;
+import static io.tidelog.healing.ReplicaReader.BEYOND_ANY_LOG;
 
 import io.tidelog.storage.heal.LogHealing;
 import io.tidelog.storage.ids.OffsetRange;

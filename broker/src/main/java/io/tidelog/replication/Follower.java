@@ -1,9 +1,10 @@
 package io.tidelog.replication;
 
-import static io.tidelog.replication.ReplicaReader.BEYOND_ANY_LOG;
+import static io.tidelog.healing.ReplicaReader.BEYOND_ANY_LOG;
 
 import io.tidelog.disk.DiskFullException;
 import io.tidelog.disk.WouldBlockException;
+import io.tidelog.healing.LostRangeTag;
 import io.tidelog.record.InvalidBatchException;
 import io.tidelog.storage.heal.LogHealing;
 import io.tidelog.storage.ids.OffsetRange;

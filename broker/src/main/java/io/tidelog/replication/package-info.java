@@ -6,7 +6,7 @@
  * <p>This package is internal and may change in any release.
  *
  * <p>Start reading at: {@code LeaderRules}, then {@link io.tidelog.replication.Leader} and {@link
- * io.tidelog.replication.Follower}. For healing: {@link io.tidelog.replication.HealingRound}.
+ * io.tidelog.replication.Follower}. For healing: {@link io.tidelog.healing.HealingRound}.
  *
  * <p>Uses: disk, record, storage.checkpoint, storage.epoch, storage.heal, storage.ids, storage.log,
  * storage.loss, storage.replica, storage.scan, storage.txn, storage.view, Kafka's message classes,

@@ -3,6 +3,7 @@ package io.tidelog.broker;
 import static io.tidelog.net.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.broker.node.BrokerInternals;
 import io.tidelog.health.FeatureReport.Problem;
 import io.tidelog.health.Finding;
 import io.tidelog.health.Reporter;

@@ -2,6 +2,7 @@ package io.tidelog.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.broker.node.BrokerInternals;
 import io.tidelog.metrics.snapshot.DirectoryStats;
 import io.tidelog.replica.Topic;
 import io.tidelog.testkit.SimClock;

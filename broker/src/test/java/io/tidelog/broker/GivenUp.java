@@ -1,6 +1,6 @@
 package io.tidelog.broker;
 
-import io.tidelog.replication.HealingRound;
+import io.tidelog.healing.HealingRound;
 import io.tidelog.storage.heal.LogHealing;
 import io.tidelog.storage.heal.LogLosses;
 import io.tidelog.storage.ids.OffsetRange;

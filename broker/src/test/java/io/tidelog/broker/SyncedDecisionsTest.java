@@ -2,6 +2,8 @@ package io.tidelog.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.broker.node.BrokerInternals;
+import io.tidelog.broker.node.SyncedTopics;
 import io.tidelog.coordinator.txn.Transactions;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.health.FeatureReport.Problem;

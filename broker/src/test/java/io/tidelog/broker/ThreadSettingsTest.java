@@ -3,6 +3,7 @@ package io.tidelog.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tidelog.broker.node.BrokerHooks;
 import io.tidelog.config.CleanerConfigs;
 import io.tidelog.config.Limits;
 import io.tidelog.disk.NioDisk;

@@ -3,6 +3,7 @@ package io.tidelog.broker;
 import static io.tidelog.net.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.broker.node.BrokerHooks;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.ForwardingDisk;
 import io.tidelog.net.Server;

@@ -3,7 +3,7 @@ package io.tidelog.replica;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.replication.ReplicaReader;
+import io.tidelog.healing.ReplicaReader;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.FetchResponseData.EpochEndOffset;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.tidelog.disk.DiskFile;
+import io.tidelog.healing.LostRangeTag;
 import io.tidelog.storage.config.LogSettings;
 import io.tidelog.storage.heal.LogHealing;
 import io.tidelog.storage.heal.LogLosses;

@@ -4,9 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.broker.BrokerStartException;
-import io.tidelog.broker.ClusterGrowth;
 import io.tidelog.broker.InvalidSettingException;
+import io.tidelog.broker.node.ClusterGrowth;
 import io.tidelog.cli.client.ExecuteOption;
+import io.tidelog.cli.serve.ServeOptions;
+import io.tidelog.cli.serve.ServeSettings;
+import io.tidelog.cli.serve.SimpleLogging;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Output;

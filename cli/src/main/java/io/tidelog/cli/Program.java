@@ -28,6 +28,8 @@ import io.tidelog.cli.security.ProfilesCommand;
 import io.tidelog.cli.security.QuotasCommand;
 import io.tidelog.cli.security.TokensCommand;
 import io.tidelog.cli.security.UsersCommand;
+import io.tidelog.cli.serve.ServeCommand;
+import io.tidelog.cli.serve.ServeSettings;
 import io.tidelog.cli.terminal.StopRequest;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.cli.testapi.TestCommand;

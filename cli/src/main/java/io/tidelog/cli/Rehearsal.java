@@ -1,5 +1,6 @@
 package io.tidelog.cli;
 
+import io.tidelog.cli.serve.ServeOptions;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.StopSignal;
 import io.tidelog.cli.terminal.Streams;

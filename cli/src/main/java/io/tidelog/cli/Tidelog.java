@@ -1,5 +1,7 @@
 package io.tidelog.cli;
 
+import io.tidelog.cli.serve.ServeOptions;
+import io.tidelog.cli.serve.Serving;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.StampedLog;
 import io.tidelog.cli.terminal.StopRequest;

@@ -4,8 +4,8 @@ import static io.tidelog.cli.HealthViews.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.broker.Broker;
-import io.tidelog.broker.BrokerHooks;
 import io.tidelog.broker.BrokerSettings;
+import io.tidelog.broker.node.BrokerHooks;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.console.Console;
 import io.tidelog.console.ConsoleSettings;

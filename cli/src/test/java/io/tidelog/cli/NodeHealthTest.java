@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.tidelog.activity.ClientRow;
 import io.tidelog.broker.Broker;
-import io.tidelog.broker.BrokerHooks;
 import io.tidelog.broker.BrokerSettings;
+import io.tidelog.broker.node.BrokerHooks;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.console.Console;
 import io.tidelog.console.ConsoleSettings;

@@ -2,6 +2,8 @@ package io.tidelog.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.cli.serve.ServeCommand;
+import io.tidelog.cli.serve.ServeOptions;
 import io.tidelog.cli.terminal.Streams;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -1,10 +1,10 @@
 package io.tidelog.cluster;
 
 import io.tidelog.broker.BrokerStartException;
-import io.tidelog.broker.ClusterHost;
-import io.tidelog.broker.ClusterMember;
-import io.tidelog.broker.Parts;
 import io.tidelog.broker.StartupError;
+import io.tidelog.broker.node.ClusterHost;
+import io.tidelog.broker.node.ClusterMember;
+import io.tidelog.broker.node.Parts;
 import io.tidelog.cluster.broker.KraftControl;
 import io.tidelog.cluster.controller.ControllerNode;
 import io.tidelog.cluster.controller.MetadataUse;

@@ -1,7 +1,7 @@
 package io.tidelog.cluster;
 
-import io.tidelog.broker.ClusterHost;
-import io.tidelog.broker.ClusterMember;
+import io.tidelog.broker.node.ClusterHost;
+import io.tidelog.broker.node.ClusterMember;
 
 /** Found by the broker through {@link java.util.ServiceLoader}. */
 public final class KraftProvider implements ClusterMember.Provider {

@@ -1,7 +1,7 @@
 package io.tidelog.cluster;
 
 import io.tidelog.broker.BrokerStartException;
-import io.tidelog.broker.ClusterHost;
+import io.tidelog.broker.node.ClusterHost;
 import io.tidelog.cluster.net.NodeClients;
 import io.tidelog.cluster.net.Reply;
 import io.tidelog.cluster.net.RequestSender;

@@ -1,8 +1,8 @@
 package io.tidelog.cluster;
 
 import io.tidelog.broker.BrokerStartException;
-import io.tidelog.broker.ClusterHost;
 import io.tidelog.broker.StartupError;
+import io.tidelog.broker.node.ClusterHost;
 import io.tidelog.cluster.net.Reply;
 import io.tidelog.config.ClusterSettings;
 import io.tidelog.config.Printable;

@@ -1,8 +1,8 @@
 package io.tidelog.cluster;
 
 import io.tidelog.broker.BrokerStartException;
-import io.tidelog.broker.ClusterHost;
 import io.tidelog.broker.StartupError;
+import io.tidelog.broker.node.ClusterHost;
 import io.tidelog.storage.pace.LogInterval;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;

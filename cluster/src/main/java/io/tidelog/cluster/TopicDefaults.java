@@ -1,6 +1,6 @@
 package io.tidelog.cluster;
 
-import io.tidelog.broker.ClusterHost;
+import io.tidelog.broker.node.ClusterHost;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.controller.ClusterControl;

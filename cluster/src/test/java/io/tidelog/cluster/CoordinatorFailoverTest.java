@@ -5,7 +5,7 @@ import static org.apache.kafka.common.internals.Topic.TRANSACTION_STATE_TOPIC_NA
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tidelog.broker.BrokerInternals;
+import io.tidelog.broker.node.BrokerInternals;
 import io.tidelog.coordinator.LazyCoordinator;
 import io.tidelog.lag.GroupLag;
 import io.tidelog.lag.GroupWatch;

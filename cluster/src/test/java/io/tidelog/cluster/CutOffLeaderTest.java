@@ -3,7 +3,7 @@ package io.tidelog.cluster;
 import static io.tidelog.cluster.Clients.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.broker.Parts;
+import io.tidelog.broker.node.Parts;
 import io.tidelog.testkit.TestDurability;
 import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;

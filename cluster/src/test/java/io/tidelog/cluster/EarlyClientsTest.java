@@ -3,8 +3,8 @@ package io.tidelog.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.broker.Broker;
-import io.tidelog.broker.BrokerHooks;
 import io.tidelog.broker.BrokerSettings;
+import io.tidelog.broker.node.BrokerHooks;
 import io.tidelog.health.Survey;
 import io.tidelog.net.Server;
 import io.tidelog.testkit.kafka.RawClient;

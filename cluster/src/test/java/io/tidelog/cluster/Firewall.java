@@ -1,6 +1,6 @@
 package io.tidelog.cluster;
 
-import io.tidelog.broker.Parts;
+import io.tidelog.broker.node.Parts;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
-import io.tidelog.broker.ClusterGrowth;
+import io.tidelog.broker.node.ClusterGrowth;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.record.RecordBatch;
 import io.tidelog.testkit.Ports;

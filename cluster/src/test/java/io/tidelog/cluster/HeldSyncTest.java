@@ -4,7 +4,7 @@ import static io.tidelog.cluster.Clients.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.tidelog.broker.BrokerInternals;
+import io.tidelog.broker.node.BrokerInternals;
 import io.tidelog.cluster.raft.RaftNode;
 import io.tidelog.controller.ClusterControl;
 import io.tidelog.disk.NioDisk;

@@ -3,9 +3,9 @@ package io.tidelog.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.broker.Broker;
-import io.tidelog.broker.BrokerHooks;
 import io.tidelog.broker.BrokerSettings;
-import io.tidelog.broker.ClusterMember;
+import io.tidelog.broker.node.BrokerHooks;
+import io.tidelog.broker.node.ClusterMember;
 import io.tidelog.cluster.fetch.FetcherDriver;
 import io.tidelog.cluster.net.Connector;
 import java.nio.file.Path;

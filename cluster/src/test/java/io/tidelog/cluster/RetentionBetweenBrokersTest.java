@@ -3,7 +3,7 @@ package io.tidelog.cluster;
 import static io.tidelog.cluster.Clients.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.broker.BrokerInternals;
+import io.tidelog.broker.node.BrokerInternals;
 import io.tidelog.health.FeatureReport.Problem;
 import io.tidelog.health.Finding;
 import io.tidelog.health.Reporter;

@@ -1,7 +1,7 @@
 package io.tidelog.cluster;
 
-import io.tidelog.broker.ClusterHost;
-import io.tidelog.broker.ClusterMember;
+import io.tidelog.broker.node.ClusterHost;
+import io.tidelog.broker.node.ClusterMember;
 import io.tidelog.cluster.fetch.SimulatedFetcher;
 import io.tidelog.cluster.net.Connector;
 import io.tidelog.cluster.net.NodeClients;

@@ -1,6 +1,6 @@
 package io.tidelog.cluster;
 
-import io.tidelog.broker.BrokerHooks;
+import io.tidelog.broker.node.BrokerHooks;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.disk.DiskLock;

@@ -1,9 +1,9 @@
 package io.tidelog.cluster;
 
 import io.tidelog.broker.Broker;
-import io.tidelog.broker.BrokerHooks;
 import io.tidelog.broker.BrokerSettings;
-import io.tidelog.broker.Parts;
+import io.tidelog.broker.node.BrokerHooks;
+import io.tidelog.broker.node.Parts;
 import io.tidelog.disk.Disk;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.storage.runtime.ThreadScheduler;

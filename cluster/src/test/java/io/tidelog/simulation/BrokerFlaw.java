@@ -1,7 +1,7 @@
 package io.tidelog.simulation;
 
+import io.tidelog.healing.Healer;
 import io.tidelog.replica.FollowerReplica;
-import io.tidelog.replica.Healer;
 import io.tidelog.replica.Partition;
 import io.tidelog.storage.heal.LogHealing;
 import io.tidelog.storage.heal.RangeRestore;

@@ -3,7 +3,7 @@ package io.tidelog.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.activity.Activity;
-import io.tidelog.broker.BrokerHooks;
+import io.tidelog.broker.node.BrokerHooks;
 import io.tidelog.feature.NodeFeature;
 import io.tidelog.lag.GroupWatch;
 import io.tidelog.simulation.Scenario.Extra;

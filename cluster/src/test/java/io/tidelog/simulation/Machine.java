@@ -1,13 +1,13 @@
 package io.tidelog.simulation;
 
 import io.tidelog.broker.Broker;
-import io.tidelog.broker.BrokerHooks;
 import io.tidelog.broker.BrokerStartException;
-import io.tidelog.broker.ClusterMember;
+import io.tidelog.broker.node.BrokerHooks;
+import io.tidelog.broker.node.ClusterMember;
 import io.tidelog.cluster.SimulatedMember;
+import io.tidelog.healing.Healer;
 import io.tidelog.protocol.Dispatcher;
 import io.tidelog.quota.Quotas;
-import io.tidelog.replica.Healer;
 import io.tidelog.replica.Partition;
 import io.tidelog.storage.log.PartitionLog;
 import io.tidelog.storage.store.CleanerSettings;

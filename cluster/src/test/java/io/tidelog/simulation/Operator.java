@@ -1,8 +1,8 @@
 package io.tidelog.simulation;
 
+import io.tidelog.healing.Healer;
 import io.tidelog.health.Finding;
 import io.tidelog.health.NodeReport;
-import io.tidelog.replica.Healer;
 import io.tidelog.storage.heal.LogHealing;
 import io.tidelog.storage.heal.LogLosses;
 import io.tidelog.storage.ids.OffsetRange;

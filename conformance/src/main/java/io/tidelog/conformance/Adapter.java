@@ -106,7 +106,7 @@ public final class Adapter implements ClassFileTransformer {
     advise(TEST_KIT + "junit.ClusterTestExtensions", named("afterEach"), Skip.class);
     advise("kafka.server.QuorumTestHarness$", named("verifyNoUnexpectedThreads"), Skip.class);
     advise("org.apache.kafka.raft.KafkaRaftClient", named("shutdown"), AwaitShutdown.class);
-    advise("io.tidelog.cli.AdjustableLoggers", named("getLogger"), CaptureLog.class);
+    advise("io.tidelog.cli.serve.AdjustableLoggers", named("getLogger"), CaptureLog.class);
   }
 
   private void replaceServers() {

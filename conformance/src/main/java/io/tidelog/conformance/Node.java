@@ -1,8 +1,8 @@
 package io.tidelog.conformance;
 
 import io.tidelog.broker.Broker;
-import io.tidelog.broker.BrokerInternals;
 import io.tidelog.broker.BrokerSettings;
+import io.tidelog.broker.node.BrokerInternals;
 import io.tidelog.cluster.raft.RaftNode;
 import io.tidelog.metrics.QuorumMetrics;
 import java.io.IOException;

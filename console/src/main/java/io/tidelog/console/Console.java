@@ -1,6 +1,6 @@
 package io.tidelog.console;
 
-import io.tidelog.broker.BrokerInternals;
+import io.tidelog.broker.node.BrokerInternals;
 import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.console.records.Decoders;

@@ -1,7 +1,7 @@
 package io.tidelog.console;
 
-import io.tidelog.broker.BrokerInternals;
 import io.tidelog.broker.BrokerSettings;
+import io.tidelog.broker.node.BrokerInternals;
 import io.tidelog.console.records.Decoders;
 import io.tidelog.feature.TestApiSpec;
 import io.tidelog.http.access.Gate;

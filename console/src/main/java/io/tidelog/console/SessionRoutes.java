@@ -1,6 +1,6 @@
 package io.tidelog.console;
 
-import io.tidelog.broker.BrokerInternals;
+import io.tidelog.broker.node.BrokerInternals;
 import io.tidelog.http.Call;
 import io.tidelog.http.Reply;
 import io.tidelog.http.Route.Kind;

@@ -1,13 +1,9 @@
 package io.tidelog.console;
 
-import io.tidelog.broker.BrokerInternals;
+import io.tidelog.broker.node.BrokerInternals;
 import io.tidelog.config.Limits;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.console.backend.ClientLoop;
-import io.tidelog.console.testing.LocalBroker;
-import io.tidelog.console.testing.LocalClient;
-import io.tidelog.console.testing.MetadataWatch;
-import io.tidelog.console.testing.TestMemory;
 import io.tidelog.faults.InjectedFaults;
 import io.tidelog.faults.MovableClock;
 import io.tidelog.faults.TestControls;
@@ -22,6 +18,10 @@ import io.tidelog.http.server.WebServer;
 import io.tidelog.quota.ConnectionQuotas;
 import io.tidelog.security.acl.Permission;
 import io.tidelog.storage.runtime.Platform;
+import io.tidelog.testclient.LocalBroker;
+import io.tidelog.testclient.LocalClient;
+import io.tidelog.testclient.MetadataWatch;
+import io.tidelog.testclient.TestMemory;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;

@@ -1,9 +1,5 @@
 package io.tidelog.console;
 
-import io.tidelog.console.testing.LocalClient;
-import io.tidelog.console.testing.NewRecord;
-import io.tidelog.console.testing.StoredRecord;
-import io.tidelog.console.testing.TestMemory;
 import io.tidelog.http.Call;
 import io.tidelog.http.Handler;
 import io.tidelog.http.HttpException;
@@ -12,6 +8,10 @@ import io.tidelog.http.Reply;
 import io.tidelog.http.Route;
 import io.tidelog.http.Routes;
 import io.tidelog.security.acl.Permission;
+import io.tidelog.testclient.LocalClient;
+import io.tidelog.testclient.NewRecord;
+import io.tidelog.testclient.StoredRecord;
+import io.tidelog.testclient.TestMemory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tidelog.broker.Broker;
-import io.tidelog.broker.BrokerHooks;
-import io.tidelog.broker.BrokerInternals;
 import io.tidelog.broker.BrokerSettings;
+import io.tidelog.broker.node.BrokerHooks;
+import io.tidelog.broker.node.BrokerInternals;
 import io.tidelog.console.testing.ApiClient;
 import io.tidelog.disk.DiskFile;
 import io.tidelog.disk.ForwardingDisk;

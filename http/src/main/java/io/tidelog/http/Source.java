@@ -1,6 +1,6 @@
 package io.tidelog.http;
 
-import io.tidelog.broker.BrokerInternals;
+import io.tidelog.broker.node.BrokerInternals;
 import io.tidelog.disk.Disk;
 import java.nio.file.Path;
 import java.time.InstantSource;

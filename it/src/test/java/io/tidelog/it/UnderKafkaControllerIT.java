@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 
 import io.tidelog.broker.Broker;
-import io.tidelog.broker.BrokerHooks;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.broker.BrokerStartException;
 import io.tidelog.broker.StartupError;
+import io.tidelog.broker.node.BrokerHooks;
 import io.tidelog.disk.NioDisk;
 import io.tidelog.metadata.MetadataDirectory;
 import io.tidelog.metadata.SnapshotName;

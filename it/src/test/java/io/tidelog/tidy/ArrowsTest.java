@@ -385,7 +385,7 @@ class ArrowsTest {
         .and()
         .doNotHaveFullyQualifiedName("io.tidelog.cli.Tidelog")
         .and()
-        .doNotHaveFullyQualifiedName("io.tidelog.cli.Serving")
+        .doNotHaveFullyQualifiedName("io.tidelog.cli.serve.Serving")
         .and()
         .doNotHaveFullyQualifiedName("io.tidelog.faults.MovableClock")
         .and()

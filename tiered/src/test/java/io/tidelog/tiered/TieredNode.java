@@ -4,16 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tidelog.broker.Broker;
-import io.tidelog.broker.BrokerHooks;
 import io.tidelog.broker.BrokerSettings;
+import io.tidelog.broker.node.BrokerHooks;
 import io.tidelog.disk.NioDisk;
+import io.tidelog.healing.Healer;
 import io.tidelog.health.FeatureReport;
 import io.tidelog.health.NodeReport;
 import io.tidelog.health.Reporter;
 import io.tidelog.health.Reporting;
 import io.tidelog.metrics.RemoteProbe;
 import io.tidelog.replica.CombinedNode;
-import io.tidelog.replica.Healer;
 import io.tidelog.replica.Partition;
 import io.tidelog.storage.ids.OffsetRange;
 import io.tidelog.storage.log.PartitionLog;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.tidelog.broker.Broker;
-import io.tidelog.broker.BrokerInternals;
 import io.tidelog.broker.BrokerSettings;
+import io.tidelog.broker.node.BrokerInternals;
 import io.tidelog.storage.runtime.Platform;
 import io.tidelog.storage.runtime.Scheduler;
 import io.tidelog.testkit.kafka.TestClients;

@@ -1,12 +1,12 @@
 package io.tidelog.handler.config;
 
+import io.tidelog.healing.Healer;
+import io.tidelog.healing.Healer.Unavailable;
+import io.tidelog.healing.UnavailableConfigs;
 import io.tidelog.protocol.Request;
 import io.tidelog.protocol.RequestHandler;
 import io.tidelog.protocol.Responder;
 import io.tidelog.replica.CombinedNode;
-import io.tidelog.replica.Healer;
-import io.tidelog.replica.Healer.Unavailable;
-import io.tidelog.replica.UnavailableConfigs;
 import io.tidelog.security.acl.Permission;
 import io.tidelog.storage.ids.OffsetRange;
 import io.tidelog.storage.ids.OffsetRanges;

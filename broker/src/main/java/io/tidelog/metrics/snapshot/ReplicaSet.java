@@ -1,8 +1,8 @@
 package io.tidelog.metrics.snapshot;
 
 import io.tidelog.config.ConfigLookup;
+import io.tidelog.healing.Healer;
 import io.tidelog.replica.FollowerReplica;
-import io.tidelog.replica.Healer;
 import io.tidelog.replica.MetadataCache;
 import io.tidelog.replica.Partition;
 import io.tidelog.replica.SoleReplica;

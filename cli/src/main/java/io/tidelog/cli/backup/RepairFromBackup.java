@@ -6,7 +6,7 @@ import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.config.BackupSettings;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.disk.Disk;
-import io.tidelog.replica.Healer;
+import io.tidelog.healing.Healer;
 import io.tidelog.storage.checkpoint.MetaProperties;
 import io.tidelog.storage.tools.repair.DryRunDisk;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.tidelog.cli.cluster;
 
-import io.tidelog.broker.BrokerInternals;
 import io.tidelog.broker.BrokerSettings;
+import io.tidelog.broker.node.BrokerInternals;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.cli.terminal.ExitCode;
 import io.tidelog.cli.terminal.Streams;

@@ -1,8 +1,8 @@
 package io.tidelog.cli.cluster;
 
 import io.tidelog.cli.client.BrokerAdmin;
-import io.tidelog.replica.Healer.Unavailable;
-import io.tidelog.replica.UnavailableConfigs;
+import io.tidelog.healing.Healer.Unavailable;
+import io.tidelog.healing.UnavailableConfigs;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;

@@ -2,8 +2,8 @@ package io.tidelog.cli.security;
 
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.broker.BrokerStartException;
-import io.tidelog.broker.OfflineCredentials;
 import io.tidelog.broker.StartupError;
+import io.tidelog.broker.node.OfflineCredentials;
 import io.tidelog.cli.terminal.CommandException;
 import io.tidelog.config.GivenSettings;
 import io.tidelog.config.SettingsFile;

@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.tidelog.backup.write.BackupAgent;
 import io.tidelog.broker.Broker;
-import io.tidelog.broker.BrokerHooks;
 import io.tidelog.broker.BrokerSettings;
+import io.tidelog.broker.node.BrokerHooks;
 import io.tidelog.cli.CommandRun;
 import io.tidelog.metrics.RemoteProbe;
 import io.tidelog.registry.node.NodeRegistry;

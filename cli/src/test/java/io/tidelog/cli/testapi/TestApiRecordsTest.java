@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tidelog.cli.testapi.ServedTestApi.Response;
-import io.tidelog.console.testing.TestMemory;
+import io.tidelog.testclient.TestMemory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

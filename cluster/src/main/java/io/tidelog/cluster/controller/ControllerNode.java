@@ -1,6 +1,6 @@
 package io.tidelog.cluster.controller;
 
-import io.tidelog.broker.Parts;
+import io.tidelog.broker.node.Parts;
 import io.tidelog.cluster.net.NodeContext;
 import io.tidelog.cluster.raft.RaftNode;
 import io.tidelog.config.ServerSettings;

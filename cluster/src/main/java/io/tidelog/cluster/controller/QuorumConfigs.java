@@ -1,6 +1,6 @@
 package io.tidelog.cluster.controller;
 
-import io.tidelog.broker.ClusterHost;
+import io.tidelog.broker.node.ClusterHost;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.ConfigRules;
 import io.tidelog.config.ConfigSteps;

@@ -1,6 +1,6 @@
 package io.tidelog.cluster.net;
 
-import io.tidelog.broker.ClusterHost;
+import io.tidelog.broker.node.ClusterHost;
 import io.tidelog.config.ClusterSettings;
 import io.tidelog.config.ServerSettings;
 import io.tidelog.metadata.NodeIdentity;

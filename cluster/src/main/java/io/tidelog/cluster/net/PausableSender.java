@@ -1,6 +1,6 @@
 package io.tidelog.cluster.net;
 
-import io.tidelog.broker.ClusterHost;
+import io.tidelog.broker.node.ClusterHost;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.errors.NetworkException;

@@ -1,8 +1,8 @@
 package io.tidelog.cluster.raft;
 
 import io.tidelog.broker.BrokerStartException;
-import io.tidelog.broker.Parts;
 import io.tidelog.broker.StartupError;
+import io.tidelog.broker.node.Parts;
 import io.tidelog.cluster.net.NodeContext;
 import io.tidelog.cluster.net.Threads;
 import io.tidelog.config.BrokerConfigDef;

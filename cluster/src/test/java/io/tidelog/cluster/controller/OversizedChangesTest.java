@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
-import io.tidelog.broker.Parts;
+import io.tidelog.broker.node.Parts;
 import io.tidelog.cluster.TestCluster;
 import io.tidelog.testkit.kafka.RawClient;
 import java.io.IOException;

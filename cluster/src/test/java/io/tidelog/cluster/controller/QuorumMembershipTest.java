@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.broker.Broker;
-import io.tidelog.broker.BrokerHooks;
 import io.tidelog.broker.BrokerSettings;
-import io.tidelog.broker.Parts;
+import io.tidelog.broker.node.BrokerHooks;
+import io.tidelog.broker.node.Parts;
 import io.tidelog.cluster.TestCluster;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.net.Server;

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
 import io.tidelog.broker.BrokerStartException;
-import io.tidelog.broker.Parts;
+import io.tidelog.broker.node.Parts;
 import io.tidelog.cluster.TestCluster;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.testkit.Ports;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
-import io.tidelog.broker.Parts;
+import io.tidelog.broker.node.Parts;
 import io.tidelog.cluster.Firewall;
 import io.tidelog.cluster.TimeAhead;
 import io.tidelog.cluster.net.HostNames;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.tidelog.cluster.TestCluster;
-import io.tidelog.replica.Healer;
+import io.tidelog.healing.Healer;
 import io.tidelog.storage.heal.SourceId;
 import io.tidelog.storage.ids.OffsetRange;
 import io.tidelog.testkit.kafka.TestClients;

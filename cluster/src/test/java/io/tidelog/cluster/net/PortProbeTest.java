@@ -2,7 +2,7 @@ package io.tidelog.cluster.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidelog.broker.Parts;
+import io.tidelog.broker.node.Parts;
 import io.tidelog.cluster.SilentPort;
 import io.tidelog.cluster.net.PortProbe.Port;
 import java.io.IOException;

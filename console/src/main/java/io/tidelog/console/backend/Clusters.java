@@ -1,6 +1,6 @@
 package io.tidelog.console.backend;
 
-import io.tidelog.broker.BrokerInternals;
+import io.tidelog.broker.node.BrokerInternals;
 import io.tidelog.http.Routes;
 import io.tidelog.http.Source;
 import io.tidelog.http.User;

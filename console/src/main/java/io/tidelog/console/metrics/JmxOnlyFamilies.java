@@ -1,6 +1,6 @@
 package io.tidelog.console.metrics;
 
-import io.tidelog.broker.BrokerInternals;
+import io.tidelog.broker.node.BrokerInternals;
 import io.tidelog.console.metrics.Exposition.Row;
 import io.tidelog.metrics.BrokerMetrics;
 import io.tidelog.metrics.ControllerMetrics;

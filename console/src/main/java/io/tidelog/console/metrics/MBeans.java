@@ -1,7 +1,7 @@
 package io.tidelog.console.metrics;
 
 import io.tidelog.broker.Broker;
-import io.tidelog.broker.BrokerInternals;
+import io.tidelog.broker.node.BrokerInternals;
 import io.tidelog.metrics.ControllerMetrics;
 import io.tidelog.metrics.QuorumMetrics;
 import java.io.IOException;

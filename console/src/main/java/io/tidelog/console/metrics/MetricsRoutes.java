@@ -1,6 +1,6 @@
 package io.tidelog.console.metrics;
 
-import io.tidelog.broker.BrokerInternals;
+import io.tidelog.broker.node.BrokerInternals;
 import io.tidelog.disk.Disk;
 import io.tidelog.health.NodeSurvey;
 import io.tidelog.http.Call;

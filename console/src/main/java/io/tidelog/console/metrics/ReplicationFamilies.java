@@ -1,11 +1,11 @@
 package io.tidelog.console.metrics;
 
 import io.tidelog.console.metrics.Exposition.Row;
+import io.tidelog.healing.Healer.Unavailable;
 import io.tidelog.metrics.snapshot.ReplicaSet;
 import io.tidelog.metrics.snapshot.ReplicationStats;
 import io.tidelog.metrics.snapshot.ReplicationStats.Followed;
 import io.tidelog.metrics.snapshot.TopicStats;
-import io.tidelog.replica.Healer.Unavailable;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.tidelog.console.pages;
 import static io.tidelog.console.pages.TopicChangesApi.required;
 import static java.util.Objects.requireNonNullElse;
 
-import io.tidelog.broker.BrokerInternals;
+import io.tidelog.broker.node.BrokerInternals;
 import io.tidelog.console.backend.Clusters;
 import io.tidelog.http.Call;
 import io.tidelog.http.HttpException;

@@ -1,6 +1,6 @@
 package io.tidelog.console.pages;
 
-import io.tidelog.broker.BrokerInternals;
+import io.tidelog.broker.node.BrokerInternals;
 import io.tidelog.http.Call;
 import io.tidelog.http.Routes;
 import io.tidelog.metrics.ApiStats;

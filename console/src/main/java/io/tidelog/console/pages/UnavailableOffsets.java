@@ -1,6 +1,6 @@
 package io.tidelog.console.pages;
 
-import io.tidelog.replica.Healer;
+import io.tidelog.healing.Healer;
 import java.util.List;
 
 /**

@@ -2,8 +2,8 @@ package io.tidelog.console.pages;
 
 import static io.tidelog.console.pages.TopicChangesApi.required;
 
-import io.tidelog.broker.BrokerInternals;
 import io.tidelog.broker.BrokerSettings;
+import io.tidelog.broker.node.BrokerInternals;
 import io.tidelog.console.backend.Clusters;
 import io.tidelog.console.pages.SecurityAdmin.Credential;
 import io.tidelog.http.Call;

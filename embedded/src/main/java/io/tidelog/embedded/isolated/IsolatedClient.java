@@ -1,10 +1,10 @@
 package io.tidelog.embedded.isolated;
 
-import io.tidelog.console.testing.LocalClient;
-import io.tidelog.console.testing.NewRecord;
-import io.tidelog.console.testing.StoredRecord;
 import io.tidelog.embedded.bridge.RecordData;
 import io.tidelog.embedded.bridge.TestClient;
+import io.tidelog.testclient.LocalClient;
+import io.tidelog.testclient.NewRecord;
+import io.tidelog.testclient.StoredRecord;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;

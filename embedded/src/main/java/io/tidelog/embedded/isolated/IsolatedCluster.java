@@ -2,7 +2,7 @@ package io.tidelog.embedded.isolated;
 
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
-import io.tidelog.broker.Parts;
+import io.tidelog.broker.node.Parts;
 import io.tidelog.config.ConfigLookup;
 import io.tidelog.config.FeatureSpec;
 import io.tidelog.config.FeatureSpecs;

@@ -1,6 +1,6 @@
 package io.tidelog.embedded.isolated;
 
-import io.tidelog.broker.Listener;
+import io.tidelog.broker.node.Listener;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,9 +1,9 @@
 package io.tidelog.embedded.isolated;
 
 import io.tidelog.broker.Broker;
-import io.tidelog.broker.BrokerHooks;
-import io.tidelog.broker.BrokerInternals;
 import io.tidelog.broker.BrokerSettings;
+import io.tidelog.broker.node.BrokerHooks;
+import io.tidelog.broker.node.BrokerInternals;
 import io.tidelog.console.Console;
 import io.tidelog.console.ConsoleSettings;
 import io.tidelog.disk.NioDisk;

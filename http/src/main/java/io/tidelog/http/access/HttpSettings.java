@@ -1,7 +1,7 @@
 package io.tidelog.http.access;
 
-import io.tidelog.broker.BrokerInternals;
 import io.tidelog.broker.BrokerSettings;
+import io.tidelog.broker.node.BrokerInternals;
 import io.tidelog.config.NotYetAvailableException;
 import io.tidelog.config.Printable;
 import io.tidelog.net.ListenException;

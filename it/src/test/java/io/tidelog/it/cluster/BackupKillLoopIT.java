@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.tidelog.backup.format.Archive;
 import io.tidelog.broker.Broker;
 import io.tidelog.broker.BrokerSettings;
-import io.tidelog.broker.ClusterGrowth;
+import io.tidelog.broker.node.ClusterGrowth;
 import io.tidelog.cli.Tidelog;
 import io.tidelog.cli.terminal.Streams;
 import io.tidelog.disk.NioDisk;

@@ -1,6 +1,6 @@
 package io.tidelog.tiered.log;
 
-import io.tidelog.replication.RestoreSource;
+import io.tidelog.healing.RestoreSource;
 import io.tidelog.storage.heal.SourceId;
 import io.tidelog.storage.log.PartitionLog;
 import io.tidelog.tiered.metadata.RemoteSegment;

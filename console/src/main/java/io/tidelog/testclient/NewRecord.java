@@ -1,0 +1,24 @@
+package io.tidelog.testclient;
+
+import java.util.List;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A record to send. Its components are fields of the test API.
+ *
+ * @param partition null for that of its key
+ * @param timestampMs null for the broker's time
+ */
+@NullMarked
+public record NewRecord(
+    String topic,
+    @Nullable Integer partition,
+    @Nullable Long timestampMs,
+    byte @Nullable [] key,
+    byte @Nullable [] value,
+    List<StoredRecord.Header> headers) {
+  public NewRecord {
+    headers = headers == null ? List.of() : headers;
+  }
+}

@@ -1,0 +1,42 @@
+package io.tidelog.testclient;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidelog.activity.Caller;
+import io.tidelog.console.testing.TestConsole;
+import io.tidelog.replica.MetadataCache;
+import io.tidelog.replica.Topic;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class MetadataWatchTest {
+  @Test
+  void clients_that_ask_for_many_names_stay_within_the_budget_and_push_out_no_other(
+      @TempDir Path data) throws Exception {
+    try (TestConsole node = TestConsole.start(data, Map.of())) {
+      MetadataCache cache = node.broker().internals().node().cache();
+      MetadataWatch watch = new MetadataWatch();
+      Caller early = new Caller("early", "h");
+      Caller late = new Caller("late", "h");
+      watch.asked(early, null, cache);
+      node.admin().createTopics(List.of(new NewTopic("orders", 1, (short) 1))).all().get();
+      Topic orders = cache.find("orders").orElseThrow();
+      watch.sentTo(orders);
+      watch.asked(late, null, cache);
+      List<String> names = IntStream.range(0, 1_000).mapToObj(i -> "x".repeat(240) + i).toList();
+
+      for (int i = 0; i < 900; i++) {
+        watch.asked(new Caller("greedy-" + i, "h"), names, cache);
+      }
+
+      assertThat(watch.bytes()).isPositive().isLessThanOrEqualTo(TestMemory.WATCH_BYTES);
+      assertThat(watch.mayYetSubscribe(early, orders)).isTrue();
+      assertThat(watch.mayYetSubscribe(late, orders)).isFalse();
+    }
+  }
+}
