@@ -1,12 +1,11 @@
 /**
  * Job: the replication protocol of one partition, without a network or threads: when the high
- * watermark advances, who is in the ISR, and what a follower does with a fetch response, and how a
- * replica gets lost offsets back.
+ * watermark advances, who is in the ISR, and what a follower does with a fetch response.
  *
  * <p>This package is internal and may change in any release.
  *
  * <p>Start reading at: {@code LeaderRules}, then {@link io.tidelog.replication.Leader} and {@link
- * io.tidelog.replication.Follower}. For healing: {@link io.tidelog.healing.HealingRound}.
+ * io.tidelog.replication.Follower}.
  *
  * <p>Uses: disk, record, storage.checkpoint, storage.epoch, storage.heal, storage.ids, storage.log,
  * storage.loss, storage.replica, storage.scan, storage.txn, storage.view, Kafka's message classes,

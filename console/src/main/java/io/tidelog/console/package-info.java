@@ -5,7 +5,7 @@
  * <p>Start reading at: {@link io.tidelog.console.Console}.
  *
  * <p>Uses: broker, config, console.backend, console.bytes, console.metrics, console.pages,
- * console.records, console.testing, disk, faults, http, http.access, http.server, metadata,
+ * console.records, testclient, disk, faults, http, http.access, http.server, metadata,
  * metrics, net, protocol, quota, registry, replica, security.acl, storage.runtime, storage.store,
  * slf4j.
  *

@@ -27,6 +27,7 @@ record Mutant(String module, MutationDetails details) {
               "storage/(append|config|epoch|heal|log|loss|move|replica|tier|txn|view)/.*",
               "storage/(compaction|retention|recovery|producer)/.*",
               "(replication|handler/produce)/.*",
+              "healing/(EndSearch|HealingRound|LostRangeTag|ReplicaReader|RestoreSource)",
               "storage/(segment/(Segment|SegmentSwap|TxnIndex)|scan/TornWrite)",
               "storage/store/(CompactionRun|InterruptedMoves|Removal|RetentionPass)",
               "replica/(FollowerReplica|HighWatermarkWaiter|LeaderReplica|Pruning|SoleReplica)",

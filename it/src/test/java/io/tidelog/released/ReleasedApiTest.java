@@ -32,7 +32,6 @@ class ReleasedApiTest {
   void a_package_with_offered_types_has_no_other_public_type() throws IOException {
     List<String> offered = PublicApi.offeredTypes();
     Set<String> packages = new TreeSet<>(offered.stream().map(ReleasedApiTest::packageOf).toList());
-    packages.remove("io.tidelog.broker");
     List<String> publicTypes = new ArrayList<>();
     for (String module : List.of("storage", "broker", "embedded", "junit")) {
       try (Stream<Path> files = Files.walk(Path.of("..", module, "src/main/java"))) {

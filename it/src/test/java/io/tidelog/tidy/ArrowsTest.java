@@ -52,7 +52,9 @@ class ArrowsTest {
           Set.of("storage.store", "storage.tools.explain", "storage.tools.verify", "member"),
           Set.of("storage.tools.repair", "library", "protocol", "config", "inspect"),
           Set.of("metadata", "net", "security.acl", "cli.terminal"),
-          Set.of("controller", "metadata.repair", "metrics", "replication"),
+          Set.of("controller", "metadata.repair", "metrics"),
+          Set.of("healing"),
+          Set.of("replication"),
           Set.of("replica"),
           Set.of("coordinator", "quota", "security.auth"),
           Set.of("coordinator.txn"),
@@ -73,6 +75,7 @@ class ArrowsTest {
               "handler.config",
               "handler.admin"),
           Set.of("handler"),
+          Set.of("broker.node"),
           Set.of("broker", "cli.decode"),
           Set.of("objectstore", "faults"),
           Set.of("tiered.layout", "tiered.metadata", "objectstore.owner"),
@@ -88,7 +91,7 @@ class ArrowsTest {
           Set.of("cluster"),
           Set.of("http"),
           Set.of("http.access", "console.backend", "registry.node"),
-          Set.of("console.records", "console.testing"),
+          Set.of("console.records", "testclient"),
           Set.of("http.server", "console.metrics", "console.pages", "console.bytes"),
           Set.of("registry"),
           Set.of("console"),
@@ -100,7 +103,14 @@ class ArrowsTest {
           Set.of("cli.repair"),
           Set.of("embedded", "embedded.isolated"),
           Set.of("junit", "junit.spring"),
+          Set.of("cli.serve"),
           Set.of("cli"));
+
+  /**
+   * The one arrow against the order. {@code Broker.start} must reach the wiring, and the wiring
+   * takes the API's settings and throws its exceptions.
+   */
+  private static final String WIRING_USES_API = "broker.node uses broker";
 
   private static final String[] WITHOUT_KAFKA = {
     "io.tidelog.storage..",
@@ -115,6 +125,7 @@ class ArrowsTest {
     "io.tidelog.junit",
     "io.tidelog.cli",
     "io.tidelog.cli.dump..",
+    "io.tidelog.cli.serve",
     "io.tidelog.cli.terminal..",
     "io.tidelog.cli.verify.."
   };
@@ -169,7 +180,7 @@ class ArrowsTest {
             used.stream()
                 .filter(target -> levelOf(target) >= levelOf(name))
                 .forEach(target -> upward.add(name + " uses " + target)));
-    assertThat(upward).isEmpty();
+    assertThat(upward).containsExactly(WIRING_USES_API);
   }
 
   @Test
@@ -268,7 +279,7 @@ class ArrowsTest {
         .and()
         .resideOutsideOfPackage("io.tidelog.handler.share")
         .or()
-        .haveNameMatching("io.tidelog.broker.(Broker|NodeStartup|Parts)(\\$.*)?")
+        .haveNameMatching("io.tidelog.broker.(Broker|node.(RunningNode|NodeStartup|Parts))(\\$.*)?")
         .should()
         .dependOnClassesThat()
         .haveNameMatching(

@@ -4,7 +4,7 @@
  *
  * <p>Start reading at: {@link io.tidelog.embedded.isolated.IsolatedNode}.
  *
- * <p>Uses: broker, config, console, console.backend, console.testing, controller,
+ * <p>Uses: broker, config, console, console.backend, testclient, controller,
  * coordinator.group, disk, embedded.bridge, faults, handler, metadata, protocol, registry, replica,
  * security.certificate, storage.checkpoint, Kafka's clients, slf4j.
  *
