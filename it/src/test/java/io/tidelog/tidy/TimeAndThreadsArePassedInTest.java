@@ -46,13 +46,13 @@ class TimeAndThreadsArePassedInTest {
   /** The classes that may use the system directly, and why. */
   private static final Map<String, String> EXEMPT =
       Map.ofEntries(
-          entry("store/SystemPlatform", SOURCE),
-          entry("store/Scheduler", SOURCE),
-          entry("store/ThreadScheduler", SOURCE),
+          entry("storage/runtime/SystemPlatform", SOURCE),
+          entry("storage/runtime/Scheduler", SOURCE),
+          entry("storage/runtime/ThreadScheduler", SOURCE),
           entry("faults/MovableClock", SOURCE),
           entry("faults/ClockScheduler", SOURCE),
           entry("faults/Waiting", NOT_A_NODE),
-          entry("store/QueuedLogger", NOT_A_NODE),
+          entry("storage/runtime/QueuedLogger", NOT_A_NODE),
           entry("cluster/KraftNode", SOURCE),
           entry("protocol/RequestFaults", LOG_RATE),
           entry("security/acl/AuditLog", LOG_RATE),
