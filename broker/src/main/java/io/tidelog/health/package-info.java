@@ -6,8 +6,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.health.Facts}, then {@link io.tidelog.health.Diagnosis}.
  *
- * <p>Uses: config, controller, coordinator.txn, disk, metadata, metrics, metrics.snapshot, replica,
- * replication, storage.heal, storage.ids, storage.limit, storage.log, storage.producer,
+ * <p>Uses: config, controller, coordinator.txn, disk, healing, metadata, metrics, metrics.snapshot,
+ * replica, replication, storage.heal, storage.ids, storage.limit, storage.log, storage.producer,
  * storage.retention, storage.runtime, storage.store, storage.text, storage.view, Kafka's message
  * and request classes.
  *

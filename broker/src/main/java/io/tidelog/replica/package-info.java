@@ -9,10 +9,10 @@
  * io.tidelog.replica.MetadataCache}. {@code MetadataPublisher} fills it on a single node, and
  * {@link io.tidelog.replica.ReplicaManager} in a cluster.
  *
- * <p>Uses: config, controller, disk, metadata, metrics, record, replication, security.acl,
+ * <p>Uses: config, controller, disk, healing, metadata, metrics, record, replication, security.acl,
  * storage.append, storage.checkpoint, storage.config, storage.epoch, storage.heal, storage.ids,
- * storage.log, storage.loss, storage.pace, storage.producer, storage.replica, storage.runtime,
- * storage.scan, storage.store, storage.tier, storage.view, Kafka's image classes, slf4j.
+ * storage.log, storage.loss, storage.producer, storage.replica, storage.runtime, storage.scan,
+ * storage.store, storage.tier, storage.view, Kafka's image classes, slf4j.
  *
  * <p>Threads: any thread may read the cache. After startup only the controller's thread changes it
  * and calls its listeners. In a cluster the metadata thread does, under the replica manager's lock,

@@ -7,8 +7,8 @@
  * <p>Start reading at: {@code LeaderRules}, then {@link io.tidelog.replication.Leader} and {@link
  * io.tidelog.replication.Follower}.
  *
- * <p>Uses: disk, record, storage.checkpoint, storage.epoch, storage.heal, storage.ids, storage.log,
- * storage.loss, storage.replica, storage.scan, storage.txn, storage.view, Kafka's message classes,
+ * <p>Uses: disk, healing, record, storage.checkpoint, storage.epoch, storage.heal, storage.ids,
+ * storage.log, storage.loss, storage.replica, storage.scan, storage.view, Kafka's message classes,
  * slf4j.
  *
  * <p>Threads: any thread may call a {@code Leader}. A {@code Follower} belongs to one thread at a

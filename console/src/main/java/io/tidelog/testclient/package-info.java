@@ -4,7 +4,7 @@
  *
  * <p>Start reading at: {@link io.tidelog.testclient.LocalClient}.
  *
- * <p>Uses: activity, broker, config, console.backend, disk, feature, lag, metadata, protocol,
+ * <p>Uses: activity, broker.node, config, console.backend, disk, feature, lag, metadata, protocol,
  * record, record.compress, replica, security.acl, storage.segment, storage.text, storage.view,
  * Kafka's clients.
  *

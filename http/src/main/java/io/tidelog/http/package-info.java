@@ -4,8 +4,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.http.Routes}.
  *
- * <p>Uses: broker, disk, protocol, quota, security.acl, storage.text, Jackson, Kafka's principal
- * and authorizer types.
+ * <p>Uses: broker.node, disk, protocol, quota, security.acl, storage.text, Jackson, Kafka's
+ * principal and authorizer types.
  *
  * <p>Threads: one thread registers the routes. A {@link io.tidelog.http.Call} belongs to the thread
  * that runs its handler.

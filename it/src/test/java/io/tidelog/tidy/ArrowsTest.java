@@ -231,8 +231,7 @@ class ArrowsTest {
   void only_the_engine_changes_a_log_through_its_handle() {
     noClasses()
         .that()
-        .resideOutsideOfPackage(
-            "io.tidelog.storage.[log|heal|replica|tier|move|compaction|store]")
+        .resideOutsideOfPackage("io.tidelog.storage.[log|heal|replica|tier|move|compaction|store]")
         .should()
         .dependOnClassesThat()
         .haveNameMatching("io.tidelog.storage.log.(LogHandle|LogTruncation)")

@@ -3,8 +3,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.registry.RegistryServer}.
  *
- * <p>Uses: broker, config, http.access, http.server, net, quota, registry.node, registry.store,
- * replica, storage.runtime, storage.store.
+ * <p>Uses: broker, broker.node, config, http.access, http.server, net, quota, registry.node,
+ * registry.store, replica, storage.runtime, storage.store.
  *
  * <p>Threads: one thread starts and closes a server, which has threads of its own.
  */

@@ -19,8 +19,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.backup.write.Backup}.
  *
- * <p>Uses: backup.client, backup.format, config, coordinator.txn, disk, feature, health, metadata,
- * metrics, objectstore, objectstore.owner, record, replica, replication, security.acl,
+ * <p>Uses: backup.client, backup.format, config, coordinator.txn, disk, feature, healing, health,
+ * metadata, metrics, objectstore, objectstore.owner, record, replica, security.acl,
  * storage.checkpoint, storage.config, storage.epoch, storage.heal, storage.ids, storage.log,
  * storage.pace, storage.runtime, storage.scan, storage.store, storage.txn, storage.view.
  *

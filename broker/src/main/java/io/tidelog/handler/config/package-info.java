@@ -5,8 +5,8 @@
  * <p>Start reading at: {@link io.tidelog.handler.config.ConfigApis}.
  *
  * <p>Uses: clock, config, controller, coordinator.group, coordinator.txn, disk, feature,
- * handler.common, health, metadata, protocol, replica, security.acl, storage.ids, storage.limit,
- * storage.runtime, storage.store, Kafka's message and request classes, slf4j.
+ * handler.common, healing, health, metadata, protocol, replica, security.acl, storage.ids,
+ * storage.limit, storage.runtime, storage.store, Kafka's message and request classes, slf4j.
  *
  * <p>Threads: handlers are stateless and run on the event loops. The controller's thread completes
  * the response to a change. Quota entities, and configs in a cluster, are validated on a background

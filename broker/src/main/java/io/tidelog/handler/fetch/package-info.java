@@ -11,9 +11,10 @@
  * <p>Start reading at: {@link io.tidelog.handler.fetch.FetchHandler}, then {@link
  * io.tidelog.handler.fetch.FetchPass}.
  *
- * <p>Uses: config, disk, handler.common, metadata, metrics, protocol, replica, replication,
- * security.acl, storage.config, storage.epoch, storage.limit, storage.runtime, storage.scan,
- * storage.segment, storage.store, storage.view, Kafka's message and request classes, slf4j.
+ * <p>Uses: config, disk, handler.common, healing, metadata, metrics, protocol, replica,
+ * replication, security.acl, storage.config, storage.epoch, storage.limit, storage.runtime,
+ * storage.scan, storage.segment, storage.store, storage.view, Kafka's message and request classes,
+ * slf4j.
  *
  * <p>Threads: a fetch runs on its event loop, except for reads of cold data, which a disk worker
  * does without touching the session. A session outlives connections and may move between loops, so

@@ -279,8 +279,7 @@ class BrokerSettingsTest {
     assertThat(settings.parsed().listeners())
         .extracting(Listener::name)
         .containsExactly("INSIDE", "OUTSIDE");
-    assertThat(settings.parsed().listeners().get(1).address().getHostString())
-        .isEqualTo("::1");
+    assertThat(settings.parsed().listeners().get(1).address().getHostString()).isEqualTo("::1");
   }
 
   @ParameterizedTest

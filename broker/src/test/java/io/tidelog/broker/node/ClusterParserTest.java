@@ -61,8 +61,7 @@ class ClusterParserTest {
             .with("sasl.mechanism.controller.protocol", "PLAIN");
 
     assertThat(settings.withoutEffect()).isEmpty();
-    assertThat(settings.parsed().server().integer("offsets.topic.replication.factor"))
-        .isEqualTo(3);
+    assertThat(settings.parsed().server().integer("offsets.topic.replication.factor")).isEqualTo(3);
     assertThat(
             BrokerSettings.defaults().parsed().server().integer("offsets.topic.replication.factor"))
         .isEqualTo(1);

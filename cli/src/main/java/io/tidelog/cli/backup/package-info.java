@@ -4,7 +4,7 @@
  * <p>Start reading at: {@link io.tidelog.cli.backup.RestoreCommand}.
  *
  * <p>Uses: backup, backup.client, backup.format, backup.restore, backup.write, cli.client,
- * cli.terminal, config, disk, feature, health, metadata, objectstore, objectstore.owner, replica,
+ * cli.terminal, config, disk, feature, healing, health, metadata, objectstore, objectstore.owner,
  * storage.checkpoint, storage.ids, storage.runtime, storage.store, storage.text,
  * storage.tools.repair, tiered.inspect, tiered.layout, picocli.
  *

@@ -6,8 +6,8 @@
  * plan. {@link io.tidelog.cli.cluster.Safety} and {@link io.tidelog.cli.cluster.ReplicaPlan}
  * decide.
  *
- * <p>Uses: activity, broker, cli.client, cli.terminal, config, feature, health, lag, replica,
- * storage.ids, storage.text, tiered.log, Kafka's clients, picocli.
+ * <p>Uses: activity, broker, broker.node, cli.client, cli.terminal, config, feature, healing,
+ * health, lag, storage.ids, storage.text, tiered.log, Kafka's clients, picocli.
  *
  * <p>Threads: the main thread.
  */

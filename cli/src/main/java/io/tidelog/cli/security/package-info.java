@@ -5,8 +5,8 @@
  * <p>Start reading at: {@link io.tidelog.cli.security.InitCommand}, then {@link
  * io.tidelog.cli.security.UsersCommand}.
  *
- * <p>Uses: broker, cli.client, cli.terminal, config, controller, disk, metadata, security.acl,
- * security.certificate, storage.text, Kafka's admin client, picocli.
+ * <p>Uses: broker, broker.node, cli.client, cli.terminal, config, controller, disk, metadata,
+ * security.acl, security.certificate, storage.text, Kafka's admin client, picocli.
  *
  * <p>Threads: each command runs on the main thread. The admin client has one of its own.
  */

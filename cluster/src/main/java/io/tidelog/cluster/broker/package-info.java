@@ -7,7 +7,7 @@
  *
  * <p>Start reading at: {@link io.tidelog.cluster.broker.KraftControl}.
  *
- * <p>Uses: broker, cluster.net, cluster.raft, config, controller, disk, metadata, protocol,
+ * <p>Uses: broker.node, cluster.net, cluster.raft, config, controller, disk, metadata, protocol,
  * replica, replication, storage.heal, storage.ids, storage.log, storage.pace, storage.runtime,
  * storage.store, storage.view, Kafka's image and request classes, slf4j.
  *

@@ -7,7 +7,7 @@
  * io.tidelog.cluster.net.RequestSender}. {@link io.tidelog.cluster.net.Link} has the rules for
  * addresses and idle time, which every connection between nodes follows.
  *
- * <p>Uses: broker, config, metadata, storage.store, Kafka's network client, slf4j.
+ * <p>Uses: broker, broker.node, config, metadata, storage.store, Kafka's network client, slf4j.
  *
  * <p>Threads: each sender has one thread, from its first request on. Any thread may send.
  */

@@ -5,8 +5,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.cluster.raft.RaftNode}.
  *
- * <p>Uses: broker, cluster.net, config, disk, metadata, metrics, protocol, storage.checkpoint,
- * storage.store, Kafka's Raft client and metadata loader, slf4j.
+ * <p>Uses: broker, broker.node, cluster.net, config, disk, metadata, metrics, protocol,
+ * storage.checkpoint, storage.store, Kafka's Raft client and metadata loader, slf4j.
  *
  * <p>Threads: one thread each for the Raft client, its requests, its log's background work, the
  * loader and snapshots.

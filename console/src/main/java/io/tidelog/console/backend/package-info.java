@@ -5,7 +5,7 @@
  *
  * <p>Start reading at: {@link io.tidelog.console.backend.Cluster}.
  *
- * <p>Uses: activity, broker, config, controller, disk, feature, http, inspect, lag, member,
+ * <p>Uses: activity, broker.node, config, controller, disk, feature, http, inspect, lag, member,
  * metadata, metrics, metrics.snapshot, protocol, quota, record, record.compress, replica,
  * replication, security.acl, share, storage.checkpoint, storage.config, storage.ids, storage.log,
  * storage.producer, storage.readonly, storage.recovery, storage.scan, storage.segment,

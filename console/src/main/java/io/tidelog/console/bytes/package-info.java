@@ -6,8 +6,8 @@
  * <p>Start reading at: {@link io.tidelog.console.bytes.BytesRoutes}, then {@link
  * io.tidelog.console.bytes.ByteView} and {@link io.tidelog.console.bytes.StoredBatches}.
  *
- * <p>Uses: broker, console.backend, console.records, disk, handler.common, http, metrics, record,
- * record.compress, replica, schemas, schemas.format, security.acl, storage.checkpoint,
+ * <p>Uses: broker.node, console.backend, console.records, disk, handler.common, http, metrics,
+ * record, record.compress, replica, schemas, schemas.format, security.acl, storage.checkpoint,
  * storage.compaction, storage.config, storage.ids, storage.log, storage.producer, storage.readonly,
  * storage.scan, storage.segment, storage.store, storage.tools.explain, storage.tools.verify,
  * storage.view, Kafka's error codes and compression streams, slf4j.

@@ -4,9 +4,9 @@
  *
  * <p>Start reading at: {@link io.tidelog.console.metrics.MetricsRoutes}, then {@code Scraper}.
  *
- * <p>Uses: broker, disk, health, http, lag, metrics, metrics.snapshot, net, protocol, quota,
- * registry.node, registry.store, replica, security.acl, storage.config, storage.ids, storage.log,
- * storage.store, storage.text, storage.view, the JDK's management beans.
+ * <p>Uses: broker, broker.node, disk, healing, health, http, lag, metrics, metrics.snapshot, net,
+ * protocol, quota, registry.node, registry.store, replica, security.acl, storage.config,
+ * storage.ids, storage.log, storage.store, storage.text, storage.view, the JDK's management beans.
  *
  * <p>Threads: {@code MBeans} samples on a thread of its own. A scrape runs on the console's thread
  * that serves the request, and starts a survey of the other nodes.

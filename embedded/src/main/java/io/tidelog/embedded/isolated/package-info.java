@@ -4,9 +4,9 @@
  *
  * <p>Start reading at: {@link io.tidelog.embedded.isolated.IsolatedNode}.
  *
- * <p>Uses: broker, config, console, console.backend, testclient, controller,
- * coordinator.group, disk, embedded.bridge, faults, handler, metadata, protocol, registry, replica,
- * security.certificate, storage.checkpoint, Kafka's clients, slf4j.
+ * <p>Uses: broker, broker.node, config, console, console.backend, controller, coordinator.group,
+ * disk, embedded.bridge, faults, handler, metadata, protocol, registry, replica,
+ * security.certificate, storage.checkpoint, testclient, Kafka's clients, slf4j.
  *
  * <p>Threads: calls that change a broker's state hold its node's lock. Faults are applied on the
  * event loops. Each broker has three background threads, and one that sends and reads for a test.

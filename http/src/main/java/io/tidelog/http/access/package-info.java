@@ -4,8 +4,8 @@
  *
  * <p>Start reading at: {@link io.tidelog.http.access.Gate}.
  *
- * <p>Uses: broker, config, http, net, protocol, quota, security.acl, Kafka's SASL messages and
- * SCRAM client, slf4j.
+ * <p>Uses: broker, broker.node, config, http, net, protocol, quota, security.acl, Kafka's SASL
+ * messages and SCRAM client, slf4j.
  *
  * <p>Threads: it starts none. Any console thread may call any class, and a login blocks it.
  */

@@ -26,8 +26,8 @@
  * <p>Start reading at: {@link io.tidelog.tiered.log.Tier}, then {@code TierPlanner} and {@code
  * Lineage}.
  *
- * <p>Uses: config, feature, health, metadata, metrics, objectstore, objectstore.owner, replica,
- * replication, security.acl, storage.checkpoint, storage.config, storage.epoch, storage.heal,
+ * <p>Uses: config, feature, healing, health, metadata, metrics, objectstore, objectstore.owner,
+ * replica, security.acl, storage.checkpoint, storage.config, storage.epoch, storage.heal,
  * storage.ids, storage.log, storage.pace, storage.producer, storage.retention, storage.runtime,
  * storage.scan, storage.segment, storage.store, storage.tier, storage.view, tiered.layout,
  * tiered.metadata, tiered.read, Kafka's storage API, slf4j.
