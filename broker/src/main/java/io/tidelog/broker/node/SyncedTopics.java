@@ -6,11 +6,13 @@ import io.tidelog.feature.RegistrySpec;
 import io.tidelog.storage.txn.Decisions;
 import java.util.Optional;
 import org.apache.kafka.common.internals.Topic;
+import org.jspecify.annotations.NullMarked;
 
 /**
  * The decisions that the owners of topics have declared. They hold on every replica, also on a node
  * that does not run the owner.
  */
+@NullMarked
 public final class SyncedTopics {
   private SyncedTopics() {}
 
