@@ -1,5 +1,7 @@
 package io.tidelog.replica;
 
+import io.tidelog.healing.Healer;
+import io.tidelog.healing.Replica;
 import io.tidelog.storage.log.PartitionLog;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.metadata.PartitionRegistration;
@@ -18,7 +20,7 @@ record ElectedReplica(
     AtomicBoolean isSettled,
     boolean isForced,
     RemoteLogs remote)
-    implements Partition {
+    implements Partition, Replica.Elected {
   @Override
   public boolean isBecomingLeader() {
     return !log.isClosed();

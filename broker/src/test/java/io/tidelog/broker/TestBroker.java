@@ -2,6 +2,7 @@ package io.tidelog.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidelog.broker.node.BrokerHooks;
 import io.tidelog.controller.Controller;
 import io.tidelog.controller.CreatedTopic;
 import io.tidelog.controller.NewTopic;
@@ -33,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * of its event loops has made a blocking disk call. By default it has four loops, as with eight
  * processors.
  */
-final class TestBroker implements Closeable {
+public final class TestBroker implements Closeable {
   private static final String LOOPS = "num.network.threads";
   private static final int PATIENCE_S = 20;
 
@@ -55,7 +56,7 @@ final class TestBroker implements Closeable {
     return start(BrokerSettings.embedded(directory));
   }
 
-  static TestBroker start(BrokerSettings settings) throws IOException {
+  public static TestBroker start(BrokerSettings settings) throws IOException {
     return start(settings, InstantSource.system());
   }
 
@@ -119,16 +120,16 @@ final class TestBroker implements Closeable {
     return this;
   }
 
-  Broker broker() {
+  public Broker broker() {
     return broker;
   }
 
   Controller controller() {
-    return broker.node().controller();
+    return broker.internals().node().controller();
   }
 
   MetadataCache topics() {
-    return broker.topics();
+    return broker.internals().node().cache();
   }
 
   /** Creates a topic with one partition. */
@@ -154,7 +155,7 @@ final class TestBroker implements Closeable {
     return topic.partition(partition).orElseThrow().log();
   }
 
-  RawClient connect() throws IOException {
+  public RawClient connect() throws IOException {
     return RawClient.connect(broker.address());
   }
 

@@ -3,6 +3,7 @@ package io.tidelog.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tidelog.broker.node.BrokerHooks;
 import io.tidelog.config.CleanerConfigs;
 import io.tidelog.config.Limits;
 import io.tidelog.disk.NioDisk;
@@ -106,7 +107,7 @@ class ThreadSettingsTest {
   /** What leaves 16 descriptors for connections, beside one loop. */
   private long mostOpenSegments() {
     var settings = BrokerSettings.embedded(directory).with("num.network.threads", "1");
-    Limits limits = Limits.of(settings.server(), Platform.SYSTEM);
+    Limits limits = Limits.of(settings.parsed().server(), Platform.SYSTEM);
     return limits.openSegments() + limits.connectionDescriptors() - 16L;
   }
 
