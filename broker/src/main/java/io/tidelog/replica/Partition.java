@@ -233,7 +233,7 @@ public sealed interface Partition extends Replica
     return log().transactions().transactionOutcome(producerId, offset);
   }
 
-  /** See {@link PartitionLog#planStart}. Call {@link #advanceStart} afterwards. */
+  /** See {@code LogStart.plan}. Call {@link #advanceStart} afterwards. */
   default void planStart(long offset) {
     log().logStart().plan(offset);
   }

@@ -235,6 +235,13 @@ class ArrowsTest {
         .should()
         .dependOnClassesThat()
         .haveNameMatching("io.tidelog.storage.log.(LogHandle|LogTruncation)")
+        .orShould()
+        .callMethodWhere(
+            DescribedPredicate.describe(
+                "appends without admission",
+                call ->
+                    call.getTargetOwner().getSimpleName().equals("LogAppender")
+                        && Set.of("appendFetched", "continueAt").contains(call.getName())))
         .check(classes);
   }
 

@@ -40,7 +40,7 @@ public final class Offer {
   /**
    * An offer for the first batch of a transaction in this partition.
    *
-   * @param guard from {@code PartitionLog.guardTransaction}
+   * @param guard from {@code LogTransactions.guardTransaction}
    */
   public Offer(ByteBuffer produced, int leaderEpoch, TransactionGuard guard) {
     this(produced, leaderEpoch, AppendSource.CLIENT, guard);

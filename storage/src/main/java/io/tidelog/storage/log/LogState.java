@@ -133,11 +133,16 @@ final class LogState implements LogHandle {
         "old start offset <= new start offset",
         view.start(),
         next.start());
-    publishRestarted(next);
+    install(next);
   }
 
-  /** Every view passes here. Only a log that starts over may lower its start offset. */
+  /** Only a log that starts over may lower its start offset. */
   void publishRestarted(LogView next) {
+    install(next);
+  }
+
+  /** Every view passes here, and readers see it from then on. */
+  private void install(LogView next) {
     BrokenInvariant.check(lock.isHeldByCurrentThread(), "a view is published under the log's lock");
     if (next.segmentCount() != view.segmentCount()) {
       segmentBudget.recount(next);

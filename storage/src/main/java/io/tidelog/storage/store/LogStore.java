@@ -504,7 +504,7 @@ public final class LogStore implements Closeable {
 
   /**
    * Puts every open transaction in doubt, now and whenever a log may have lost a marker, and passes
-   * it to a resolver; see {@link PartitionLog#doubtTransactions}.
+   * it to a resolver; see {@code LogTransactions.doubtTransactions}.
    */
   public void resolveTransactionsWith(Consumer<DoubtedTransaction> resolver) {
     ((StoreHost) logSurroundings.host()).setResolver(resolver);
@@ -512,7 +512,7 @@ public final class LogStore implements Closeable {
   }
 
   /**
-   * Makes the logs {@linkplain PartitionLog#syncDecisions sync their decisions}. A broker calls it
+   * Makes the logs {@linkplain Decisions sync their decisions}. A broker calls it
    * once, before the first append.
    *
    * @param ofTopic the decisions in a topic of this name; empty to sync none

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The invariants of {@link PartitionLog#planStart}. */
+/** The invariants of {@code LogStart.plan}. */
 class PlannedStartTest {
   private static final Path DATA = Path.of("/data");
   private static final List<TopicPartition> PARTITIONS =
